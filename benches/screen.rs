@@ -9,7 +9,7 @@ use quorate::{
 };
 use ratatui::{Terminal, backend::TestBackend};
 
-const LOG: &str = include_str!("../tests/screens/healthy.ndjson");
+const LOG: &str = include_str!("../tests/fixtures/screens/healthy.ndjson");
 
 fn main() {
     divan::main();

@@ -22,7 +22,8 @@ use quorate::{
 
 fn main() -> io::Result<ExitCode> {
     let mut arguments = std::env::args().skip(1);
-    let log = arguments.next().unwrap_or_else(|| "tests/screens/healthy.ndjson".to_owned());
+    let log =
+        arguments.next().unwrap_or_else(|| "tests/fixtures/screens/healthy.ndjson".to_owned());
     let mode = arguments.next().unwrap_or_default();
     let log = std::fs::read_to_string(log)?;
     let log: Vec<Record> = log.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;

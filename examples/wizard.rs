@@ -9,6 +9,7 @@ use std::{
 use quorate::{
     app::user_files::completion::Completion,
     cluster::{Member, file},
+    logic::findings::{Key, found, values},
     runtime::{
         engine::{ConnectFailure, Connection, Connector},
         practice,
@@ -19,7 +20,7 @@ use quorate::{
         },
     },
     ui::{
-        screen::{Context, Job, JobProgress, JobResult, MenuItem, Model, PageId},
+        screen::{Context, Job, JobError, JobProgress, JobResult, MenuItem, Model, PageId},
         terminal,
     },
 };
@@ -33,11 +34,7 @@ impl Connector for FakeConnector {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         if member.address.to_string().ends_with(".33") {
             let reason = "no answer within 10 s".to_owned();
-            let finding = quorate::logic::findings::found(
-                "no-way-in",
-                Some(&member.name),
-                &[("reason", &reason)],
-            );
+            let finding = found(Key::NO_WAY_IN, Some(&member.name), values!(reason = reason));
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
         let host = Box::new(ScriptedHost::default().expect("survey", 0, SURVEY));
@@ -69,7 +66,7 @@ impl terminal::Services for FakeServices {
                 terminal::try_login(&FakeConnector, &request, cancel, progress)?
             }
             Job::ReadFolder(request) => {
-                let result = Err(format!("No folder {}.", request.folder));
+                let result = Err(JobError::new(format!("No folder {}.", request.folder)));
                 JobResult::FolderRead { request, result }
             }
             Job::CompletePath { prefix } => {

@@ -40,11 +40,12 @@ pub(crate) fn with_cluster<T>(measure: impl FnOnce(&Lab<'_>) -> Result<T>) -> Re
 }
 
 impl Lab<'_> {
-    /// Returns the peak resident memory in MB.
+    /// Returns the peak resident memory in MB. `QUORATE` overrides the binary.
     pub(crate) fn quorate(&self, args: &[&str]) -> Result<f64> {
         let report = self.dir.join("peak-kib");
         let mut time = Command::new("time");
-        time.args(["-f", "%M", "-o"]).arg(&report).arg(env!("CARGO_BIN_EXE_quorate"));
+        let program = env::var_os("QUORATE").unwrap_or(env!("CARGO_BIN_EXE_quorate").into());
+        time.args(["-f", "%M", "-o"]).arg(&report).arg(program);
         time.args(args).arg(self.dir).arg("--plain").env("QUORATE_STATE", self.dir.join("state"));
         run(&mut time)?;
         Ok(fs::read_to_string(report)?.trim().parse::<f64>()? * 1024.0 / 1e6)

@@ -33,7 +33,7 @@ const GAP_MS: u64 = 5;
 
 /// Writes a log of `events` events, which starts and ends like a real setup.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
-    let real = include_str!("../../tests/screens/earlier-demo.ndjson").lines();
+    let real = include_str!("../../tests/fixtures/screens/earlier-demo.ndjson").lines();
     let real: Vec<Record> =
         real.map(serde_json::from_str).collect::<std::result::Result<_, _>>()?;
     let is_end =

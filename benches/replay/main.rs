@@ -11,7 +11,7 @@ mod long;
 mod process;
 #[expect(dead_code, reason = "benchmarks use a part of the driver")]
 #[expect(clippy::expect_used, reason = "the driver is test code")]
-#[path = "../../tests/support/session.rs"]
+#[path = "../../tests/shared/session.rs"]
 mod session;
 #[path = "../terminal/table.rs"]
 mod table;

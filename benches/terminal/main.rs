@@ -10,7 +10,7 @@ mod flooded;
 mod process;
 #[expect(dead_code, reason = "benchmarks use a part of the driver")]
 #[expect(clippy::expect_used, reason = "the driver is test code")]
-#[path = "../../tests/support/session.rs"]
+#[path = "../../tests/shared/session.rs"]
 mod session;
 mod table;
 
@@ -86,7 +86,7 @@ fn first_frame() -> Row {
 fn draw() -> Row {
     eprintln!("drawing");
     let mut model = Model::default();
-    let log = include_str!("../../tests/screens/healthy.ndjson").lines();
+    let log = include_str!("../../tests/fixtures/screens/healthy.ndjson").lines();
     let log: Vec<Record> = log.filter_map(|line| serde_json::from_str(line).ok()).collect();
     let Ok(mut screen) = Terminal::new(TestBackend::new(200, 60));
     let mut times = Vec::new();

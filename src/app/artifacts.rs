@@ -232,7 +232,7 @@ mod tests {
     fn a_bundle_has_the_log_its_report_and_the_versions() {
         let dir = tempfile::tempdir().unwrap();
         let log = dir.path().join("2026-11-28T06-00-00.ndjson");
-        let lines = include_str!("../../tests/screens/no-packages.ndjson");
+        let lines = include_str!("../../tests/fixtures/screens/no-packages.ndjson");
         fs::write(&log, format!("{lines}{{\"ms\":1,\"ev")).unwrap();
         let report = |records: &[Record]| format!("{} records", records.len());
         let first = save_bundle_in(dir.path(), "icc-etcd", &log, report).unwrap();

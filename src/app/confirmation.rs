@@ -4,7 +4,7 @@
 
 use crate::{
     cluster::ClusterName,
-    logic::{run_view::RunView, steps::OperationKind},
+    logic::{findings::FindingId, run_view::RunView, steps::OperationKind},
 };
 
 /// What the user is asked to agree to.
@@ -48,12 +48,11 @@ impl Confirmation {
         if view.tls_cost().is_some() {
             return Some(Self::EnableTls);
         }
-        // A move to TLS that only has to be settled was confirmed when it began.
-        if view.operation_kind() == OperationKind::EnableTls {
-            return None;
+        if view.findings.iter().any(|finding| finding.id == FindingId::ClientsNeedNewCa) {
+            return Some(Self::NewCa);
         }
-        let changes_ca = view.findings.iter().any(|finding| finding.id == "clients-need-new-ca");
-        Some(if changes_ca { Self::NewCa } else { Self::Plan })
+        // A move to TLS that only has to be settled was confirmed when it began.
+        (view.operation_kind() != OperationKind::EnableTls).then_some(Self::Plan)
     }
 
     /// Whether only the cluster's name confirms it.
@@ -169,6 +168,36 @@ pub(crate) fn is_match(answer: &str, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::{Confirmation::*, *};
+    use crate::{
+        event::RunEvent,
+        logic::{
+            findings::{Diagnosis, Wording},
+            record::Record,
+        },
+    };
+
+    #[test]
+    fn a_plan_needs_the_confirmation_of_its_greatest_danger() {
+        use OperationKind::{Apply, EnableTls as ToTls, Restore as FromSnapshot};
+        let (new_ca, outage) = (FindingId::ClientsNeedNewCa, FindingId::TlsOutage);
+        for (operation, ids, expected) in [
+            (Apply, &[FindingId::WritesPause][..], Some(Plan)),
+            (Apply, &[new_ca], Some(NewCa)),
+            (FromSnapshot, &[], Some(Restore)),
+            (FromSnapshot, &[new_ca], Some(Restore)),
+            (ToTls, &[new_ca, outage], Some(EnableTls)),
+            (ToTls, &[new_ca], Some(NewCa)),
+            (ToTls, &[], None),
+        ] {
+            let mut view = RunView::default();
+            view.operation = Some(operation);
+            for id in ids {
+                let cost = Diagnosis::new(id.as_str(), None, Vec::new(), Wording::LogLine);
+                view.apply(&Record::new(0, RunEvent::Found { finding: cost.finding() }));
+            }
+            assert_eq!(Confirmation::for_plan(&view), expected, "{operation:?} {ids:?}");
+        }
+    }
 
     #[test]
     fn only_the_clusters_name_confirms_a_dangerous_change() {

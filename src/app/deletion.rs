@@ -21,7 +21,8 @@ pub(crate) fn describe(options: &Options) -> Result<Option<String>> {
     if !practice::is_practice_dir(&options.dir) {
         return Ok(None);
     }
-    let machines: Vec<_> = practice::status(options)?.into_iter().map(|own| own.name).collect();
+    let machines: Vec<_> =
+        practice::status(options)?.into_iter().map(|machine| machine.name).collect();
     let mut lines = vec![format!("This deletes {}, with:", options.dir.display())];
     if !machines.is_empty() {
         lines.push(format!("  the machines {}, and all their data", list(&machines)));

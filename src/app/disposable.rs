@@ -50,16 +50,16 @@ fn unvisited_machines(spec: &Spec) -> Vec<DisposableMachine> {
 }
 
 fn is_confirmed(spec: &Spec, record: &LabRecord) -> bool {
-    let is_listed = |route: Route| record.disposable.iter().any(|own| own.route == route);
+    let is_listed = |route: Route| record.disposable.iter().any(|known| known.route == route);
     spec.cluster.members.iter().all(|member| is_listed(route(spec, member)))
 }
 
 /// Remembers a machine's first host key. Another key ends the confirmation of all machines.
 fn admit(record: &mut LabRecord, route: &Route, host_key: &str) -> bool {
     // A member that has left the file is not listed, and runs none of the course's scripts.
-    let machine = record.disposable.iter_mut().find(|own| own.route == *route);
+    let machine = record.disposable.iter_mut().find(|known| known.route == *route);
     if machine
-        .is_some_and(|own| own.host_key.get_or_insert_with(|| host_key.to_owned()) != host_key)
+        .is_some_and(|known| known.host_key.get_or_insert_with(|| host_key.to_owned()) != host_key)
     {
         record.disposable.clear();
     }

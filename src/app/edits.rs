@@ -19,9 +19,8 @@ use super::{
     user_files::read_text,
 };
 use crate::{
-    base::{atomic_file, sanitize},
+    base::atomic_file,
     cluster::MemberName,
-    event::words::capitalize,
     logic::spec::Spec,
     runtime::engine::{RunConfig, Vault},
 };
@@ -53,8 +52,6 @@ pub enum EditJob {
 pub enum EditReport {
     Read(Box<ClusterFile>),
     Done,
-    /// The reason, as a sentence. No file has changed.
-    Failed(String),
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -94,10 +91,21 @@ impl PendingEdits {
         Self { file: file.to_owned(), edits: Arc::default() }
     }
 
-    pub(crate) fn run(&self, job: EditJob) -> EditReport {
-        self.try_run(job).unwrap_or_else(|error| {
-            EditReport::Failed(format!("{}.", capitalize(&sanitize::text(&error.to_string()))))
-        })
+    /// Changes no file: see [`Self::write`].
+    pub(crate) fn run(&self, job: EditJob) -> Result<EditReport> {
+        match job {
+            EditJob::Read => {
+                let (text, loaded) = self.read(&mut self.lock())?;
+                return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
+            }
+            EditJob::Renew { days } => {
+                self.renew(days).failed_to("renew the certificates")?;
+            }
+            EditJob::Write { before, after, new_member } => {
+                self.edit_text(before, after, new_member.as_ref())?;
+            }
+        }
+        Ok(EditReport::Done)
     }
 
     pub(crate) fn renew(&self, days: u32) -> Result<()> {
@@ -188,22 +196,6 @@ impl PendingEdits {
         Ok((text, loaded))
     }
 
-    fn try_run(&self, job: EditJob) -> Result<EditReport> {
-        match job {
-            EditJob::Read => {
-                let (text, loaded) = self.read(&mut self.lock())?;
-                return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
-            }
-            EditJob::Renew { days } => {
-                self.renew(days).failed_to("renew the certificates")?;
-            }
-            EditJob::Write { before, after, new_member } => {
-                self.edit_text(before, after, new_member.as_ref())?;
-            }
-        }
-        Ok(EditReport::Done)
-    }
-
     fn edit_text(
         &self,
         before: String,
@@ -291,8 +283,8 @@ mod tests {
         for pairs in [Pairs::Shared, Pairs::PerMember] {
             let (dir, file) = folder(pairs);
             let (pending, before) = (PendingEdits::new(&file), files(&dir));
-            assert_eq!(pending.run(job(&file, ADD)), EditReport::Done);
-            assert_eq!(pending.run(EditJob::Renew { days: 7 }), EditReport::Done);
+            assert_eq!(pending.run(job(&file, ADD)).unwrap(), EditReport::Done);
+            assert_eq!(pending.run(EditJob::Renew { days: 7 }).unwrap(), EditReport::Done);
             let planned = pending.open_vault(&pending.load().unwrap()).unwrap();
             assert_eq!(planned.node_files().len(), 6);
             assert!(files(&dir) == before, "{:?}", files(&dir).keys());
@@ -316,7 +308,7 @@ mod tests {
     fn edits_are_not_written_over_the_users_own_changes() {
         let (dir, file) = folder(Pairs::Shared);
         let pending = PendingEdits::new(&file);
-        assert_eq!(pending.run(job(&file, ADD)), EditReport::Done);
+        assert_eq!(pending.run(job(&file, ADD)).unwrap(), EditReport::Done);
         fs::write(&file, format!("{SAMPLE}# mine\n")).unwrap();
         let before = files(&dir);
         assert!(pending.write().unwrap_err().to_string().contains("was changed after"));
@@ -339,11 +331,8 @@ mod tests {
             (EditJob::Renew { days: 7 }, "ca-key.pem"),
             (job(&file, Edit::Release { version: "3.6.17", source: "." }), "etcd-v3.6.17"),
         ] {
-            let report = pending.run(job);
-            assert!(
-                matches!(&report, EditReport::Failed(why) if why.contains(cause)),
-                "{report:?}"
-            );
+            let error = pending.run(job).unwrap_err().to_string();
+            assert!(error.contains(cause), "{error}");
             pending.write().unwrap();
             assert!(files(&dir) == before, "{cause}");
         }

@@ -45,7 +45,7 @@ pub enum Source {
 
 /// The complete answers, ready to be saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answers {
+pub struct NewCluster {
     /// Certificates that will be saved next to the cluster file have bare file names as paths.
     pub cluster: Cluster,
     /// The etcd version and its source; a source folder is as typed.
@@ -142,7 +142,7 @@ impl LocalFiles {
     /// Writes the cluster file; `replace_existing` allows moving an existing one aside.
     pub(crate) fn save(
         &self,
-        answers: &Answers,
+        answers: &NewCluster,
         replace_existing: bool,
     ) -> Result<PathBuf, SaveError> {
         let imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
@@ -182,7 +182,7 @@ impl LocalFiles {
 /// Writes the cluster file and its certificates. Overwrites only `own_file`, and only while it is
 /// unedited and no cluster was set up from it.
 fn save(
-    answers: &Answers,
+    answers: &NewCluster,
     imported: Option<&Set>,
     replace_existing: bool,
     own_file: &mut Option<(PathBuf, String)>,
@@ -208,7 +208,9 @@ fn save(
     let spec = Spec { firewall, used_for, ..Spec::new(cluster, etcd) };
     let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
     let is_draft = |existing: &str| {
-        own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)
+        own_file
+            .as_ref()
+            .is_some_and(|(own_path, content)| *own_path == path && content == existing)
             && !cluster_lock::lock_path(&path).exists()
     };
     match read_text(&path) {
@@ -232,7 +234,7 @@ fn save(
 /// Writes the certificates next to the cluster file, unless they are used in place or already
 /// there.
 fn save_certificates(
-    answers: &Answers,
+    answers: &NewCluster,
     imported: Option<&Set>,
     folder: &Path,
 ) -> Result<(), SaveError> {
@@ -275,10 +277,10 @@ mod tests {
     use super::*;
     use crate::cluster::{EtcdVersion, etcd::Source as ReleaseSource, file::tests::lab, kubeadm};
 
-    fn answers(folder: &Path, token: &str) -> Answers {
+    fn answers(folder: &Path, token: &str) -> NewCluster {
         let cluster = Cluster { token: token.parse().unwrap(), ..lab() };
         let source = Source::InPlace(cluster.tls.clone());
-        Answers {
+        NewCluster {
             cluster,
             etcd: Etcd::default(),
             used_for: None,
@@ -293,7 +295,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let source = ReleaseSource::Folder(dir.path().to_owned());
         let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
-        let answers = Answers { etcd, ..answers(&dir.path().join("new"), "one") };
+        let answers = NewCluster { etcd, ..answers(&dir.path().join("new"), "one") };
         let message = "The folder under \"Release from\" has no etcd-v3.6.17-linux-amd64.tar.gz.";
         let refused = save(&answers, None, false, &mut None);
         assert_eq!(refused, Err(SaveError::Other(message.to_owned())));
@@ -304,8 +306,8 @@ mod tests {
 
     #[test]
     fn the_wizard_updates_its_own_file_until_it_is_edited_or_used() {
-        let (dir, mut own) = (tempfile::tempdir().unwrap(), None);
-        let mut save = |token| save(&answers(dir.path(), token), None, false, &mut own);
+        let (dir, mut own_file) = (tempfile::tempdir().unwrap(), None);
+        let mut save = |token| save(&answers(dir.path(), token), None, false, &mut own_file);
         save("first").unwrap();
         let path = save("second").unwrap();
         let saved = fs::read_to_string(&path).unwrap();

@@ -66,7 +66,7 @@ fn earlier_reports(dir: &Path) -> impl Iterator<Item = String> {
     let mut reports: Vec<_> = entries
         .filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX))
         .filter(|entry| entry.path().extension().is_some_and(|end| end == "md"))
-        .map(|entry| (entry.metadata().and_then(|own| own.modified()).ok(), entry.path()))
+        .map(|entry| (entry.metadata().and_then(|metadata| metadata.modified()).ok(), entry.path()))
         .collect();
     reports.sort_by_key(|report| Reverse(report.clone()));
     reports.into_iter().filter_map(|(_, path)| submissions::read(&path).ok())

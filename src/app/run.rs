@@ -4,6 +4,7 @@
 //! stop. The screen, the plain lines and the course test only show its records and send answers.
 
 mod claim;
+mod first_ca;
 mod start_gate;
 
 use std::{
@@ -16,7 +17,7 @@ use std::{
 };
 
 pub(crate) use self::claim::Claim;
-use self::start_gate::StartGate;
+use self::{first_ca::FirstCa, start_gate::StartGate};
 use super::{
     Error, FailedTo, Result, cluster_file::LoadedCluster, confirmation::Confirmation,
     edits::PendingEdits,
@@ -80,9 +81,9 @@ impl Run {
     ) -> Result<(Self, Receiver<Record>)> {
         let is_approved = config.approved;
         // A cluster's first CA is written only once the nodes have shown that they have none.
-        if config.request.operation.kind() == OperationKind::EnableTls && !edits.is_empty() {
-            config.approved = false;
-        }
+        let enables_tls = config.request.operation.kind() == OperationKind::EnableTls;
+        let first_ca = (enables_tls && !edits.is_empty()).then(|| FirstCa::new(edits.clone()));
+        config.approved &= first_ca.is_none();
         let failure = if config.approved { edits.write().err() } else { None };
         config.approved &= failure.is_none();
         let has_started = config.approved;
@@ -97,12 +98,12 @@ impl Run {
         let (sender, records) = channel();
         let recorder = thread::Builder::new()
             .name("log".to_owned())
-            .spawn(move || record(engine, claim, &sender))?;
+            .spawn(move || record(engine, claim, first_ca, &sender))?;
         let run = Self { commands, gate, is_approved, waits_at_plan, write_failures, recorder };
         Ok((run, records))
     }
 
-    /// For a thread that sends commands, such as the screen's. Sending fails once the run has ended.
+    /// For a thread that sends commands, such as the screen's. A run that has ended ignores them.
     pub(crate) fn commands(&self) -> Sender<RunCommand> {
         self.commands.clone()
     }
@@ -143,6 +144,7 @@ impl Run {
 fn record(
     engine: engine::Run,
     claim: Option<Claim>,
+    mut first_ca: Option<FirstCa>,
     front_end: &Sender<Record>,
 ) -> Result<(Ended, Option<RunLog>)> {
     let (mut lock, mut log) = claim.map(|claim| (claim.lock, claim.log)).unzip();
@@ -156,6 +158,9 @@ fn record(
             logged = Err(error).failed_to(format!("write {}", log.path().display()));
             // The send fails if the run has already ended.
             let _ = engine.commands.send(RunCommand::Stop { at_once: false });
+        }
+        if let Some(first_ca) = &mut first_ca {
+            first_ca.observe(&record.event);
         }
         match record.event {
             // The run cannot continue, but the screen may stay open for hours.

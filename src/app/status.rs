@@ -15,7 +15,7 @@ use crate::{
     cluster::{Identity, Member},
     logic::{
         connect::Client,
-        findings::{Diagnosis, Tag, found},
+        findings::{Diagnosis, FindingId, Key, Tag, found, values},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         steps::backup::status::BackupStatus,
@@ -30,8 +30,6 @@ use crate::{
 
 /// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
 const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
-
-const EXAM_IN_PROGRESS: &str = "exam-in-progress";
 
 /// How much to find out. Each level after the first may log in to nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,7 +61,7 @@ pub(crate) struct StatusReport {
 impl StatusReport {
     /// Whether the members are stopped for an exam.
     pub(crate) fn is_in_exam(&self) -> bool {
-        self.warnings.iter().any(|warning| warning.id() == EXAM_IN_PROGRESS)
+        self.warnings.iter().any(|warning| warning.id() == FindingId::ExamInProgress)
     }
 
     pub(crate) fn exit(&self) -> Exit {
@@ -161,7 +159,8 @@ fn query_members(
     ssh: &Arc<SshConnector>,
     depth: Depth,
 ) -> Result<(Status, Vec<String>, Vec<Diagnosis>)> {
-    let (with_causes, vault) = (depth == Depth::Causes, open_vault(loaded)?);
+    let with_causes = depth == Depth::Causes;
+    let vault = open_vault(loaded)?;
     let can_log_in = switched_off(loaded).is_empty();
     let reader_with = |ssh: Arc<dyn Connector>| {
         Arc::new(status_reader(loaded, Arc::clone(&vault), can_log_in.then_some(ssh)))
@@ -185,9 +184,10 @@ fn query_members(
         Ok(report) => report.cluster != known,
         Err(_) => was_plain || loaded.practice || with_causes && is_refused(member),
     };
-    let (name, is_healthy) = (&loaded.cluster.name, status.health() == Health::Healthy);
+    let name = &loaded.cluster.name;
+    let is_healthy = status.health() == Health::Healthy;
     let recorded = diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_be_replaced);
-    let exam = recorded.is_in_exam.then(|| found(EXAM_IN_PROGRESS, None, &[]));
+    let exam = recorded.is_in_exam.then(|| found(Key::EXAM_IN_PROGRESS, None, values!()));
     if let Some(cause) = exam.or_else(|| tls_move_finding(name, recorded, was_plain)) {
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);

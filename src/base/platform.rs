@@ -1,6 +1,6 @@
 //! Everything that differs between Linux and macOS, on the computer that runs quorate.
 //!
-//! The rest of quorate uses only POSIX, which `tests/docs.rs` checks. [`Posix`] is what macOS
+//! The rest of quorate uses only POSIX, which `tests/architecture.rs` checks. [`Posix`] is what macOS
 //! gets. It is compiled and tested on Linux too.
 //!
 //! No socket needs `MSG_NOSIGNAL` or `SO_NOSIGPIPE`, because Rust's runtime ignores `SIGPIPE`.
@@ -36,7 +36,6 @@ pub const CURRENT: &dyn Platform = &linux::Linux;
 #[cfg(not(target_os = "linux"))]
 pub const CURRENT: &dyn Platform = &Posix;
 
-#[expect(clippy::missing_errors_doc, reason = "each method fails as its system call does")]
 pub trait Platform {
     /// The operating system and its version, for bug reports.
     fn description(&self) -> String;
@@ -69,7 +68,6 @@ pub enum Wakeup {
 }
 
 /// The system calls that only practice machines need.
-#[expect(clippy::missing_errors_doc, reason = "each method fails as its system call does")]
 pub trait Containers {
     /// Returns a pidfd, which becomes readable when the process exits.
     fn open_process(&self, pid: Pid) -> io::Result<OwnedFd>;

@@ -21,8 +21,9 @@ struct CliError {
 pub fn exit_code_for(error: &Report) -> Exit {
     let exit = |error: &(dyn std::error::Error + 'static)| {
         let is_usage = error.downcast_ref().is_some_and(practice::Error::is_usage);
-        let own = error.downcast_ref::<CliError>().map(|error| error.exit);
-        own.or_else(|| error.downcast_ref().map(app::Error::exit))
+        let of_cli = error.downcast_ref::<CliError>().map(|error| error.exit);
+        of_cli
+            .or_else(|| error.downcast_ref().map(app::Error::exit))
             .or(is_usage.then_some(Exit::Usage))
     };
     error.chain().find_map(exit).unwrap_or(Exit::Incomplete)

@@ -102,11 +102,11 @@ pub(crate) fn run_engine<W: Write>(
     // On an error, stop the run between two changes, and report the error once it has ended.
     let mut first_error: Result<()> = Ok(());
     for record in records {
-        let reported = reporter.report(&record).wrap_err("failed to write to standard output");
+        let printed = reporter.report(&record).wrap_err("failed to write to standard output");
         if first_error.is_err() {
             continue;
         }
-        first_error = reported;
+        first_error = printed;
         if first_error.is_ok() && run.waits_after(&record) {
             first_error = answer_plan(global, &loaded.cluster.name, &run, reporter.state());
         }

@@ -8,8 +8,9 @@ use crate::{
     event::{Ended, Intent, RunEvent},
     logic::{
         findings::{
+            Key,
             catalog::tests::{REWORD_VARIABLE, every_diagnosis},
-            found,
+            found, values,
         },
         record::Record,
     },
@@ -151,7 +152,8 @@ fn subprocess_decide_and_replay() {
         writeln!(results, "{frame:?}\n{}", transcript::markdown(&log, &[])).unwrap();
     }
     fs::write(folder.join("results"), results).unwrap();
-    fs::write(folder.join("sample"), found("no-read", Some(&node), &[]).finding().says).unwrap();
+    fs::write(folder.join("sample"), found(Key::NO_READ, Some(&node), values!()).finding().says)
+        .unwrap();
 }
 
 #[test]

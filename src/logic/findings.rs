@@ -9,14 +9,18 @@
 //! - `[finding.report]` optionally overrides `says`, `cause` or `remedy` for [`found`], usually to
 //!   add details that only the caller knows.
 //! - `[finding.variants.NAME]` overrides them again for a special case, selected as `ID/NAME`.
-//! - `tags` and `fixes` are all that the program's decisions read, so any sentence can be reworded.
+//!   With `combines = true`, it applies on top of another variant: `path/inbound/refused`.
+//! - The program's decisions read keys, values, `tags` and `fixes`, so any sentence can be reworded.
 //!   `{fix}` is the first fix's command. A variant can override `fixes`.
 //! - `short` is the headline for a row that already names the node.
+//!
+//! Code names an entry by its [`Key`] or [`FindingId`], which the compiler checks.
 
 pub mod catalog;
 pub mod diagnosis;
 mod fix;
 pub mod journal;
+mod key;
 mod pattern;
 
 pub use self::{
@@ -24,4 +28,6 @@ pub use self::{
     diagnosis::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, Wording, found},
     fix::Fix,
     journal::{journal, scan_terminal},
+    key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},
 };
+pub use crate::finding_values as values;

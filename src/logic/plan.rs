@@ -1,6 +1,6 @@
 //! Decides what has to change so that the cluster matches its file, or why nothing can.
 //!
-//! Pure, so that `tests/simulation.rs` can run it on random histories.
+//! Pure, so that `tests/simulation/` can run it on random histories.
 
 mod ca_rotation;
 mod change;

@@ -210,11 +210,14 @@ impl From<Status> for Entry {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{event::Stamped, logic::findings::found};
+    use crate::{
+        event::Stamped,
+        logic::findings::{Key, found, values},
+    };
 
     #[test]
     fn a_reader_of_the_public_events_ignores_the_detail() {
-        let record = Record::new(7, found("older-file", None, &[("name", &"prod")]));
+        let record = Record::new(7, found(Key::OLDER_FILE, None, values!(name = "prod")));
         let line = serde_json::to_string(&record).unwrap();
         assert_eq!(serde_json::from_str::<Record>(&line).unwrap(), record);
         let stamped: Stamped = serde_json::from_str(&line).unwrap();

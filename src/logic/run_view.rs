@@ -37,7 +37,7 @@ use crate::{
         TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     logic::{
-        findings::{Diagnosis, Fix, Tag, has_tag},
+        findings::{Diagnosis, FindingId, Fix, Tag, has_tag},
         record::{
             Detail, Record, exercise::ExerciseEvent, shell::ShellPurpose, syllabus::Syllabus,
             wizard::WizardAnswers,
@@ -179,7 +179,7 @@ impl RunView {
                 if !self.changes.is_empty() {
                     self.state
                         .findings
-                        .retain(|f| f.id != "not-a-member" || f.severity == Severity::Stop);
+                        .retain(|f| f.id != FindingId::NotAMember || f.severity == Severity::Stop);
                 }
             }
             RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
@@ -373,9 +373,11 @@ impl RunView {
 
     /// Whether `up` would help. After a run of `up` itself, another would end the same.
     pub fn repair(&self) -> Repair {
-        let cleans_apt_cache = self.findings.iter().any(|finding| finding.id == "apt-cache-full");
+        let cleans_apt_cache =
+            self.findings.iter().any(|finding| finding.id == FindingId::AptCacheFull);
         let helps = |cause: &Diagnosis| {
-            cause.fixes().contains(&Fix::Up) || cause.id() == "data-disk-full" && cleans_apt_cache
+            cause.fixes().contains(&Fix::Up)
+                || cause.id() == FindingId::DataDiskFull && cleans_apt_cache
         };
         let mut outcomes = self.nodes.iter().flat_map(|node| &node.ended);
         let differs = outcomes.any(|(_, outcome, _)| *outcome == StepOutcome::Differs);
@@ -398,7 +400,7 @@ impl RunView {
 
     /// The state of an existing cluster after a run that did not finish.
     pub fn final_state(&self) -> Option<&Finding> {
-        self.findings.iter().rfind(|finding| finding.id == "unfinished")
+        self.findings.iter().rfind(|finding| finding.id == FindingId::Unfinished)
     }
 
     /// The steps that have changed something, each with the number of nodes that completed it.

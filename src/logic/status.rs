@@ -452,7 +452,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::{
         cluster::{ClusterId, EtcdVersion},
-        logic::findings::found,
+        logic::findings::{Key, found, values},
     };
 
     pub(crate) fn no_answer(kind: NoAnswerKind) -> Result<bool, NoAnswer> {
@@ -636,7 +636,11 @@ pub(crate) mod tests {
     #[test]
     fn a_member_on_a_slow_machine_is_not_called_cut_off() {
         let mut status = status(&[Ok(true), Ok(true), Ok(false)]);
-        status.add_slow_machines(&[found("disk-stalls", Some(&"n3".parse().unwrap()), &[])]);
+        status.add_slow_machines(&[found(
+            Key::DISK_STALLS,
+            Some(&"n3".parse().unwrap()),
+            values!(),
+        )]);
         assert!(status.headline().starts_with("n3 is too slow."), "{}", status.headline());
     }
 

@@ -38,7 +38,7 @@ pub use self::{
     context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
     dialog::{Choice, Dialog, DialogKind, PendingPrompt},
     input::key_hints::{KeyHint, key_hints},
-    job::{Artifact, Job, JobProgress, JobResult, LoginRequest},
+    job::{Artifact, Job, JobError, JobProgress, JobResult, LoginRequest},
     menu_item::MenuItem,
     model::Model,
     msg::{Effect, Exit, Msg, ReplaySource},

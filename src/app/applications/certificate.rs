@@ -71,7 +71,12 @@ pub(super) fn get(
         Error::Application(ApplicationError::NotServed { failures, .. }) => {
             // In TLS 1.3, a member's reset can overtake its alert, and then no reason arrives.
             let is_refusal = |error: &_| {
-                matches!(error, RequestError::Certificate { .. } | RequestError::Unusable(_))
+                matches!(
+                    error,
+                    RequestError::Certificate { .. }
+                        | RequestError::Http { .. }
+                        | RequestError::Unusable(_)
+                )
             };
             (needs_new_ca || is_moving) && failures.iter().any(|(_, error)| is_refusal(error))
         }

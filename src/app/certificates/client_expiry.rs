@@ -6,7 +6,7 @@ use crate::{
     app::cluster_file::LoadedCluster,
     logic::{
         connect::Expiry,
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         script::quote,
     },
     pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON, root_user},
@@ -59,7 +59,11 @@ pub(crate) fn warnings(
     let certificates = match list(loaded) {
         Ok(certificates) => certificates,
         Err(error) => {
-            return vec![found("client-certificate-expiring/unknown", None, &[("reason", &error)])];
+            return vec![found(
+                Key::CLIENT_CERTIFICATE_EXPIRING_UNKNOWN,
+                None,
+                values!(reason = error),
+            )];
         }
     };
     let argument = loaded.argument();
@@ -67,17 +71,18 @@ pub(crate) fn warnings(
     let warning = |ClientCertificate { label, end_unix, renewed_by }| {
         let expiry = Some(Expiry { end_unix, now_unix }).filter(|expiry| expiry.is_within(SOON))?;
         let (key, command) = match renewed_by {
-            RenewedBy::Connect(command) => ("client-certificate-expiring", command),
+            RenewedBy::Connect(command) => (Key::CLIENT_CERTIFICATE_EXPIRING, command),
             _ if members_are_due => return None,
-            RenewedBy::Renew => {
-                ("client-certificate-expiring/beside-ca", format!("quorate certs renew {cluster}"))
-            }
+            RenewedBy::Renew => (
+                Key::CLIENT_CERTIFICATE_EXPIRING_BESIDE_CA,
+                format!("quorate certs renew {cluster}"),
+            ),
             RenewedBy::IssueRootUser => (
-                "client-certificate-expiring/beside-ca",
+                Key::CLIENT_CERTIFICATE_EXPIRING_BESIDE_CA,
                 format!("quorate certs issue {cluster} --root-user && quorate up {cluster}"),
             ),
         };
-        Some(found(key, None, &[("client", &label), ("expiry", &expiry), ("command", &command)]))
+        Some(found(key, None, values!(client = label, expiry = expiry, command = command)))
     };
     certificates.into_iter().filter_map(warning).collect()
 }

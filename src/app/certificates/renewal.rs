@@ -141,7 +141,7 @@ pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<R
     if lacking.is_empty() {
         return None;
     }
-    reissue(loaded, default_days(loaded), |path| lacking.iter().any(|own| own == path)).ok()
+    reissue(loaded, default_days(loaded), |path| lacking.iter().any(|file| file == path)).ok()
 }
 
 fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {

@@ -107,28 +107,43 @@ fn read_folder(
                 None => return Err(location.error("not found; add it, or remove its folder")),
             }
         }
-        files.push((file, read_file(root, &path).map_err(|problem| location.error(problem))?));
+        let text = read_file(root, &path).map_err(|problem| location.error(problem.to_string()))?;
+        files.push((file, text));
     }
     Ok(files)
 }
 
-fn read_file(root: &Path, path: &Path) -> Result<String, String> {
-    let unreadable = |error: io::Error| format!("cannot be read: {error}");
-    let target = fs::canonicalize(path).map_err(unreadable)?;
+/// Why a course's file cannot be used.
+#[derive(Debug, thiserror::Error)]
+enum FileError {
+    #[error("cannot be read: {0}")]
+    Unreadable(#[from] io::Error),
+    #[error("a link leads out of the course's folder; replace it with a copy")]
+    LinkLeadsOut,
+    #[error("this is not a regular file; replace it with one")]
+    NotRegular,
+    #[error("the file is too large; the limit is {} KiB", MAX_FILE_BYTES / 1024)]
+    TooLarge,
+    #[error("this is a word processor's document; save it as plain text")]
+    NotPlainText,
+}
+
+fn read_file(root: &Path, path: &Path) -> Result<String, FileError> {
+    let target = fs::canonicalize(path)?;
     // A link could send a private file of the student's to the machines, and into the report.
     if !target.starts_with(root) {
-        return Err("a link leads out of the course's folder; replace it with a copy".to_owned());
+        return Err(FileError::LinkLeadsOut);
     }
     if !target.is_file() {
-        return Err("this is not a regular file; replace it with one".to_owned());
+        return Err(FileError::NotRegular);
     }
-    let (file, mut bytes) = (File::open(target).map_err(unreadable)?, Vec::new());
-    let size = file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes).map_err(unreadable)?;
+    let mut bytes = Vec::new();
+    let size = File::open(target)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)?;
     if size as u64 > MAX_FILE_BYTES {
-        return Err(format!("the file is too large; the limit is {} KiB", MAX_FILE_BYTES / 1024));
+        return Err(FileError::TooLarge);
     }
     if bytes.starts_with(b"{\\rtf") || bytes.starts_with(b"PK\x03\x04") {
-        return Err("this is a word processor's document; save it as plain text".to_owned());
+        return Err(FileError::NotPlainText);
     }
     Ok(sanitize::decode(&bytes))
 }

@@ -36,8 +36,10 @@ impl PracticeMachines {
         if cluster.members.len() < exam.members {
             return Err(ExerciseError::TooFewMachines(exam.members));
         }
-        let scripts =
-            cluster.members.iter().map(|own| Ok((own, self.announce_setup(own, attempt)?)));
+        let scripts = cluster
+            .members
+            .iter()
+            .map(|member| Ok((member, self.announce_setup(member, attempt)?)));
         let scripts = scripts.collect::<Result<Vec<_>, ExerciseError>>()?;
         let result = self.run_on_all(scripts).and_then(|mut outputs| {
             outputs.truncate(exam.members);
@@ -86,7 +88,9 @@ impl PracticeMachines {
                     (None, false) => {}
                 }
             }
-            if let Some(failure) = failures.into_iter().min_by_key(|own| own.finding.is_none()) {
+            if let Some(failure) =
+                failures.into_iter().min_by_key(|failure| failure.finding.is_none())
+            {
                 return Ok(failure);
             }
         }

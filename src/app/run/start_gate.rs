@@ -10,7 +10,7 @@ use std::{
 use crate::{
     app::{Error, edits::PendingEdits, launch::LaunchError},
     base::sanitize,
-    logic::findings::found,
+    logic::findings::{Key, found, values},
     runtime::engine::RunCommand,
 };
 
@@ -58,9 +58,9 @@ impl StartGate {
     pub(super) fn refuse(&self, error: Error) {
         let problem = if let Error::Launch(LaunchError::Renewal(cause)) = &error {
             let reason = sanitize::text(&cause.to_string());
-            found("edit-not-saved/certificates", None, &[("reason", &reason)])
+            found(Key::EDIT_NOT_SAVED_CERTIFICATES, None, values!(reason = reason))
         } else {
-            found("edit-not-saved", None, &[("reason", &sanitize::text(&error.to_string()))])
+            found(Key::EDIT_NOT_SAVED, None, values!(reason = sanitize::text(&error.to_string())))
         };
         // A send fails once the run has ended.
         let _ = self.failures.send(error);

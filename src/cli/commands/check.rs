@@ -16,6 +16,7 @@ use crate::{
         plain_run::{load_cluster, plain_connector, run_engine},
     },
     event::{Ended, Intent},
+    logic::findings::FindingId,
     ui::plain::Reporter,
 };
 
@@ -45,7 +46,9 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
             writeln!(io::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
         }
         // The run itself has reported failed and overdue backups.
-        for damage in backups.warnings.iter().filter(|warning| warning.id() == "backup-damaged") {
+        for damage in
+            backups.warnings.iter().filter(|warning| warning.id() == FindingId::BackupDamaged)
+        {
             writeln!(io::stderr(), "! {}", damage.finding().says)?;
             if exit == Exit::Success {
                 exit = Exit::NeedsAttention;

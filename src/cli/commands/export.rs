@@ -293,8 +293,9 @@ impl Recording {
 
     fn anonymize(&mut self) -> Result<()> {
         // The wizard's pages are left out, so their chapters would show nothing.
-        let is_page = |own: &Chapter| WizardPage::ALL.iter().any(|page| page.key() == own.key);
-        let pages = spans(self.log.chapters()).take_while(|(own, _)| is_page(own));
+        let is_page =
+            |chapter: &Chapter| WizardPage::ALL.iter().any(|page| page.key() == chapter.key);
+        let pages = spans(self.log.chapters()).take_while(|(chapter, _)| is_page(chapter));
         let wizard_end = pages.last().map(|(_, span)| span.end);
         let others = spans(&self.chapters).filter(|(_, span)| Some(span.end) > wizard_end);
         self.chapters = others.map(|(chapter, _)| chapter.clone()).collect();

@@ -1,10 +1,10 @@
 //! Whether a connected application's files still fit the cluster file.
 
-use std::{collections::BTreeSet, fmt::Display, net::SocketAddr};
+use std::{collections::BTreeSet, net::SocketAddr};
 
 use super::{Client, Connection};
 use crate::logic::{
-    findings::{Diagnosis, found},
+    findings::{Diagnosis, FindingId, Has, Key, Values, found, placeholder, values},
     script::quote,
 };
 
@@ -116,53 +116,65 @@ impl ClientStatus {
 
     /// The problem with its remedy. `has_file_cas` is as in [`Self::label`].
     pub fn finding(&self, has_file_cas: bool) -> Option<Diagnosis> {
-        Some(self.diagnosis(match self.problem? {
-            _ if has_file_cas && self.needs_new_ca() => "application-locked-out",
+        let key = match self.problem? {
+            _ if has_file_cas && self.needs_new_ca() => Key::APPLICATION_LOCKED_OUT,
             Problem::DistrustsMembers | Problem::ForeignCertificate => {
-                "application-locked-out/later"
+                Key::APPLICATION_LOCKED_OUT_LATER
             }
-            Problem::Moving if has_file_cas => "application-out-of-date/certificate",
-            Problem::Moving => "application-out-of-date/ca-pending",
-            Problem::OldHosts if self.knows_no_member => "application-out-of-date/all-hosts",
-            Problem::OldHosts => "application-out-of-date",
-        }))
+            Problem::Moving if has_file_cas => Key::APPLICATION_OUT_OF_DATE_CERTIFICATE,
+            Problem::Moving => Key::APPLICATION_OUT_OF_DATE_CA_PENDING,
+            Problem::OldHosts if self.knows_no_member => Key::APPLICATION_OUT_OF_DATE_ALL_HOSTS,
+            Problem::OldHosts => Key::APPLICATION_OUT_OF_DATE,
+        };
+        Some(found(key, None, self.finding_values()))
     }
 
     /// The finding for a client that is affected by a plan that changes the members' CAs or
     /// addresses.
     pub fn cost(&self, changes_cas: bool, changes_hosts: bool) -> Option<Diagnosis> {
-        match self.problem? {
-            _ if changes_cas && self.needs_new_ca() => Some(self.diagnosis("closes-way-in")),
+        let key = match self.problem? {
+            _ if changes_cas && self.needs_new_ca() => Key::CLOSES_WAY_IN,
             _ if changes_hosts && self.knows_no_member => {
-                Some(self.diagnosis(if self.can_move_in_stages {
-                    "closes-way-in/all-hosts"
+                if self.can_move_in_stages {
+                    Key::CLOSES_WAY_IN_ALL_HOSTS
                 } else {
-                    "closes-way-in/only-host"
-                }))
+                    Key::CLOSES_WAY_IN_ONLY_HOST
+                }
             }
-            Problem::OldHosts if changes_hosts => Some(self.diagnosis("closes-way-in/hosts")),
-            _ => None,
-        }
+            Problem::OldHosts if changes_hosts => Key::CLOSES_WAY_IN_HOSTS,
+            _ => return None,
+        };
+        Some(found(key, None, self.finding_values()))
     }
 
     /// Whether `diagnosis` is one of [`Self::finding`] or [`Self::cost`].
     pub fn is_client_finding(diagnosis: &Diagnosis) -> bool {
-        matches!(
-            diagnosis.id(),
-            "application-locked-out" | "application-out-of-date" | "closes-way-in"
-        )
+        let ids = [
+            FindingId::ApplicationLockedOut,
+            FindingId::ApplicationOutOfDate,
+            FindingId::ClosesWayIn,
+        ];
+        ids.into_iter().any(|id| diagnosis.id() == id)
     }
 
-    fn diagnosis(&self, key: &str) -> Diagnosis {
-        let values: [(_, &dyn Display); 6] = [
-            ("client", &self.client),
-            ("command", &self.command()),
-            ("reload", &self.client.reload_step()),
-            ("learn", &self.client.learn_hosts_step()),
-            ("restart", &self.client.restart_step()),
-            ("name", &quote(&self.cluster)),
-        ];
-        found(key, None, &values)
+    fn finding_values(
+        &self,
+    ) -> Values<
+        impl Has<placeholder::client>
+        + Has<placeholder::command>
+        + Has<placeholder::reload>
+        + Has<placeholder::learn>
+        + Has<placeholder::restart>
+        + Has<placeholder::name>,
+    > {
+        values!(
+            client = self.client,
+            command = self.command(),
+            reload = self.client.reload_step(),
+            learn = self.client.learn_hosts_step(),
+            restart = self.client.restart_step(),
+            name = quote(&self.cluster)
+        )
     }
 }
 

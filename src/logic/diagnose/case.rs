@@ -20,7 +20,7 @@ use crate::{
     cluster::{Cluster, MemberName},
     event::{Step, TaskOutcome, state::NodeState, words::list},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, FindingId, Key, Variant, found, values},
         plan::{ChangeKind, Plan},
         run_view::RunView,
         script::task_name,
@@ -99,7 +99,7 @@ impl<'a> Case<'a> {
             }
         }
         let (network, others): (Vec<_>, Vec<_>) =
-            verdict.into_iter().partition(|f| f.id() == "path");
+            verdict.into_iter().partition(|f| f.id() == FindingId::Path);
         causes.extend(members);
         for finding in self.explain_network(network) {
             // The same configuration difference can both keep a member from joining and break its
@@ -121,24 +121,27 @@ impl<'a> Case<'a> {
     fn without_consequences(self, mut found: Vec<Diagnosis>, has_cause: bool) -> Vec<Diagnosis> {
         let earlier = self.state.diagnoses();
         let all = || earlier.iter().chain(&found);
-        let nodes_with = |ids: &[&str]| -> Vec<_> {
-            all().filter(|f| ids.contains(&f.id())).map(|f| f.node.clone()).collect()
+        let nodes_with = |ids: &[FindingId]| -> Vec<_> {
+            let matching = all().filter(|f| ids.iter().any(|id| f.id() == *id));
+            matching.map(|f| f.node.clone()).collect()
         };
-        let refused = nodes_with(&["foreign-etcd"]);
-        let foreign = nodes_with(&["foreign-etcd", "other-cluster"]);
+        let refused = nodes_with(&[FindingId::ForeignEtcd]);
+        let foreign = nodes_with(&[FindingId::ForeignEtcd, FindingId::OtherCluster]);
         let misaddressed = nodes_with(&network::WRONG_ADDRESS_IDS);
         let explains_election = has_cause || !foreign.is_empty();
-        let lacks_quorum = !nodes_with(&["no-read"]).is_empty();
-        found.retain(|finding| match finding.id() {
-            "no-answer" => finding.node.as_ref().is_none_or(|node| self.failure(node).is_none()),
-            "no-read" => !has_cause && !misaddressed.contains(&finding.node),
-            "no-leader" => !explains_election && !lacks_quorum,
-            "other-cluster" => !refused.contains(&finding.node),
-            "other-members" => !foreign.contains(&finding.node),
+        let lacks_quorum = !nodes_with(&[FindingId::NoRead]).is_empty();
+        found.retain(|finding| match FindingId::parse(finding.id()) {
+            Some(FindingId::NoAnswer) => {
+                finding.node.as_ref().is_none_or(|node| self.failure(node).is_none())
+            }
+            Some(FindingId::NoRead) => !has_cause && !misaddressed.contains(&finding.node),
+            Some(FindingId::NoLeader) => !explains_election && !lacks_quorum,
+            Some(FindingId::OtherCluster) => !refused.contains(&finding.node),
+            Some(FindingId::OtherMembers) => !foreign.contains(&finding.node),
             _ => true,
         });
         let add_evidence = |finding: Diagnosis| match finding.node.clone() {
-            Some(node) if matches!(finding.id(), "no-read" | "restart-loop") => {
+            Some(node) if finding.is(Key::NO_READ) || finding.is(Key::RESTART_LOOP) => {
                 let mut finding = self.lead_with_difference(&node, finding);
                 let line = self.evidence.get(&node).and_then(|evidence| match evidence.state() {
                     UnitState::Failed => evidence.decisive_line(),
@@ -166,13 +169,13 @@ impl<'a> Case<'a> {
         let names: Vec<_> =
             names.filter(|name| self.failure(name) == Some(&FailedRequest::OtherAddress)).collect();
         let first = *names.first()?;
-        let key = if self.plans_change(first) {
-            "no-answer/other-address/repairable"
-        } else {
-            "no-answer/other-address"
-        };
         let node = (names.len() == 1).then_some(first);
-        Some(found(key, node, &[("nodes", &list(&names))]))
+        let finding = found(Key::NO_ANSWER_OTHER_ADDRESS, node, values!(nodes = list(&names)));
+        Some(if self.plans_change(first) {
+            finding.with_variant(Variant::NO_ANSWER_REPAIRABLE, values!())
+        } else {
+            finding
+        })
     }
 
     /// Quotes the error of a failed task that has no finding yet.
@@ -191,7 +194,7 @@ impl<'a> Case<'a> {
         let lines: Vec<_> = tail.iter().filter(|line| !line.trim().is_empty()).collect();
         let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
         let finding =
-            found("task-failed", Some(&node.plan.name), &[("task", &title), ("error", &error)]);
+            found(Key::TASK_FAILED, Some(&node.plan.name), values!(task = title, error = error));
         Some(Diagnosis { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
     }
 

@@ -3,14 +3,12 @@
 //! This module is pure. Its input is the output of the tasks' probes and of one extra read-only
 //! script.
 
-use std::fmt::Display;
-
 use super::LAST_START_LOG;
 use crate::{
     cluster::{Cluster, Member},
     event::{Severity, Step},
     logic::{
-        findings::{self, Diagnosis, Wording},
+        findings::{self, Diagnosis, FindingId, Key, Values, Wording, values},
         script::Script,
         steps::configure::env_file,
     },
@@ -40,7 +38,7 @@ pub fn find(
     found.extend(known.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
     // Once a learner is up, quorate's status polls reach its peer port and are refused, which etcd
     // logs as a certificate mismatch. So that counts only while the member is still starting.
-    found.retain(|f| waiting_finding.is_some() || f.id() != "san-dns-mismatch");
+    found.retain(|f| waiting_finding.is_some() || f.id() != FindingId::SanDnsMismatch);
     found.extend(waiting_finding);
     let mut seen = Vec::new();
     found.retain(|f| {
@@ -53,13 +51,13 @@ pub fn find(
 
 fn check_waiting(member: &Member, line: &str) -> Option<Diagnosis> {
     let seconds = line.strip_prefix("starts since ")?;
-    Some(finding("start-waits", member, &[("duration", &seconds)], line))
+    Some(finding(Key::START_WAITS, member, values!(duration = seconds), line))
 }
 
 /// Detects an etcd that started before its settings were written, as happens with Debian's package.
 fn check_stale_settings(member: &Member, probes: &[String]) -> Option<Diagnosis> {
     let line = probes.iter().find(|line| line.starts_with("runs with: "))?;
-    Some(finding("runs-with-older-settings", member, &[], line))
+    Some(finding(Key::RUNS_WITH_OLDER_SETTINGS, member, values!(), line))
 }
 
 /// Mistakes in the settings that etcd would report unclearly, or only once it starts.
@@ -74,21 +72,17 @@ fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<
         let Some((_, expected)) = expected.iter().find(|(known, _)| *known == key) else {
             continue;
         };
-        let (id, actual) = if let Some(placeholder) = unfilled_placeholder(value) {
-            ("template-not-filled", placeholder)
+        let (finding_key, actual) = if let Some(placeholder) = unfilled_placeholder(value) {
+            (Key::TEMPLATE_NOT_FILLED, placeholder)
         } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
-            ("peer-url-without-port", url)
+            (Key::PEER_URL_WITHOUT_PORT, url)
         } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
-            ("http-and-https", url)
+            (Key::HTTP_AND_HTTPS, url)
         } else {
             continue;
         };
-        let mut mistake = finding(
-            id,
-            member,
-            &[("key", &key), ("actual", &actual), ("expected", expected)],
-            line,
-        );
+        let values = values!(key = key, actual = actual, expected = expected);
+        let mut mistake = finding(finding_key, member, values, line);
         mistake.wording = Wording::Correction;
         found.push(mistake);
     }
@@ -124,9 +118,9 @@ fn has_port(url: &str) -> bool {
     port.is_some_and(|port| !port.is_empty() && port.chars().all(|c| c.is_ascii_digit()))
 }
 
-fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Diagnosis {
+fn finding<V>(key: Key<V>, member: &Member, values: Values<V>, line: &str) -> Diagnosis {
     let evidence = vec![line.chars().take(300).collect()];
-    Diagnosis { evidence, ..findings::found(id, Some(&member.name), values) }
+    Diagnosis { evidence, ..findings::found(key, Some(&member.name), values) }
 }
 
 #[cfg(test)]

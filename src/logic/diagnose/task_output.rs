@@ -3,7 +3,7 @@
 use crate::{
     cluster::{ClusterName, MemberName},
     logic::{
-        findings::{Diagnosis, found, journal::message},
+        findings::{Diagnosis, Has, Key, found, journal::message, placeholder, values},
         steps::{
             backup::{restore, save},
             defragment,
@@ -11,18 +11,20 @@ use crate::{
     },
 };
 
-/// Maps the prefix of a failed script's last line to a finding ID.
-const FAILURE_PREFIXES: [(&str, &str); 9] = [
-    (save::FAILURE, "backup-failed"),
-    (restore::FAILURE, "not-restored"),
-    (defragment::FAILURE, "not-defragmented"),
-    ("not moved to TLS: ", "tls-move-failed"),
-    ("rehearsal failed: ", "rehearsal-failed"),
-    ("not restarted: ", "not-restarted"),
-    ("rolled back: ", "rolled-back"),
-    ("rolled back, but down: ", "rolled-back-but-down"),
-    ("not rolled back: ", "not-rolled-back"),
-];
+/// Maps the prefix of a failed script's last line to its finding.
+fn failure_prefixes<V: Has<placeholder::name>>() -> [(&'static str, Key<V>); 9] {
+    [
+        (save::FAILURE, Key::BACKUP_FAILED),
+        (restore::FAILURE, Key::NOT_RESTORED),
+        (defragment::FAILURE, Key::NOT_DEFRAGMENTED),
+        ("not moved to TLS: ", Key::TLS_MOVE_FAILED),
+        ("rehearsal failed: ", Key::REHEARSAL_FAILED),
+        ("not restarted: ", Key::NOT_RESTARTED),
+        ("rolled back: ", Key::ROLLED_BACK),
+        ("rolled back, but down: ", Key::ROLLED_BACK_BUT_DOWN),
+        ("not rolled back: ", Key::NOT_ROLLED_BACK),
+    ]
+}
 
 /// The failure that a script has announced in `lines`, with etcd's own reason.
 pub fn announced_failure(
@@ -30,11 +32,12 @@ pub fn announced_failure(
     node: &MemberName,
     lines: &[String],
 ) -> Option<Diagnosis> {
-    let (id, reason) = lines.iter().find_map(|line| {
-        FAILURE_PREFIXES.iter().find_map(|(prefix, id)| Some((*id, line.strip_prefix(prefix)?)))
+    let prefixes = failure_prefixes();
+    let (key, reason) = lines.iter().find_map(|line| {
+        prefixes.iter().find_map(|(prefix, key)| Some((*key, line.strip_prefix(prefix)?)))
     })?;
     Some(Diagnosis {
         evidence: vec![message(reason)],
-        ..found(id, Some(node), &[("name", cluster)])
+        ..found(key, Some(node), values!(name = cluster))
     })
 }

@@ -6,10 +6,69 @@ use crate::{
     base::units::age,
     cluster::MemberName,
     logic::{
-        findings::{self, Diagnosis, Tag, found},
+        findings::{self, Diagnosis, FindingId, Key, Tag, Variant, found, values},
         status::DownCause,
     },
 };
+
+/// What the state of its unit shows about a member whose failure has no known cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Symptom {
+    Unknown,
+    BadUnit,
+    Masked,
+    Inactive,
+    Failed,
+    /// etcd is starting, and waits for a quorum.
+    Activating,
+    /// etcd is starting, although the others have a quorum.
+    LeftOut,
+    Active,
+}
+
+impl Symptom {
+    /// The finding for a member whose request has failed for `reason`. `ago` is when its etcd
+    /// failed, such as " 5 min ago", or empty.
+    pub(super) fn no_answer(self, name: &MemberName, reason: &str, ago: &str) -> Diagnosis {
+        let node = Some(name);
+        let key = match self {
+            Self::Unknown => Key::NO_ANSWER,
+            Self::BadUnit => Key::NO_ANSWER_BAD_UNIT,
+            Self::Masked | Self::Inactive => Key::NO_ANSWER_INACTIVE,
+            Self::Failed => {
+                return found(Key::NO_ANSWER_FAILED, node, values!(reason = reason, ago = ago));
+            }
+            Self::Activating => Key::NO_ANSWER_ACTIVATING,
+            Self::LeftOut => Key::NO_ANSWER_LEFT_OUT,
+            Self::Active => Key::NO_ANSWER_ACTIVE,
+        };
+        let finding = found(key, node, values!(reason = reason));
+        if self == Self::Masked {
+            finding.with_variant(Variant::NO_ANSWER_MASKED, values!())
+        } else {
+            finding
+        }
+    }
+
+    /// The finding for a member that did not start.
+    pub(super) fn start_failed(self, name: &MemberName) -> Diagnosis {
+        let key = match self {
+            Self::Unknown => Key::START_FAILED,
+            Self::BadUnit => Key::START_FAILED_BAD_UNIT,
+            Self::Masked | Self::Inactive => Key::START_FAILED_INACTIVE,
+            Self::Failed => Key::START_FAILED_FAILED,
+            Self::Activating => Key::START_FAILED_ACTIVATING,
+            Self::LeftOut => Key::START_FAILED_LEFT_OUT,
+            Self::Active => Key::START_FAILED_ACTIVE,
+        };
+        let finding = found(key, Some(name), values!());
+        if self == Self::Masked {
+            finding.with_variant(Variant::START_FAILED_MASKED, values!())
+        } else {
+            finding
+        }
+    }
+}
 
 /// The most specific cause that etcd's log names.
 pub fn cause_in_log(node: &MemberName, lines: &[&str]) -> Option<Diagnosis> {
@@ -22,53 +81,53 @@ pub fn cause_in_log(node: &MemberName, lines: &[&str]) -> Option<Diagnosis> {
 pub(super) fn observed_cause(name: &MemberName, evidence: &Evidence) -> Option<Diagnosis> {
     let node = Some(name);
     if evidence.is_suspended {
-        return Some(found("process-suspended", node, &[]));
+        return Some(found(Key::PROCESS_SUSPENDED, node, values!()));
     }
     if let Some((pid, program)) = &evidence.lock_holder
         && evidence.state() == UnitState::Starting
     {
-        return Some(found("database-locked", node, &[("pid", pid), ("program", program)]));
+        return Some(found(Key::DATABASE_LOCKED, node, values!(pid = pid, program = program)));
     }
     let is_down = matches!(evidence.state(), UnitState::Stopped | UnitState::Failed);
     if !is_down {
         return None;
     }
     let dependency = evidence.dependency.as_ref()?;
-    Some(found("unit-dependency", node, &[("dependency", dependency)]))
+    Some(found(Key::UNIT_DEPENDENCY, node, values!(dependency = dependency)))
 }
 
-/// The cause that etcd's log names, or else a symptom. `symptom` builds that finding from a suffix
-/// of its ID, such as `/inactive`, which depends on the unit's state.
+/// The cause that etcd's log names, or else the finding that `report` builds for the symptom.
 pub(super) fn diagnose(
     name: &MemberName,
     evidence: &Evidence,
     has_quorum: bool,
-    symptom: impl Fn(&str) -> Diagnosis,
+    report: impl Fn(Symptom) -> Diagnosis,
 ) -> Diagnosis {
-    let quoting = |line: Option<String>, variant| Diagnosis {
+    let quoting = |line: Option<String>, symptom: Symptom| Diagnosis {
         evidence: line.into_iter().collect(),
-        ..symptom(variant)
+        ..report(symptom)
     };
     match evidence.state() {
-        UnitState::Unknown => symptom(""),
-        UnitState::Stopped if evidence.has_bad_unit() => symptom("/bad-unit"),
-        UnitState::Stopped if evidence.is_masked() => symptom("/inactive/masked"),
-        UnitState::Stopped => symptom("/inactive"),
+        UnitState::Unknown => report(Symptom::Unknown),
+        UnitState::Stopped if evidence.has_bad_unit() => report(Symptom::BadUnit),
+        UnitState::Stopped if evidence.is_masked() => report(Symptom::Masked),
+        UnitState::Stopped => report(Symptom::Inactive),
         UnitState::Failed => {
             let line = evidence.decisive_line();
             let known = line.as_deref().and_then(|line| cause_in_log(name, &[line]));
             match known {
                 // etcd logs the same error whether all its data is gone, or only the write-ahead
                 // log.
-                Some(known) if known.id() == "member-was-wiped" && evidence.lacks_log => {
-                    Diagnosis { evidence: known.evidence, ..found("damaged-data", Some(name), &[]) }
+                Some(known) if known.id() == FindingId::MemberWasWiped && evidence.lacks_log => {
+                    let damaged = found(Key::DAMAGED_DATA, Some(name), values!());
+                    Diagnosis { evidence: known.evidence, ..damaged }
                 }
-                known => known.unwrap_or_else(|| quoting(line, "/failed")),
+                known => known.unwrap_or_else(|| quoting(line, Symptom::Failed)),
             }
         }
-        UnitState::Starting if !has_quorum => symptom("/activating"),
-        UnitState::Starting => quoting(evidence.last_warning(), "/left-out"),
-        UnitState::Active => quoting(evidence.last_warning(), "/active"),
+        UnitState::Starting if !has_quorum => report(Symptom::Activating),
+        UnitState::Starting => quoting(evidence.last_warning(), Symptom::LeftOut),
+        UnitState::Active => quoting(evidence.last_warning(), Symptom::Active),
     }
 }
 
@@ -79,20 +138,27 @@ pub fn down_cause(name: &MemberName, evidence: &Evidence) -> Option<DownCause> {
         Some(seconds) => format!(" {} ago", age(seconds)),
         None => String::new(),
     };
-    let symptom =
-        |variant: &str| found(&format!("no-answer{variant}"), Some(name), &[("ago", &ago)]);
+    // Only the short message is shown, and it does not quote the request's error.
+    let reason = "";
+    let no_answer = |key| found(key, Some(name), values!(reason = reason, ago = ago));
     let (diagnosis, can_start) = match (observed_cause(name, evidence), evidence.state()) {
         (Some(cause), _) => (cause, false),
         (_, UnitState::Active | UnitState::Unknown) => return None,
         (_, UnitState::Stopped | UnitState::Failed) if evidence.lacks_data => {
-            (symptom("/no-data"), false)
+            (no_answer(Key::NO_ANSWER_NO_DATA), false)
         }
         (_, UnitState::Failed) if evidence.was_killed() => {
-            (symptom(if evidence.was_out_of_memory() { "/out-of-memory" } else { "/killed" }), true)
+            let key = if evidence.was_out_of_memory() {
+                Key::NO_ANSWER_OUT_OF_MEMORY
+            } else {
+                Key::NO_ANSWER_KILLED
+            };
+            (no_answer(key), true)
         }
         (_, state) => {
             let is_loaded = !evidence.has_bad_unit() && !evidence.is_masked();
-            (diagnose(name, evidence, false, symptom), state == UnitState::Stopped && is_loaded)
+            let report = |symptom: Symptom| symptom.no_answer(name, reason, &ago);
+            (diagnose(name, evidence, false, report), state == UnitState::Stopped && is_loaded)
         }
     };
     Some(DownCause { message: diagnosis.short(), can_start, log: evidence.recent_log() })

@@ -51,6 +51,9 @@ struct Overrides {
     remedy: Option<String>,
     short: Option<String>,
     fixes: Option<Vec<FixKind>>,
+    /// Only `build/findings.rs` reads it.
+    #[serde(default)]
+    combines: bool,
 }
 
 /// What a finding means for the program's decisions, whatever its wording.
@@ -179,7 +182,7 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let mut templates = Templates { entry, says, cause, remedy, short: short.as_deref(), fixes };
     let variants = parts.map(|name| entry.variants.get(name));
     for overrides in is_report.then_some(Some(&entry.report)).into_iter().chain(variants) {
-        let Overrides { says, cause, remedy, short, fixes } = overrides?;
+        let Overrides { says, cause, remedy, short, fixes, .. } = overrides?;
         templates.says = says.as_deref().unwrap_or(templates.says);
         templates.cause = cause.as_deref().unwrap_or(templates.cause);
         templates.remedy = remedy.as_deref().unwrap_or(templates.remedy);
@@ -200,16 +203,11 @@ pub fn nearest(id: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use std::{
-        fs,
-        path::{Path, PathBuf},
-    };
-
     use super::*;
     use crate::{
         cluster::MemberName,
         event::Finding,
-        logic::findings::{Diagnosis, Wording, found},
+        logic::findings::{Diagnosis, FindingId, Key, Wording, found, values},
     };
 
     /// If set, every letter of every sentence is replaced. The placeholders stay.
@@ -264,70 +262,12 @@ pub(crate) mod tests {
         }
     }
 
-    /// Strings that look like finding IDs, in files that build findings.
-    const NOT_FINDINGS: &[&str] = &[
-        "auto-compaction-retention",
-        "before-tls",
-        "client-cert-allowed-hostname",
-        "enable-log-rotation",
-        "log-outputs",
-        "member/wal",
-        "peer-cert-allowed-cn",
-        "peer-cert-allowed-hostname",
-        "quota-backend-bytes",
-        "roll-back",
-    ];
-
-    /// Returns the path and non-test code of each Rust file under `path`.
-    fn sources(path: &Path) -> Vec<(PathBuf, String)> {
-        if path.file_stem().is_some_and(|stem| stem == "tests") {
-            Vec::new()
-        } else if path.is_dir() {
-            fs::read_dir(path).unwrap().flat_map(|entry| sources(&entry.unwrap().path())).collect()
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            let code = fs::read_to_string(path).unwrap();
-            vec![(path.to_owned(), code.split("mod tests {").next().unwrap().to_owned())]
-        } else {
-            Vec::new()
-        }
-    }
-
-    /// Returns the string literals that are passed to `found` or compared with an `id`. Keys are
-    /// also passed in variables, so in a file that builds findings every kebab-case literal counts.
-    fn finding_keys(code: &str) -> Vec<&str> {
-        let builds_findings = code.contains("Diagnosis") && code.contains("found(");
-        let is_word = |word: &str| {
-            !word.is_empty() && word.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9'))
-        };
-        let is_key = |(before, literal): &(&str, &str)| {
-            let is_direct = ["found(", ".id ==", ".id !=", ".id() ==", ".id() !="]
-                .iter()
-                .any(|end| before.trim_end().ends_with(end));
-            literal.split(['-', '/']).all(is_word)
-                && (is_direct || builds_findings && literal.contains(['-', '/']))
-                && !NOT_FINDINGS.contains(literal)
-        };
-        code.split('"').zip(code.split('"').skip(1)).filter(is_key).map(|(_, key)| key).collect()
-    }
-
-    #[test]
-    fn every_finding_in_the_source_is_in_the_catalog() {
-        let mut checked = 0;
-        for (path, code) in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
-            let path = path.display();
-            assert!(!code.contains("Finding::stop("), "{path}: use `findings::found`");
-            for key in finding_keys(&code) {
-                assert!(lookup(key, true).is_some(), "{path}: {key} is not in assets/findings");
-                checked += 1;
-            }
-        }
-        assert!(checked > 100, "the scan found only {checked} keys");
-    }
-
     #[test]
     fn variants_override_only_their_own_messages() {
         let node = "n1".parse().unwrap();
-        let finding = found("no-answer/failed", Some(&node), &[("reason", &"{odd} …")]).finding();
+        let finding =
+            found(Key::NO_ANSWER_FAILED, Some(&node), values!(reason = "{odd} …", ago = ""))
+                .finding();
         assert_eq!(finding.id, "no-answer");
         assert_eq!(finding.says, "n1 does not answer its clients: {odd} ….");
         assert_eq!(finding.cause, "Its etcd has failed.");
@@ -342,6 +282,10 @@ pub(crate) mod tests {
         let mut unique = ids();
         unique.dedup();
         assert_eq!(unique, ids());
+        // A file that is missing from `FILES` would still give keys.
+        let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/assets/findings"));
+        assert_eq!(folder.unwrap().count(), FILES.len());
+        assert!(ids().into_iter().all(|id| FindingId::parse(id).is_some_and(|typed| id == typed)));
     }
 
     #[test]

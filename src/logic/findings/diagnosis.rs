@@ -1,13 +1,12 @@
 //! A problem as data. It becomes English only in [`Diagnosis::finding`].
 
-use std::fmt::Display;
-
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Fix,
+    Fix, Key, Placeholder, Values, Variant,
     catalog::{self, Tag, Templates},
     pattern::{self, Captures},
+    placeholder, values,
 };
 use crate::{
     cluster::MemberName,
@@ -71,13 +70,8 @@ pub enum Wording {
 }
 
 /// Diagnoses the problem `key`, with a value for each of its `{placeholders}`.
-///
-/// # Panics
-/// In debug builds, if the key is not in the catalog.
-pub fn found(key: &str, node: Option<&MemberName>, values: &[(&str, &dyn Display)]) -> Diagnosis {
-    debug_assert!(catalog::lookup(key, true).is_some(), "{key} is not in assets/findings");
-    let values = values.iter().map(|(name, value)| ((*name).to_owned(), value.to_string()));
-    Diagnosis::new(key, node, values.collect(), Wording::Report)
+pub fn found<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Diagnosis {
+    Diagnosis::new(key.as_str(), node, values.into_pairs(), Wording::Report)
 }
 
 impl Diagnosis {
@@ -108,8 +102,10 @@ impl Diagnosis {
         self.key.split_once('/').map_or(&self.key, |(id, _)| id)
     }
 
-    pub fn has_variant(&self, name: &str) -> bool {
-        self.key.split('/').skip(1).any(|variant| variant == name)
+    /// Whether it is the entry of `key`, with the variant that `key` may name.
+    pub fn is(&self, key: Key) -> bool {
+        let rest = self.key.strip_prefix(key.as_str());
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     pub fn has_tag(&self, tag: Tag) -> bool {
@@ -120,14 +116,20 @@ impl Diagnosis {
         self.severity == Severity::Stop
     }
 
-    pub fn value(&self, name: &str) -> Option<&str> {
+    pub fn value<P: Placeholder>(&self, _: P) -> Option<&str> {
+        self.value_by_name(P::NAME)
+    }
+
+    fn value_by_name(&self, name: &str) -> Option<&str> {
         self.values.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
     /// Whether both have the same key, and the same values in their headlines.
     pub(super) fn is_same_problem(&self, other: &Self) -> bool {
-        let mut names = self.templates().into_iter().flat_map(|own| pattern::names(own.says));
-        self.key == other.key && names.all(|name| self.value(name) == other.value(name))
+        let mut names =
+            self.templates().into_iter().flat_map(|templates| pattern::names(templates.says));
+        self.key == other.key
+            && names.all(|name| self.value_by_name(name) == other.value_by_name(name))
     }
 
     /// What quorate can do. Empty if the user has to act first, such as by undoing a difference.
@@ -155,9 +157,20 @@ impl Diagnosis {
         self
     }
 
+    /// Applies a second variant, with its values. Call it right after [`found`].
+    #[must_use]
+    pub fn with_variant<V>(self, variant: Variant<V>, values: Values<V>) -> Self {
+        let key = format!("{}/{}", self.key, variant.as_str());
+        let mut added = values.into_pairs();
+        added.retain(|(name, _)| self.value_by_name(name).is_none());
+        let values = [self.values, added].concat();
+        Self::new(&key, self.node.as_ref(), values, self.wording)
+    }
+
     /// Takes the remedy and the fixes from the entry `key`.
     #[must_use]
-    pub fn with_remedy_of(self, key: &str) -> Self {
+    pub fn with_remedy_of(self, key: Key) -> Self {
+        let key = key.as_str();
         let node = self.lead.as_ref().map(|lead| &lead.node).or(self.node.as_ref());
         let named_fixes = fixes(catalog::lookup(key, true), node);
         Self { remedy_key: Some(key.to_owned()), named_fixes, ..self }
@@ -166,7 +179,7 @@ impl Diagnosis {
     /// Words the problem.
     ///
     /// # Panics
-    /// In debug builds, if a report lacks a value.
+    /// In debug builds, if a report lacks its node, or a value for a borrowed remedy.
     pub fn finding(&self) -> Finding {
         let fill = |template: &str, values: &Captures| {
             let is_complete =
@@ -176,20 +189,23 @@ impl Diagnosis {
         };
         let values = self.placeholders();
         let mut in_remedy = values.clone();
-        let cluster = self.value(CLUSTER_VALUE).filter(|_| self.wording != Wording::LogLine);
+        let cluster =
+            self.value(placeholder::cluster_name).filter(|_| self.wording != Wording::LogLine);
         in_remedy.splice(0..0, cluster.map(|cluster| ("name".to_owned(), cluster.to_owned())));
-        let (mut says, mut cause, mut remedy) =
-            (self.id().to_owned(), String::new(), String::new());
-        if let Some(own) = self.templates() {
-            (says, cause, remedy) =
-                (fill(own.says, &values), fill(own.cause, &values), fill(own.remedy, &in_remedy));
+        let mut says = self.id().to_owned();
+        let mut cause = String::new();
+        let mut remedy = String::new();
+        if let Some(templates) = self.templates() {
+            says = fill(templates.says, &values);
+            cause = fill(templates.cause, &values);
+            remedy = fill(templates.remedy, &in_remedy);
             if self.wording == Wording::LogLine {
-                cause = format!("{cause} {}", fill(&own.entry.means, &values));
+                cause = format!("{cause} {}", fill(&templates.entry.means, &values));
             }
         }
         if let Some(Lead { node, description, .. }) = &self.lead {
-            let values: [(_, &dyn Display); 2] = [("difference", description), ("remedy", &remedy)];
-            Finding { cause, remedy, .. } = found("node-differs", Some(node), &values).finding();
+            let values = values!(difference = description, remedy = remedy);
+            Finding { cause, remedy, .. } = found(Key::NODE_DIFFERS, Some(node), values).finding();
         }
         if let Some(other) = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true)) {
             remedy = fill(other.remedy, &in_remedy);
@@ -198,13 +214,22 @@ impl Diagnosis {
         if let Some(effect) = &self.effect {
             cause = std::mem::replace(&mut says, effect.finding().says);
         }
-        let (id, node, evidence) = (self.id().to_owned(), self.node.clone(), self.evidence.clone());
-        Finding { id, node, severity: self.severity, says, cause, evidence, remedy }
+        let Self { node, severity, evidence, .. } = self;
+        let id = self.id().to_owned();
+        Finding {
+            id,
+            node: node.clone(),
+            severity: *severity,
+            says,
+            cause,
+            evidence: evidence.clone(),
+            remedy,
+        }
     }
 
     /// The headline without " on NODE", for a page that is about that node.
     pub fn local_headline(&self) -> String {
-        let template = self.templates().map_or(self.id(), |own| own.says);
+        let template = self.templates().map_or(self.id(), |templates| templates.says);
         let mut headline =
             pattern::fill(&template.replacen(" on {node}", "", 1), &self.placeholders());
         headline.extend((self.wording != Wording::Correction).then_some('.'));
@@ -213,7 +238,9 @@ impl Diagnosis {
 
     /// The problem as a clause without a period, for a row that already names the node.
     pub fn short(&self) -> String {
-        let template = self.templates().map_or(self.id(), |own| own.short.unwrap_or(own.says));
+        let template = self
+            .templates()
+            .map_or(self.id(), |templates| templates.short.unwrap_or(templates.says));
         pattern::fill(template, &self.placeholders())
     }
 
@@ -223,17 +250,19 @@ impl Diagnosis {
 
     fn placeholders(&self) -> Captures {
         // In a log line, `name` is whatever the pattern has captured.
-        let name = self.value("name").filter(|_| self.wording != Wording::LogLine);
-        let cluster = self.value(CLUSTER_VALUE).or(name);
+        let name = self.value(placeholder::name).filter(|_| self.wording != Wording::LogLine);
+        let cluster = self.value(placeholder::cluster_name).or(name);
         let mut values = self.values.clone();
         values.push((CLUSTER_VALUE.to_owned(), cluster.unwrap_or("CLUSTER").to_owned()));
         values.extend(self.node.as_ref().map(|node| ("node".to_owned(), node.to_string())));
-        for name in [AGAIN_VALUE, CONSENTING_VALUE].into_iter().filter(|n| self.value(n).is_none())
+        for name in
+            [AGAIN_VALUE, CONSENTING_VALUE].into_iter().filter(|n| self.value_by_name(n).is_none())
         {
             values.push((name.to_owned(), Fix::Up.command(cluster)));
         }
         values.extend(self.named_fixes.first().map(|fix| {
-            let added = self.value(CONSENTING_VALUE).and_then(|command| fix.added_to(command));
+            let added =
+                self.value(placeholder::consenting).and_then(|command| fix.added_to(command));
             ("fix".to_owned(), added.unwrap_or_else(|| fix.command(cluster)))
         }));
         values

@@ -92,7 +92,8 @@ fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<S
     if can_lead && has_quorum(members) && lists.all(has_quorum) {
         return Some(State::Disconnected);
     }
-    // A stopped learner counts too: it may have been promoted since this list was read.
+    // A stopped learner may have been promoted since this list was read. It counts too, unless a
+    // member that has never started can still join.
     if members
         .iter()
         .any(|member| situation.stopped(member).is_some() && (!member.learner || fresh == 0))

@@ -1,4 +1,4 @@
-//! Tests the wording and order of plans. `tests/simulation.rs` tests their safety.
+//! Tests the wording and order of plans. `tests/simulation/` tests their safety.
 
 use super::*;
 use crate::cluster::{EtcdVersion, Identity, MemberId, file::tests::lab};

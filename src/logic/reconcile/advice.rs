@@ -4,7 +4,7 @@
 use crate::{
     cluster::ClusterName,
     logic::{
-        findings::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Fix},
+        findings::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, FindingId, Fix, Key},
         plan::ChangeKind,
         steps::{Operation, Request},
     },
@@ -31,12 +31,12 @@ impl Advice<'_> {
         }
         if self.finished.contains(&ChangeKind::Compact) && diagnosis.fixes().contains(&Fix::Compact)
         {
-            diagnosis = diagnosis.with_remedy_of("quota-needed");
+            diagnosis = diagnosis.with_remedy_of(Key::QUOTA_NEEDED);
         }
         let mut rest = self.remaining();
         // This finding names every member whose data differs. Earlier `--move-aside` consents are
         // dropped, because the other members' data must stay.
-        if diagnosis.id() == "data-differs" {
+        if diagnosis.id() == FindingId::DataDiffers {
             rest.consents.move_aside.clear();
         }
         let consenting = if rest.operation.takes_consents() { &rest } else { &Request::default() };
@@ -65,7 +65,7 @@ impl Advice<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::logic::findings::found;
+    use crate::logic::findings::{found, values};
 
     #[test]
     fn a_remedy_names_the_cluster() {
@@ -73,8 +73,11 @@ mod tests {
         let request = Request::default();
         let advice = Advice { cluster: &cluster, request: &request, finished: Vec::new() };
         let remedy = |diagnosis: Diagnosis| diagnosis.finding().remedy;
-        assert!(remedy(advice.adapt(found("older-file", None, &[]))).contains("quorate up pg --"));
-        let by_path = found("older-file", None, &[("name", &cluster)]).for_cluster("../c2");
+        assert!(
+            remedy(advice.adapt(found(Key::OLDER_FILE, None, values!())))
+                .contains("quorate up pg --")
+        );
+        let by_path = found(Key::OLDER_FILE, None, values!(name = cluster)).for_cluster("../c2");
         assert!(remedy(by_path).contains("quorate up ../c2 --"));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Assessment;
 use crate::logic::{
-    findings::{Diagnosis, found},
+    findings::{Diagnosis, Key, found, values},
     plan::{CertificateState, ChangeKind, Plan, Trust},
     record::change::Subject,
 };
@@ -35,9 +35,9 @@ pub(super) fn costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let named = named.filter_map(|application| application.cost(changes_cas, changes_hosts));
     let rotates = trusts_old_ca && (plan.has(ChangeKind::Restart) || plan.has(ChangeKind::Restore));
     let key = if observed.keeps_old_ca {
-        "clients-need-new-ca/old-ca-stays"
+        Key::CLIENTS_NEED_NEW_CA_OLD_CA_STAYS
     } else {
-        "clients-need-new-ca"
+        Key::CLIENTS_NEED_NEW_CA
     };
-    named.chain(rotates.then(|| found(key, None, &[]))).collect()
+    named.chain(rotates.then(|| found(key, None, values!()))).collect()
 }

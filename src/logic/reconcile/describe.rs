@@ -1,6 +1,6 @@
 //! Describes a plan to the user: old and new values, its costs, and its outcome.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use super::{
     Assessment,
@@ -11,7 +11,7 @@ use crate::{
     cluster::{Cluster, Member, MemberName},
     event::observation::KnownMember,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::{
             Action, CaStage, Change, ChangeKind, NodeIndex, Plan, Scope, Trust,
             formatter::PlanFormatter,
@@ -208,23 +208,27 @@ fn reasons(
 pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let mut costs = Vec::new();
     if plan.changes.iter().any(|change| change.pauses_writes) {
-        costs.push(found("writes-pause", None, &[]));
+        costs.push(found(Key::WRITES_PAUSE, None, values!()));
     }
     costs.extend(super::applications::costs(assessment, plan));
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
     if let Some((last, old)) = last.zip(assessment.situation().version())
         && last.version.is_some_and(|new| new.minor > old.minor)
     {
-        let key = if plan.has(ChangeKind::BackUp) { "no-way-back" } else { "no-way-back/denied" };
-        costs.push(found(key, None, &[("version", &old), ("name", &cluster.name)]));
+        let key =
+            if plan.has(ChangeKind::BackUp) { Key::NO_WAY_BACK } else { Key::NO_WAY_BACK_DENIED };
+        costs.push(found(key, None, values!(version = old, name = cluster.name)));
         costs.extend(
-            (assessment.v2_api == V2Api::OnByDefault).then(|| found("v2-api-ends", None, &[])),
+            (assessment.v2_api == V2Api::OnByDefault)
+                .then(|| found(Key::V2_API_ENDS, None, values!())),
         );
     }
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
     costs.extend(firewall::cost(cluster, assessment, plan));
     costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));
-    costs.extend(plan.has(ChangeKind::Compact).then(|| found("history-discarded", None, &[])));
+    costs.extend(
+        plan.has(ChangeKind::Compact).then(|| found(Key::HISTORY_DISCARDED, None, values!())),
+    );
     costs
 }
 
@@ -261,19 +265,19 @@ pub fn summary(
         "did not answer a consistent read"
     };
     // The screen builds its summary of the run from the values `done` and `members`.
-    let values: [(&str, &dyn Display); 4] = [
-        ("state", &state),
-        ("name", &cluster.name),
-        ("done", &finished.len()),
-        ("members", &groups.join("; ")),
-    ];
+    let values = values!(
+        state = state,
+        name = cluster.name,
+        done = finished.len(),
+        members = groups.join("; ")
+    );
     let key = match assessment.request.scope {
-        Scope::Database => "unfinished/defragment",
-        _ if is_restore => "unfinished/restore",
-        _ => "unfinished",
+        Scope::Database => Key::UNFINISHED_DEFRAGMENT,
+        _ if is_restore => Key::UNFINISHED_RESTORE,
+        _ => Key::UNFINISHED,
     };
     Diagnosis {
         evidence: groups.into_iter().chain(done).chain(failed).collect(),
-        ..found(key, None, &values)
+        ..found(key, None, values)
     }
 }

@@ -2,7 +2,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Display,
     path::Path,
 };
 
@@ -16,7 +15,7 @@ use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
     event::{observation::KnownMember, words::count},
     logic::{
-        findings::{Diagnosis, Fix, found},
+        findings::{Diagnosis, FindingId, Fix, Key, found, values},
         plan::{
             self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation,
             voters,
@@ -66,7 +65,7 @@ pub fn findings(
         findings.extend(old_programs(surveys));
     }
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
-        findings.push(found("changed-elsewhere", None, &[]));
+        findings.push(found(Key::CHANGED_ELSEWHERE, None, values!()));
     }
     let Some(members) = &existing.members else {
         if plan.survivor().is_some() {
@@ -80,7 +79,8 @@ pub fn findings(
     for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
         let finding = member_finding(cluster, m, &node.facts, existing.role(&m.name));
         // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
-        let is_warning = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
+        let is_warning =
+            |id: &str| changes || id == FindingId::NotAMember || id == FindingId::RemovedMember;
         findings.extend(
             finding.map(|finding| if is_warning(finding.id()) { finding.look() } else { finding }),
         );
@@ -103,7 +103,7 @@ pub fn findings(
 fn old_programs(surveys: &Surveys) -> Option<Diagnosis> {
     let paths = surveys.values().flat_map(|node| &node.facts.other_programs);
     let paths = Vec::from_iter(paths.map(|path| quote(path)).collect::<BTreeSet<_>>());
-    (!paths.is_empty()).then(|| found("old-programs", None, &[("paths", &paths.join(" "))]))
+    (!paths.is_empty()).then(|| found(Key::OLD_PROGRAMS, None, values!(paths = paths.join(" "))))
 }
 
 /// Converts the planner's reason for stopping into a finding. `lock` is the path of `cluster.lock`.
@@ -132,9 +132,9 @@ pub fn reason(
         Reason::NotMounted(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
             Some(found(
-                "not-mounted",
+                Key::NOT_MOUNTED,
                 Some(node),
-                &[("dir", facts.unmounted.as_ref()?), ("name", name)],
+                values!(dir = facts.unmounted.as_ref()?, name = name),
             ))
         }
         Reason::Damaged(index) => {
@@ -147,13 +147,13 @@ pub fn reason(
         }
         Reason::NeededForRestore(_) => restore::unreached(inputs, surveys),
         Reason::OlderFile if inputs.known.is_some_and(KnownCluster::lacks_tls) => {
-            Some(found("older-file/has-tls", None, &[("name", name)]))
+            Some(found(Key::OLDER_FILE_HAS_TLS, None, values!(name = name)))
         }
         Reason::NoTls if surveys.values().all(|node| node.facts.process.is_none()) => {
-            Some(found("no-tls/stopped", None, &[("name", name)]))
+            Some(found(Key::NO_TLS_STOPPED, None, values!(name = name)))
         }
         Reason::NoTls if !surveys.values().any(|node| node.facts.lacks_tls()) => {
-            Some(found("no-tls/partial", None, &[("name", name)]))
+            Some(found(Key::NO_TLS_PARTIAL, None, values!(name = name)))
         }
         Reason::OlderFile => {
             let evidence =
@@ -167,13 +167,13 @@ pub fn reason(
             let down: Vec<_> = down
                 .map(|m| if m.name.is_empty() { m.id.to_string() } else { m.name.clone() })
                 .collect();
-            let values: [(&str, &dyn Display); 4] = [
-                ("healthy", &count(healthy, "healthy member")),
-                ("needed", &needed),
-                ("members", &down.join(", ")),
-                ("name", name),
-            ];
-            (!down.is_empty()).then(|| found("too-few-healthy/named", None, &values))
+            let values = values!(
+                healthy = count(healthy, "healthy member"),
+                needed = needed,
+                members = down.join(", "),
+                name = name
+            );
+            (!down.is_empty()).then(|| found(Key::TOO_FEW_HEALTHY_NAMED, None, values))
         }
         Reason::RestoreInterrupted | Reason::NoCluster => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
@@ -182,9 +182,9 @@ pub fn reason(
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
             let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
             Some(found(
-                "known-cluster",
+                Key::KNOWN_CLUSTER,
                 None,
-                &[("members", &members.join(", ")), ("file", &lock?.display())],
+                values!(members = members.join(", "), file = lock?.display()),
             ))
         }),
         _ => None,
@@ -213,7 +213,7 @@ fn incompatible_version(
         let enable = format!("run `etcdctl downgrade enable {older}` on one node");
         remedy = format!("To downgrade, {enable}, and then this command again. {remedy}");
     }
-    found("other-version", None, &[("has", &has), ("wanted", &wanted), ("remedy", &remedy)])
+    found(Key::OTHER_VERSION, None, values!(has = has, wanted = wanted, remedy = remedy))
 }
 
 fn member_finding(
@@ -222,21 +222,21 @@ fn member_finding(
     facts: &Facts,
     role: Role,
 ) -> Option<Diagnosis> {
-    let (id, listed) = match role {
-        Role::Member(id) if facts.runs_on_deleted_data() => ("deleted-data", Some(id)),
-        Role::Joining(_) if facts.data.is_some() => ("old-data", None),
+    let (key, listed) = match role {
+        Role::Member(id) if facts.runs_on_deleted_data() => (Key::DELETED_DATA, Some(id)),
+        Role::Joining(_) if facts.data.is_some() => (Key::OLD_DATA, None),
         Role::Member(_) | Role::Joining(_) => return None,
-        Role::Removed(id) => ("removed-member", Some(id)),
+        Role::Removed(id) => (Key::REMOVED_MEMBER, Some(id)),
         // The planner reports a WAL that cannot be read.
         Role::Lost(_) if facts.data.is_some() => return None,
-        Role::Lost(id) if facts.hidden_by.is_some() => ("lost-data/hidden", Some(id)),
-        Role::Lost(id) => ("lost-data", Some(id)),
-        Role::NonMember => ("not-a-member", None),
+        Role::Lost(id) if facts.hidden_by.is_some() => (Key::LOST_DATA_HIDDEN, Some(id)),
+        Role::Lost(id) => (Key::LOST_DATA, Some(id)),
+        Role::NonMember => (Key::NOT_A_MEMBER, None),
     };
     let listed = listed.map(|id| id.to_string()).unwrap_or_default();
     let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
     let name = &cluster.name;
-    Some(found(id, Some(&member.name), &[("id", &listed), ("name", name), ("mount", &mount)]))
+    Some(found(key, Some(&member.name), values!(id = listed, name = name, mount = mount)))
 }
 
 fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
@@ -245,9 +245,9 @@ fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMembe
         let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
         let address = host.map_or(url.as_str(), |(host, _)| host.trim_matches(['[', ']']));
         return found(
-            "unlisted-member",
+            Key::UNLISTED_MEMBER,
             None,
-            &[("member", &other.name), ("address", &address), ("name", &cluster.name)],
+            values!(member = other.name, address = address, name = cluster.name),
         );
     }
     if other.learner {
@@ -263,16 +263,16 @@ fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMembe
         more => more.to_string(),
     };
     found(
-        "never-started",
+        Key::NEVER_STARTED,
         None,
-        &[
-            ("url", &url),
-            ("id", &other.id),
-            ("name", &cluster.name),
-            ("quorum", &quorum),
-            ("count", &voters),
-            ("spare", &spare),
-        ],
+        values!(
+            url = url,
+            id = other.id,
+            name = cluster.name,
+            quorum = quorum,
+            count = voters,
+            spare = spare
+        ),
     )
 }
 
@@ -284,9 +284,9 @@ fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Diagnosis {
     let held: Vec<_> = held.map(|(name, _)| name.as_str()).collect();
     let members = if listed.is_empty() { held } else { listed }.join(", ");
     found(
-        "unknown-cluster",
+        Key::UNKNOWN_CLUSTER,
         None,
-        &[("cluster", &existing.id), ("members", &members), ("name", &cluster.name)],
+        values!(cluster = existing.id, members = members, name = cluster.name),
     )
 }
 
@@ -300,14 +300,15 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
     let is_listed =
         |existing: &ExistingCluster| matches!(existing.role(&member.name), Role::Lost(_));
+    let key = if inputs.existing.as_deref().is_some_and(is_listed) {
+        Key::FOREIGN_ETCD_MEMBER
+    } else {
+        Key::FOREIGN_ETCD
+    };
     let finding = found(
-        if inputs.existing.as_deref().is_some_and(is_listed) {
-            "foreign-etcd/member"
-        } else {
-            "foreign-etcd"
-        },
+        key,
         Some(&member.name),
-        &[("cluster", &running.cluster), ("dir", &dir.display()), ("name", &cluster.name)],
+        values!(cluster = running.cluster, dir = dir.display(), name = cluster.name),
     );
     let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
     let mut evidence = vec![format!("its members: {}", names.join(", "))];
@@ -322,9 +323,8 @@ fn other_data_dir(
     existing: &ExistingCluster,
 ) -> Option<Diagnosis> {
     let actual_dir = existing.other_data_dir(facts).filter(|_| !facts.data_dir_is_private())?;
-    let values: [(&str, &dyn Display); 2] =
-        [("own", &actual_dir.display()), ("dir", &cluster.data_dir.display())];
-    Some(found("other-data-dir", Some(&member.name), &values))
+    let values = values!(own = actual_dir.display(), dir = cluster.data_dir.display());
+    Some(found(Key::OTHER_DATA_DIR, Some(&member.name), values))
 }
 
 fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Diagnosis> {
@@ -339,9 +339,9 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Dia
     members.iter().enumerate().find_map(|(index, (name, id))| {
         let (other, _) = members.iter().skip(index + 1).find(|(_, theirs)| theirs == id)?;
         Some(found(
-            "same-member-twice",
+            Key::SAME_MEMBER_TWICE,
             Some(name),
-            &[("other", other), ("id", id), ("dir", &cluster.data_dir.display())],
+            values!(other = other, id = id, dir = cluster.data_dir.display()),
         ))
     })
 }
@@ -359,7 +359,7 @@ fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> O
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
         .find_map(|etcd| etcd.tls_error.as_ref())?;
-    Some(found("new-ca", None, &[("reason", reason), ("name", &cluster.name)]))
+    Some(found(Key::NEW_CA, None, values!(reason = reason, name = cluster.name)))
 }
 
 /// Reports the members of a stopped cluster that lost their data and will rejoin.
@@ -370,7 +370,7 @@ fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> V
     let removed = plan.changes.iter().filter(|change| change.kind == ChangeKind::Remove);
     let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
     let missing = |member: &Member| {
-        found("missing-data", Some(&member.name), &[("others", &others), ("name", &cluster.name)])
+        found(Key::MISSING_DATA, Some(&member.name), values!(others = others, name = cluster.name))
     };
     nodes.filter(|member| !has_data(member)).map(missing).collect()
 }
@@ -422,29 +422,29 @@ fn lost_quorum(
         let plan = plan::plan(Situation { request: &request, ..assessment.situation() });
         plan.refusal() == Some(Reason::QuorumDataLost)
     };
-    let (id, missing) = match survivor {
-        Some(_) if recovers_damaged_data => ("recovery-from-database", &without),
-        Some(_) => ("newest-data-left", &without),
-        None if !unread.is_empty() => ("members-unread", &unread),
-        None if damaged.is_empty() && cannot_recover() => ("quorum-data-lost", &without),
-        None if damaged.is_empty() => ("lost-quorum", &without),
-        None if cannot_recover() => ("too-many-damaged/unreadable", &damaged),
-        None => ("too-many-damaged", &damaged),
+    let (key, missing) = match survivor {
+        Some(_) if recovers_damaged_data => (Key::RECOVERY_FROM_DATABASE, &without),
+        Some(_) => (Key::NEWEST_DATA_LEFT, &without),
+        None if !unread.is_empty() => (Key::MEMBERS_UNREAD, &unread),
+        None if damaged.is_empty() && cannot_recover() => (Key::QUORUM_DATA_LOST, &without),
+        None if damaged.is_empty() => (Key::LOST_QUORUM, &without),
+        None if cannot_recover() => (Key::TOO_MANY_DAMAGED_UNREADABLE, &damaged),
+        None => (Key::TOO_MANY_DAMAGED, &damaged),
     };
     let evidence = surveys.iter().filter(|_| survivor.is_none()).filter_map(|(name, node)| {
         Some(format!("{name}: {}", damage(name, &node.facts)?.evidence.first()?))
     });
     let diagnosis = found(
-        id,
+        key,
         survivor.and_then(|index| cluster.members.get(index)).map(|member| &member.name),
-        &[
-            ("count", &with.len()),
-            ("all", &voters(&members)),
-            ("quorum", &quorum(voters(&members))),
-            ("missing", &names(missing).join(", ")),
-            ("others", &names(&with).join(", ")),
-            ("name", &cluster.name),
-        ],
+        values!(
+            count = with.len(),
+            all = voters(&members),
+            quorum = quorum(voters(&members)),
+            missing = names(missing).join(", "),
+            others = names(&with).join(", "),
+            name = cluster.name
+        ),
     );
     if survivor.is_some() || unread.is_empty() {
         return Diagnosis { evidence: evidence.collect(), ..diagnosis };
@@ -469,5 +469,5 @@ fn no_data_left(
         .collect();
     let nodes = nodes.join(", ");
     (!nodes.is_empty())
-        .then(|| found("no-data-left", None, &[("nodes", &nodes), ("name", &cluster.name)]))
+        .then(|| found(Key::NO_DATA_LEFT, None, values!(nodes = nodes, name = cluster.name)))
 }

@@ -11,7 +11,7 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
     event::{Step, TaskId, observation::KnownMember},
     logic::{
-        findings::{self, Diagnosis},
+        findings::{self, Diagnosis, FindingId, Key, found, values},
         plan::{
             self, CertificateState, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
             MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
@@ -231,12 +231,12 @@ impl<'a> Observer<'a> {
             listed.into_iter().flatten().filter(|m| matches_selector(m, word)).collect();
         let key = match matching.as_slice() {
             // The member may have left in an interrupted run.
-            [] => "removal-unclear",
-            [known] if self.member_with(known.id).is_some() => "removal-unclear/in-file",
+            [] => Key::REMOVAL_UNCLEAR,
+            [known] if self.member_with(known.id).is_some() => Key::REMOVAL_UNCLEAR_IN_FILE,
             [known] => return Ok(known.id),
-            _ => "removal-unclear/ambiguous",
+            _ => Key::REMOVAL_UNCLEAR_AMBIGUOUS,
         };
-        Err(Box::new(findings::found(key, None, &[("member", &word), ("count", &matching.len())])))
+        Err(Box::new(found(key, None, values!(member = word, count = matching.len()))))
     }
 
     /// The entries of all member lists, old ones included.
@@ -609,13 +609,14 @@ pub fn addresses_to_query(
 pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Diagnosis> {
     // etcd mistakes some damage in its WAL for a torn last write, and drops everything after it.
     // Such a member has forgotten part of its log, which counts as damage too.
-    failure(node, facts, &["damaged-data", "member-forgot-its-log"])
+    failure(node, facts, &[FindingId::DamagedData, FindingId::MemberForgotItsLog])
 }
 
 /// The finding for etcd's last failure, if it has one of these IDs.
-fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Diagnosis> {
+fn failure(node: &MemberName, facts: &Facts, ids: &[FindingId]) -> Option<Diagnosis> {
     let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
-    findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id()))
+    let is_wanted = |finding: &Diagnosis| ids.iter().any(|id| finding.id() == *id);
+    findings::journal(node, &lines).into_iter().find(is_wanted)
 }
 
 /// Whether the quota in the file leaves room for the database.
@@ -670,7 +671,7 @@ fn initial_state(node: &MemberName, facts: &Facts) -> InitialState {
 /// Whether peers rejected the node's empty etcd because it had joined before. If a setup is
 /// interrupted, members can serve while their settings still say `new`.
 fn was_wiped(node: &MemberName, facts: &Facts) -> bool {
-    facts.data.is_none() && failure(node, facts, &["member-was-wiped"]).is_some()
+    facts.data.is_none() && failure(node, facts, &[FindingId::MemberWasWiped]).is_some()
 }
 
 /// The state of the node's certificate. One that could not be compared counts as different, so that

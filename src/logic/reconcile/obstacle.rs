@@ -6,7 +6,7 @@ use super::takeover::{WAL_DIR, log_files};
 use crate::{
     cluster::Member,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         script::quote,
         steps::{
             NodeContext,
@@ -19,9 +19,20 @@ use crate::{
 /// This setting moves etcd's HTTP API off the client URL, where quorate expects it.
 const HTTP_URLS: &str = "ETCD_LISTEN_CLIENT_HTTP_URLS";
 
+/// Each kind of obstacle has its own remedy in the catalog of findings.
+enum ObstacleKind {
+    Container,
+    WalDir,
+    HttpUrls,
+    UnreadableConfiguration,
+    OldVersion,
+    Setting,
+    OtherCa,
+    Url,
+}
+
 struct Obstacle {
-    /// The key in the catalog of findings. Its variant, after the slash, selects the remedy.
-    key: &'static str,
+    kind: ObstacleKind,
     /// The reason, as a lower-case clause such as "it runs in a container".
     why: String,
     /// What the remedy is about: a setting, a URL or a path.
@@ -29,22 +40,28 @@ struct Obstacle {
 }
 
 impl Obstacle {
-    fn new(key: &'static str, why: impl Display, subject: impl Display) -> Self {
-        Self { key, why: why.to_string(), subject: subject.to_string() }
+    fn new(kind: ObstacleKind, why: impl Display, subject: impl Display) -> Self {
+        Self { kind, why: why.to_string(), subject: subject.to_string() }
     }
 }
 
 /// Refuses a member that neither a takeover nor a move to TLS can handle.
 pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let Obstacle { key, why, subject } = find(node.member, node.facts)?;
+    let Obstacle { kind, why, subject } = find(node.member, node.facts)?;
+    let key = match kind {
+        ObstacleKind::Container => Key::CANNOT_TAKE_OVER,
+        ObstacleKind::WalDir => Key::CANNOT_TAKE_OVER_WAL_DIR,
+        ObstacleKind::HttpUrls => Key::CANNOT_TAKE_OVER_HTTP_URLS,
+        ObstacleKind::UnreadableConfiguration => Key::CANNOT_TAKE_OVER_UNREADABLE,
+        ObstacleKind::OldVersion => Key::CANNOT_TAKE_OVER_UPGRADE,
+        ObstacleKind::Setting => Key::CANNOT_TAKE_OVER_SETTING,
+        ObstacleKind::OtherCa => Key::CANNOT_TAKE_OVER_OTHER_CA,
+        ObstacleKind::Url => Key::CANNOT_TAKE_OVER_URL,
+    };
     let wal = node.facts.data_dir(node.cluster).join("member/wal");
-    let values: [(&str, &dyn Display); 4] = [
-        ("why", &why),
-        ("subject", &subject),
-        ("wal", &quote(&wal.to_string_lossy()).into_owned()),
-        ("name", &node.cluster.name),
-    ];
-    Some(found(key, Some(&node.member.name), &values))
+    let wal = wal.to_string_lossy();
+    let values = values!(why = why, subject = subject, wal = quote(&wal), name = node.cluster.name);
+    Some(found(key, Some(&node.member.name), values))
 }
 
 /// Why a takeover cannot handle a member, as a clause.
@@ -61,36 +78,35 @@ fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
     // A separate WAL directory is no obstacle for a running member: the takeover moves its WAL.
     if let Some(dir) = setting(WAL_DIR).filter(|_| foreign.is_none_or(|p| p.wal_dir.is_none())) {
         let why = format!("it uses {WAL_DIR}");
-        return Some(Obstacle::new("cannot-take-over/wal-dir", why, quote(dir)));
+        return Some(Obstacle::new(ObstacleKind::WalDir, why, quote(dir)));
     }
     if setting(HTTP_URLS).is_some() {
         let why = format!("it uses {HTTP_URLS}");
-        return Some(Obstacle::new("cannot-take-over/http-urls", why, HTTP_URLS));
+        return Some(Obstacle::new(ObstacleKind::HttpUrls, why, HTTP_URLS));
     }
     let process = foreign?;
     in_unit(facts, process).or_else(|| for_clients(member, facts, process))
 }
 
 fn in_unit(facts: &Facts, process: &Process) -> Option<Obstacle> {
-    const SETTING: &str = "cannot-take-over/setting";
     Some(if process.unit.is_none() {
         let why = "no systemd service starts it, so it may be a container or a static pod";
-        Obstacle::new("cannot-take-over", why, "")
+        Obstacle::new(ObstacleKind::Container, why, "")
     } else if process.has_private_network || facts.data_dir_is_private() {
-        Obstacle::new("cannot-take-over", "it runs in a container", "")
+        Obstacle::new(ObstacleKind::Container, "it runs in a container", "")
     } else if let Some(part) = process.unreadable.first() {
         let why = format!("{part} in its configuration would be lost");
-        Obstacle::new("cannot-take-over/unreadable", why, part)
+        Obstacle::new(ObstacleKind::UnreadableConfiguration, why, part)
     } else if needs_unsupported_arch(facts, process) {
         let why = "its etcd runs only with ETCD_UNSUPPORTED_ARCH; upgrade it to 3.5 first";
-        Obstacle::new("cannot-take-over/upgrade", why, "")
+        Obstacle::new(ObstacleKind::OldVersion, why, "")
     } else if process.is_on("ETCD_ENABLE_LOG_ROTATION") {
         let why = "it rotates its own log file, which quorate's unit would not let it do";
-        Obstacle::new(SETTING, why, "enable-log-rotation")
+        Obstacle::new(ObstacleKind::Setting, why, "enable-log-rotation")
     } else if log_files(process).any(|path| !is_plain_path(path)) {
         let why =
             "the path of its log file is relative, or has a character that a unit cannot have";
-        Obstacle::new(SETTING, why, "log-outputs")
+        Obstacle::new(ObstacleKind::Setting, why, "log-outputs")
     } else {
         return None;
     })
@@ -108,10 +124,10 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
         let files = ["ETCD_TRUSTED_CA_FILE", "ETCD_PEER_TRUSTED_CA_FILE"];
         let mut files: Vec<_> = files.iter().filter_map(|key| process.setting(key)).collect();
         files.dedup();
-        return Some(Obstacle::new("cannot-take-over/other-ca", why, files.join(" and ")));
+        return Some(Obstacle::new(ObstacleKind::OtherCa, why, files.join(" and ")));
     }
     let (why, url) = kept::obstacle(member.address, process)?;
-    Some(Obstacle::new("cannot-take-over/url", why, url))
+    Some(Obstacle::new(ObstacleKind::Url, why, url))
 }
 
 fn is_plain_path(path: &str) -> bool {

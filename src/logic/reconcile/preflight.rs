@@ -1,13 +1,13 @@
 //! Settings and certificates in the file that would harm the members, found before the first
 //! change.
 
-use std::{collections::BTreeSet, fmt::Display};
+use std::collections::BTreeSet;
 
 use super::{address::old_address, observe::fits_quota, obstacle, takeover};
 use crate::{
     cluster::etcd::variable,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::Access,
         script::layout::MIN_FREE_KIB,
         steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
@@ -45,10 +45,10 @@ fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.facts.running.as_ref().filter(|etcd| etcd.access > Access::Granted)?;
     let key = match (process.is_on("ETCD_CLIENT_CERT_AUTH"), &node.files.root_user) {
         (true, Some(_)) => return None,
-        (true, None) => "backup-login/certificate",
-        (false, _) => "backup-login",
+        (true, None) => Key::BACKUP_LOGIN_CERTIFICATE,
+        (false, _) => Key::BACKUP_LOGIN,
     };
-    let finding = found(key, None, &[("name", &node.cluster.name)]);
+    let finding = found(key, None, values!(name = node.cluster.name));
     Some(if node.facts.backup_timer.is_some() { finding.look() } else { finding })
 }
 
@@ -72,10 +72,9 @@ fn rejected_settings<'a>(
         let value = inputs.etcd.settings.get(flag)?;
         let version = facts.installed?;
         let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
-        let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
-        let values: [(&str, &dyn Display); 3] =
-            [("flag", flag), ("value", value), ("version", &version)];
-        Some(Diagnosis { evidence: vec![message.clone()], ..found(id, None, &values) })
+        let key = if is_ignored { Key::IGNORED_SETTING } else { Key::REJECTED_SETTING };
+        let values = values!(flag = flag, value = value, version = version);
+        Some(Diagnosis { evidence: vec![message.clone()], ..found(key, None, values) })
     };
     facts.inspection.rejected.iter().filter_map(finding).collect()
 }
@@ -87,10 +86,10 @@ fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
     let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
     let bytes = facts.running.as_ref().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
-    let values: [(&str, &dyn Display); 2] =
-        [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
+    let values = values!(quota = wanted.unwrap_or("the default of 2147483648"), bytes = bytes);
     let changes = is_ours && wanted != env_file::value(facts, key);
-    (changes && !fits_quota(facts, inputs, bytes)).then(|| found("quota-too-small", None, &values))
+    (changes && !fits_quota(facts, inputs, bytes))
+        .then(|| found(Key::QUOTA_TOO_SMALL, None, values))
 }
 
 /// Checks the disk that a member's data moves to.
@@ -99,16 +98,16 @@ fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let name = Some(&node.member.name);
     let cluster = &node.cluster.name;
     if let Some(dir) = &node.facts.unmounted {
-        return Some(found("not-mounted", name, &[("dir", dir), ("name", cluster)]));
+        return Some(found(Key::NOT_MOUNTED, name, values!(dir = dir, name = cluster)));
     }
     let (free_kib, _) = node.facts.disk.as_ref()?;
     let needed_kib = previous.copy_kib? + MIN_FREE_KIB;
-    let values: [(&str, &dyn Display); 3] = [
-        ("dir", &node.cluster.data_dir.display()),
-        ("free", &(free_kib >> 10)),
-        ("needed", &(needed_kib >> 10)),
-    ];
-    (*free_kib < needed_kib).then(|| found("no-space-to-move", name, &values))
+    let values = values!(
+        dir = node.cluster.data_dir.display(),
+        free = free_kib >> 10,
+        needed = needed_kib >> 10
+    );
+    (*free_kib < needed_kib).then(|| found(Key::NO_SPACE_TO_MOVE, name, values))
 }
 
 /// Reports names that the new certificates would drop. Peers and clients need those in the member
@@ -137,17 +136,17 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     }
     // A takeover promises that every client can still connect.
     let (key, names) = if members.iter().any(|node| node.facts.is_foreign()) {
-        ("names-needed/takeover", &needed | &others)
+        (Key::NAMES_NEEDED_TAKEOVER, &needed | &others)
     } else if needed.is_empty() {
-        ("names-dropped", others)
+        (Key::NAMES_DROPPED, others)
     } else {
-        ("names-needed", needed)
+        (Key::NAMES_NEEDED, needed)
     };
     let quoted: Vec<_> = names.iter().map(|name| format!("{name:?}")).collect();
-    let values: [(&str, &dyn Display); 3] = [
-        ("names", &Vec::from_iter(names).join(", ")),
-        ("list", &quoted.join(", ")),
-        ("name", &members.first()?.cluster.name),
-    ];
-    (!quoted.is_empty()).then(|| found(key, None, &values))
+    let values = values!(
+        names = Vec::from_iter(names).join(", "),
+        list = quoted.join(", "),
+        name = members.first()?.cluster.name
+    );
+    (!quoted.is_empty()).then(|| found(key, None, values))
 }

@@ -3,10 +3,10 @@
 use std::fmt::Display;
 
 use crate::{
-    cluster::{Cluster, EtcdVersion, MemberName, kubeadm},
+    cluster::{Cluster, EtcdVersion, MemberId, MemberName, kubeadm},
     event::words::count,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::{NodeIndex, Reason},
     },
 };
@@ -18,97 +18,101 @@ const UNKNOWN: &str = "…";
 /// Turns the planner's `reason` for a refusal into a diagnosis, without looking at the surveys.
 pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
     let node_name = |index: NodeIndex| cluster.members.get(index).map(|member| &member.name);
-    let name = |index| node_name(index).map_or("a node", MemberName::as_str);
-    let of = |key, node: Option<&MemberName>, values: &[(&str, &dyn Display)]| {
-        found(key, node, &[values, &[("name", &cluster.name)]].concat())
-    };
-    let with = |key, values: &[(&str, &dyn Display)]| of(key, None, values);
-    let plain = |key| with(key, &[]);
-    let about = |key, node, values: &[(&str, &dyn Display)]| {
-        with(key, &[values, &[("subject", &name(node))]].concat())
+    let subject = |index| node_name(index).map_or("a node", MemberName::as_str);
+    let name = &cluster.name;
+    let plain = |key| found(key, None, values!(name = name));
+    let about = |key, node| found(key, None, values!(subject = subject(node), name = name));
+    let about_member =
+        |key, member: MemberId| found(key, None, values!(member = member, name = name));
+    let about_both = |key, node, member: MemberId| {
+        found(key, None, values!(member = member, subject = subject(node), name = name))
     };
     match reason {
-        Reason::OlderFile => plain("older-file"),
-        Reason::NotMounted(node) => of("not-mounted", node_name(node), &[("dir", &UNKNOWN)]),
-        Reason::Damaged(node) => of("damaged-data", node_name(node), &[]),
-        Reason::Corrupt => plain("corrupt-alarm"),
-        Reason::AccessDenied => plain("access-denied"),
-        Reason::QuorumHasData => plain("quorum-has-data"),
-        Reason::UnknownRevision(node) => about("unknown-revision", node, &[]),
-        Reason::NoMemberInFile => plain("no-member-in-file"),
-        Reason::TooFewReached => plain("too-few-reached"),
-        Reason::OldCa => plain("ca-change-unfinished"),
-        Reason::CaChangePending => plain("ca-change-pending"),
-        Reason::NoCluster => plain("no-cluster"),
-        Reason::NoSpace => plain("no-space-for-changes"),
+        Reason::OlderFile => plain(Key::OLDER_FILE),
+        Reason::NotMounted(node) => {
+            found(Key::NOT_MOUNTED, node_name(node), values!(dir = UNKNOWN, name = name))
+        }
+        Reason::Damaged(node) => found(Key::DAMAGED_DATA, node_name(node), values!(name = name)),
+        Reason::Corrupt => plain(Key::CORRUPT_ALARM),
+        Reason::AccessDenied => plain(Key::ACCESS_DENIED),
+        Reason::QuorumHasData => plain(Key::QUORUM_HAS_DATA),
+        Reason::UnknownRevision(node) => about(Key::UNKNOWN_REVISION, node),
+        Reason::NoMemberInFile => plain(Key::NO_MEMBER_IN_FILE),
+        Reason::TooFewReached => plain(Key::TOO_FEW_REACHED),
+        Reason::OldCa => plain(Key::CA_CHANGE_UNFINISHED),
+        Reason::CaChangePending => plain(Key::CA_CHANGE_PENDING),
+        Reason::NoCluster => plain(Key::NO_CLUSTER),
+        Reason::NoSpace => plain(Key::NO_SPACE_FOR_CHANGES),
         Reason::ForeignData { node, cluster } => {
-            about("node-in-other-cluster", node, &[("cluster", &cluster)])
+            let values = values!(cluster = cluster, subject = subject(node), name = name);
+            found(Key::NODE_IN_OTHER_CLUSTER, None, values)
         }
         Reason::ConfirmCluster(id) => {
-            with("unknown-cluster", &[("cluster", &id), ("members", &UNKNOWN)])
+            found(Key::UNKNOWN_CLUSTER, None, values!(cluster = id, members = UNKNOWN, name = name))
         }
-        Reason::DuplicateMember { node, other } => of(
-            "same-member-twice",
-            node_name(node),
-            &[("other", &name(other)), ("id", &UNKNOWN), ("dir", &cluster.data_dir.display())],
-        ),
+        Reason::DuplicateMember { node, other } => {
+            let dir = cluster.data_dir.display();
+            let values = values!(other = subject(other), id = UNKNOWN, dir = dir, name = name);
+            found(Key::SAME_MEMBER_TWICE, node_name(node), values)
+        }
         Reason::CopyOfRunning { node, member } => {
-            about("copy-of-running-member", node, &[("member", &member)])
+            about_both(Key::COPY_OF_RUNNING_MEMBER, node, member)
         }
-        Reason::ConflictingMemberLists => plain("member-lists-differ"),
-        Reason::Disconnected => plain("members-disconnected"),
-        Reason::DataUnknown(Some(node)) => about("data-unread", node, &[]),
-        Reason::DataUnknown(None) => plain("data-unread/unlisted"),
-        Reason::QuorumDataLost => plain("quorum-data-lost"),
-        Reason::NoQuorum => plain("no-quorum-for-changes"),
-        Reason::NotReached(node) => about("node-not-reached", node, &[]),
+        Reason::ConflictingMemberLists => plain(Key::MEMBER_LISTS_DIFFER),
+        Reason::Disconnected => plain(Key::MEMBERS_DISCONNECTED),
+        Reason::DataUnknown(Some(node)) => about(Key::DATA_UNREAD, node),
+        Reason::DataUnknown(None) => plain(Key::DATA_UNREAD_UNLISTED),
+        Reason::QuorumDataLost => plain(Key::QUORUM_DATA_LOST),
+        Reason::NoQuorum => plain(Key::NO_QUORUM_FOR_CHANGES),
+        Reason::NotReached(node) => about(Key::NODE_NOT_REACHED, node),
         Reason::NotAnswering { node: Some(node), .. }
-        | Reason::WaitsFor { node: Some(node), .. } => about("member-not-answering", node, &[]),
+        | Reason::WaitsFor { node: Some(node), .. } => about(Key::MEMBER_NOT_ANSWERING, node),
         Reason::NotAnswering { member, node: None } | Reason::WaitsFor { member, node: None } => {
-            with("member-not-answering/unlisted", &[("member", &member)])
+            about_member(Key::MEMBER_NOT_ANSWERING_UNLISTED, member)
         }
-        Reason::TooFewHealthy { healthy, needed } => with(
-            "too-few-healthy",
-            &[("healthy", &count(healthy, "healthy member")), ("needed", &needed)],
-        ),
-        Reason::DataInUse { node, member } => about("data-in-use", node, &[("member", &member)]),
+        Reason::TooFewHealthy { healthy, needed } => {
+            let healthy = count(healthy, "healthy member");
+            let values = values!(healthy = healthy, needed = needed, name = name);
+            found(Key::TOO_FEW_HEALTHY, None, values)
+        }
+        Reason::DataInUse { node, member } => about_both(Key::DATA_IN_USE, node, member),
         Reason::NewerData { node, theirs, ours } => {
-            about("newer-data", node, &[("theirs", &theirs), ("ours", &ours)])
+            let values =
+                values!(theirs = theirs, ours = ours, subject = subject(node), name = name);
+            found(Key::NEWER_DATA, None, values)
         }
-        Reason::MovedAway { node, member } => {
-            about("member-moved-away", node, &[("member", &member)])
-        }
+        Reason::MovedAway { node, member } => about_both(Key::MEMBER_MOVED_AWAY, node, member),
         Reason::IncompatibleVersion(version) => {
             let remedy = "Put that version into the cluster file.";
-            with("other-version", &[("has", &version), ("wanted", &UNKNOWN), ("remedy", &remedy)])
+            let values = values!(has = version, wanted = UNKNOWN, remedy = remedy, name = name);
+            found(Key::OTHER_VERSION, None, values)
         }
         Reason::PatchFirst(patch) => {
             let release = newest_release(patch).unwrap_or(patch);
-            with("patch-release-first", &[("patch", &patch), ("release", &release)])
+            let values = values!(patch = patch, release = release, name = name);
+            found(Key::PATCH_RELEASE_FIRST, None, values)
         }
-        Reason::UpgradeWithAuth => plain("upgrade-with-authentication"),
-        Reason::V2Keys(node) => about("upgrade-with-v2-keys", node, &[]),
+        Reason::UpgradeWithAuth => plain(Key::UPGRADE_WITH_AUTHENTICATION),
+        Reason::V2Keys(node) => about(Key::UPGRADE_WITH_V2_KEYS, node),
         Reason::NeedsVersion { node, cluster } => {
-            needs_version(name(node), cluster, &"another version")
+            needs_version(subject(node), cluster, &"another version")
         }
-        Reason::NeededForRestore(node) => about("needed-for-restore", node, &[]),
-        Reason::NotTakenOver(node) => about("not-taken-over", node, &[]),
+        Reason::NeededForRestore(node) => about(Key::NEEDED_FOR_RESTORE, node),
+        Reason::NotTakenOver(node) => about(Key::NOT_TAKEN_OVER, node),
         Reason::SnapshotVersion { node, version, snapshot } => {
-            snapshot_version(cluster, name(node), version, snapshot)
+            snapshot_version(cluster, subject(node), version, snapshot)
         }
-        Reason::RestoreInterrupted => plain("restore-interrupted"),
-        Reason::NoTls => plain("no-tls"),
-        Reason::TlsMoveUnfinished => plain("tls-switch-unfinished"),
-        Reason::NeededForTlsMove(node) => about("cannot-enable-tls", node, &[]),
-        Reason::LeftOutOfTlsMove(member) => {
-            with("cannot-enable-tls/left-out", &[("member", &member)])
-        }
-        Reason::AlarmBeforeTlsMove => plain("cannot-enable-tls/alarm"),
-        Reason::NeededToSettle(node) => about("tls-switch-unfinished/unreached", node, &[]),
-        Reason::RolledBack => plain("tls-move-rolled-back"),
-        Reason::RolledBackButDown => plain("tls-move-rolled-back/down"),
-        Reason::NotReviewed => plain("not-reviewed"),
-        Reason::Cycle => plain("plan-never-ends"),
+        Reason::RestoreInterrupted => plain(Key::RESTORE_INTERRUPTED),
+        Reason::NoTls => plain(Key::NO_TLS),
+        Reason::TlsMoveUnfinished => plain(Key::TLS_SWITCH_UNFINISHED),
+        Reason::NeededForTlsMove(node) => about(Key::CANNOT_ENABLE_TLS, node),
+        Reason::LeftOutOfTlsMove(member) => about_member(Key::CANNOT_ENABLE_TLS_LEFT_OUT, member),
+        Reason::AlarmBeforeTlsMove => plain(Key::CANNOT_ENABLE_TLS_ALARM),
+        Reason::NeededToSettle(node) => about(Key::TLS_SWITCH_UNFINISHED_UNREACHED, node),
+        Reason::RolledBack => plain(Key::TLS_MOVE_ROLLED_BACK),
+        Reason::RolledBackButDown => plain(Key::TLS_MOVE_ROLLED_BACK_DOWN),
+        Reason::NotReviewed => plain(Key::NOT_REVIEWED),
+        Reason::Cycle => plain(Key::PLAN_NEVER_ENDS),
     }
 }
 
@@ -118,9 +122,8 @@ pub(super) fn needs_version(node: &str, version: EtcdVersion, gets: &dyn Display
     // newest release of that series is suggested then.
     let release =
         if version.patch == 0 { newest_release(version).unwrap_or(version) } else { version };
-    let values: [(_, &dyn Display); 4] =
-        [("subject", &node), ("version", &version), ("gets", gets), ("release", &release)];
-    found("node-needs-version", None, &values)
+    let values = values!(subject = node, version = version, gets = gets, release = release);
+    found(Key::NODE_NEEDS_VERSION, None, values)
 }
 
 /// `node` has etcd `version`, which cannot restore a snapshot of etcd `snapshot`.
@@ -131,15 +134,15 @@ fn snapshot_version(
     snapshot: EtcdVersion,
 ) -> Diagnosis {
     let known = newest_release(snapshot);
-    let key = if known.is_some() { "snapshot-version/known" } else { "snapshot-version" };
-    let values: [(_, &dyn Display); 5] = [
-        ("series", &format!("{}.{}", snapshot.major, snapshot.minor)),
-        ("version", &version),
-        ("release", &known.unwrap_or(snapshot)),
-        ("subject", &node),
-        ("name", &cluster.name),
-    ];
-    found(key, None, &values)
+    let key = if known.is_some() { Key::SNAPSHOT_VERSION_KNOWN } else { Key::SNAPSHOT_VERSION };
+    let values = values!(
+        series = format!("{}.{}", snapshot.major, snapshot.minor),
+        version = version,
+        release = known.unwrap_or(snapshot),
+        subject = node,
+        name = cluster.name
+    );
+    found(key, None, values)
 }
 
 pub(super) fn newest_release(series: EtcdVersion) -> Option<EtcdVersion> {
@@ -152,7 +155,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        cluster::{ClusterId, MemberId, file::tests::lab},
+        cluster::{ClusterId, file::tests::lab},
         logic::findings::explain,
     };
 

@@ -1,6 +1,6 @@
 //! A restore as a whole: the identity of the new cluster, obstacles, and what is lost.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use super::{
     Assessment, Inputs,
@@ -11,7 +11,7 @@ use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Identity, MemberName},
     event::{observation::KnownMember, words::list},
     logic::{
-        findings::{Diagnosis, Fix, found},
+        findings::{Diagnosis, Fix, Key, found, values},
         plan::{Change, ChangeKind, NodeIndex},
         script::{layout::MIN_FREE_KIB, quote},
         steps::{
@@ -64,14 +64,14 @@ pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> 
     let can_bump = can_bump_revision(assessment, change);
     let restores = restores(assessment, change);
     let costs = [
-        (restores && assessment.v2_api.is_on(), "v2-keys-lost"),
-        (!can_bump, "restart-clients"),
-        (can_bump && !restores, "restart-clients/v2"),
+        (restores && assessment.v2_api.is_on(), Key::V2_KEYS_LOST),
+        (!can_bump, Key::RESTART_CLIENTS),
+        (can_bump && !restores, Key::RESTART_CLIENTS_V2),
     ];
     costs
         .into_iter()
         .filter(|(applies, _)| *applies)
-        .map(|(_, key)| found(key, None, &[]))
+        .map(|(_, key)| found(key, None, values!()))
         .collect()
 }
 
@@ -124,9 +124,9 @@ pub(super) fn findings(
     findings.push(loss(assessment, surveys, snapshot, other.is_none()));
     findings.extend(other);
     if snapshot.content.alarms.contains(&Alarm::Corrupt) {
-        findings.push(found("snapshot-corrupt", None, &[]));
+        findings.push(found(Key::SNAPSHOT_CORRUPT, None, values!()));
     }
-    findings.extend(is_database_copy(bytes).then(|| found("database-copy", None, &[])));
+    findings.extend(is_database_copy(bytes).then(|| found(Key::DATABASE_COPY, None, values!())));
     findings.extend(left_behind(observer));
     findings
 }
@@ -135,13 +135,14 @@ pub(super) fn findings(
 /// them.
 pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnosis> {
     if surveys.is_empty() {
-        return Some(found("needed-for-restore/all", None, &[]));
+        return Some(found(Key::NEEDED_FOR_RESTORE_ALL, None, values!()));
     }
     let snapshot = inputs.request.operation.snapshot()?;
     let members = inputs.cluster.members.iter().filter(|m| !surveys.contains_key(&m.name));
     let names: Vec<_> = members.map(|member| member.name.to_string()).collect();
-    let key = if names.len() == 1 { "needed-for-restore" } else { "needed-for-restore/several" };
-    let diagnosis = found(key, None, &[("subject", &list(&names)), ("name", &inputs.cluster.name)]);
+    let key =
+        if names.len() == 1 { Key::NEEDED_FOR_RESTORE } else { Key::NEEDED_FOR_RESTORE_SEVERAL };
+    let diagnosis = found(key, None, values!(subject = list(&names), name = inputs.cluster.name));
     let file = quote(&snapshot.file.path.to_string_lossy()).into_owned();
     let gone = [inputs.request.consents.gone.clone(), names].concat();
     Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
@@ -153,9 +154,8 @@ fn exceeded_quota(node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
     /// Room for the writes that the restore itself makes.
     const RESERVE_BYTES: u64 = 256 << 10;
     let quota = quota_bytes(&node.facts, &node.inputs);
-    let values: [(_, &dyn Display); 3] =
-        [("bytes", &bytes), ("quota", &quota), ("needed", &(2 * bytes).next_power_of_two())];
-    (bytes + RESERVE_BYTES > quota).then(|| found("snapshot-exceeds-quota", None, &values))
+    let values = values!(bytes = bytes, quota = quota, needed = (2 * bytes).next_power_of_two());
+    (bytes + RESERVE_BYTES > quota).then(|| found(Key::SNAPSHOT_EXCEEDS_QUOTA, None, values))
 }
 
 /// Reports too little disk space. The node needs twice the snapshot's size, because it has the
@@ -163,9 +163,8 @@ fn exceeded_quota(node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
 fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
     let needed_kib = 2 * (bytes >> 10) + MIN_FREE_KIB;
     let (free_kib, _) = node.facts.disk.as_ref().filter(|(free_kib, _)| *free_kib < needed_kib)?;
-    let values: [(&str, &dyn Display); 2] =
-        [("free", &(free_kib >> 10)), ("needed", &(needed_kib >> 10))];
-    Some(found("no-space-to-restore", Some(name), &values))
+    let values = values!(free = free_kib >> 10, needed = needed_kib >> 10);
+    Some(found(Key::NO_SPACE_TO_RESTORE, Some(name), values))
 }
 
 fn loss(
@@ -204,13 +203,13 @@ fn loss(
     });
     let mut nodes = surveys.values().map(|node| &node.facts);
     let key = if nodes.clone().any(|facts| facts.process.is_some()) {
-        "restore-loses-writes"
+        Key::RESTORE_LOSES_WRITES
     } else if nodes.any(|facts| facts.data.is_some()) {
-        "restore-loses-writes/stopped"
+        Key::RESTORE_LOSES_WRITES_STOPPED
     } else {
-        "restore-loses-writes/no-data"
+        Key::RESTORE_LOSES_WRITES_NO_DATA
     };
-    Diagnosis { evidence, ..found(key, None, &[("revision", &revision)]) }
+    Diagnosis { evidence, ..found(key, None, values!(revision = revision)) }
 }
 
 /// Reports a snapshot of another cluster. A snapshot has no cluster ID, so without its metadata
@@ -233,7 +232,7 @@ fn other_cluster(
     }
     let describe = |m: &SnapshotMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
     let members: Vec<_> = members.iter().map(describe).collect();
-    Some(found("snapshot-of-other-cluster", None, &[("members", &members.join(", "))]))
+    Some(found(Key::SNAPSHOT_OF_OTHER_CLUSTER, None, values!(members = members.join(", "))))
 }
 
 /// Reports members that the restore does not reach.
@@ -259,7 +258,7 @@ fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
     names.sort();
     names.dedup();
     (!names.is_empty())
-        .then(|| found("members-left-behind", None, &[("members", &names.join(", "))]))
+        .then(|| found(Key::MEMBERS_LEFT_BEHIND, None, values!(members = names.join(", "))))
 }
 
 /// Reports a node that came back with the data from before the last restore.
@@ -275,5 +274,5 @@ pub(super) fn missed_restore(
     }
     let (_, owner) = node.facts.owner()?;
     (existing.id == record.cluster && record.replaces.contains(&owner))
-        .then(|| found("missed-restore", Some(name), &[("name", &cluster.name)]))
+        .then(|| found(Key::MISSED_RESTORE, Some(name), values!(name = cluster.name)))
 }

@@ -3,7 +3,7 @@
 use crate::{
     event::Step,
     logic::{
-        findings::{Diagnosis, Fix, found},
+        findings::{Diagnosis, Fix, Key, found, values},
         script::{Script, ScriptBuilder, Task, here_doc, layout::PROFILE, task_name},
         steps::{
             NodeContext, NodeInputs,
@@ -122,7 +122,7 @@ pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     let name = &foreign.iter().find(|node| !node.inputs.may_move_aside)?.cluster.name;
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
     let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
-    let finding = found("takeover", None, &[("nodes", &names.join(", ")), ("name", name)])
+    let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", "), name = name))
         .with_fix(Fix::TakeOver { nodes });
     Some(Diagnosis { evidence: foreign.into_iter().filter_map(loss).collect(), ..finding })
 }

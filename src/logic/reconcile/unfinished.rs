@@ -1,15 +1,12 @@
 //! Operations that were killed halfway, although the cluster may look healthy.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Display,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Assessment, Inputs, refusal::newest_release};
 use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::RestoreProgress,
         steps::SurveyedNode,
         survey::records::RecordedState,
@@ -27,7 +24,7 @@ pub(super) fn findings(
     let name = &inputs.cluster.name;
     let observed = &assessment.observed;
     if inputs.request.operation.snapshot().is_some() {
-        return vec![found("restore-only-finished", None, &[("name", name)])];
+        return vec![found(Key::RESTORE_ONLY_FINISHED, None, values!(name = name))];
     }
     // etcd reports a downgrade for some seconds after the last member has the older version, so it
     // counts as unfinished only while a member runs a newer one.
@@ -36,11 +33,11 @@ pub(super) fn findings(
     });
     if let Some(target) = downgrade {
         let is_in_file = observed.target_version.is_some_and(|wanted| wanted.minor == target.minor);
-        let key = if is_in_file { "downgrade-unfinished" } else { "downgrade-unfinished/file" };
+        let key =
+            if is_in_file { Key::DOWNGRADE_UNFINISHED } else { Key::DOWNGRADE_UNFINISHED_FILE };
         let release = newest_release(target).unwrap_or(target);
-        let values: [(&str, &dyn Display); 3] =
-            [("minor", &target.minor), ("release", &release), ("name", name)];
-        return (!changes || !is_in_file).then(|| found(key, None, &values)).into_iter().collect();
+        let values = values!(minor = target.minor, release = release, name = name);
+        return (!changes || !is_in_file).then(|| found(key, None, values)).into_iter().collect();
     }
     if changes {
         return Vec::new();
@@ -52,15 +49,15 @@ pub(super) fn findings(
         unfinished_upgrade(name, observed.target_version, members.filter_map(|r| r.version));
     let restarts = surveys.iter().filter(|(_, node)| node.facts.interrupted);
     let restarts =
-        restarts.map(|(node, _)| found("restart-unfinished", Some(node), &[("name", name)]));
+        restarts.map(|(node, _)| found(Key::RESTART_UNFINISHED, Some(node), values!(name = name)));
     restore.into_iter().chain(upgrade).chain(restarts).collect()
 }
 
 /// Reports an unfinished restore. `is_replaced`: the restored data is known to be in place, so that
 /// `up` can finish the restore.
 pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis {
-    let key = if is_replaced { "restore-unfinished" } else { "restore-unfinished/unchecked" };
-    found(key, None, &[("name", cluster)])
+    let key = if is_replaced { Key::RESTORE_UNFINISHED } else { Key::RESTORE_UNFINISHED_UNCHECKED };
+    found(key, None, values!(name = cluster))
 }
 
 /// Reports a move to TLS that is unfinished, or that another copy of the folder has made.
@@ -70,11 +67,11 @@ pub fn tls_move_finding(
     recorded: RecordedState,
     was_plain: bool,
 ) -> Option<Diagnosis> {
-    let name: [(&str, &dyn Display); 1] = [("name", cluster)];
+    let values = values!(name = cluster);
     if recorded.is_in_tls_move {
-        return Some(found("tls-switch-unfinished", None, &name));
+        return Some(found(Key::TLS_SWITCH_UNFINISHED, None, values));
     }
-    (recorded.is_managed && was_plain).then(|| found("older-file/has-tls", None, &name))
+    (recorded.is_managed && was_plain).then(|| found(Key::OLDER_FILE_HAS_TLS, None, values))
 }
 
 /// Reports members that run different versions, if the file names a release. Without one, the
@@ -88,9 +85,9 @@ pub fn unfinished_upgrade(
     let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
     (target.is_some() && versions.len() > 1).then(|| {
         found(
-            "upgrade-unfinished",
+            Key::UPGRADE_UNFINISHED,
             None,
-            &[("versions", &versions.join(" and ")), ("name", cluster)],
+            values!(versions = versions.join(" and "), name = cluster),
         )
     })
 }

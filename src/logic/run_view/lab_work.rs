@@ -273,7 +273,7 @@ mod tests {
         logic::record::Record,
     };
 
-    const SETUP: &str = include_str!("../../../tests/screens/by-hand.ndjson");
+    const SETUP: &str = include_str!("../../../tests/fixtures/screens/by-hand.ndjson");
 
     fn view(log: &str, more: impl IntoIterator<Item = RunEvent>) -> RunView {
         let logged = log.lines().map(|line| serde_json::from_str(line).unwrap());

@@ -12,7 +12,7 @@ use crate::{
         observation::MemberSeen, state::NodeState,
     },
     logic::{
-        findings::{Diagnosis, Fix, Wording},
+        findings::{Diagnosis, FindingId, Fix, Key, Wording},
         record::{
             Detail,
             change::{Difference, PlannedChange, Subject, Voter, VoterStatus},
@@ -42,7 +42,7 @@ impl Decoder {
         event: &RunEvent,
     ) -> Option<Detail> {
         match event {
-            RunEvent::Found { finding } if finding.id == "restore-loses-writes" => {
+            RunEvent::Found { finding } if finding.id == FindingId::RestoreLosesWrites => {
                 Some(Detail::Operation {
                     kind: OperationKind::Restore,
                     installs_release: false,
@@ -138,14 +138,18 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
 /// lost, so the result must not be turned into text again.
 pub(super) fn diagnosis(run: &RunState, finding: &Finding) -> Diagnosis {
     let Finding { id, node, severity, says, evidence, remedy, .. } = finding;
-    let variant = if says.contains("is for other addresses") { "/other-address" } else { "" };
+    let key = if *id == FindingId::NoAnswer && says.contains("is for other addresses") {
+        <Key>::NO_ANSWER_OTHER_ADDRESS.as_str()
+    } else {
+        id.as_str()
+    };
     let value = |name: &str, text: String| (name.to_owned(), text);
-    let values = match id.as_str() {
-        "start-waits" => {
+    let values = match FindingId::parse(id) {
+        Some(FindingId::StartWaits) => {
             let duration = evidence.iter().filter_map(|line| line.strip_prefix("starts since "));
             duration.map(|text| value("duration", text.to_owned())).collect()
         }
-        "unfinished" => {
+        Some(FindingId::Unfinished) => {
             let done = evidence.iter().filter(|line| line.starts_with("done: ")).count();
             let members = evidence.iter().filter(|line| !line.contains("done: "));
             let members = members.map(String::as_str).collect::<Vec<_>>().join("; ");
@@ -153,8 +157,7 @@ pub(super) fn diagnosis(run: &RunState, finding: &Finding) -> Diagnosis {
         }
         _ => Vec::new(),
     };
-    let diagnosis =
-        Diagnosis::new(&format!("{id}{variant}"), node.as_ref(), values, Wording::Report);
+    let diagnosis = Diagnosis::new(key, node.as_ref(), values, Wording::Report);
     let diagnosis = Diagnosis { severity: *severity, ..diagnosis };
     match diagnosis.fixes().first() {
         _ if remedy.starts_with("Run `quorate up`") => diagnosis.with_fix(Fix::Up),
@@ -180,7 +183,7 @@ pub(super) fn local_headline(mistake: &Finding) -> String {
 fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
     let watch = node.watch.as_ref().filter(|watch| watch.step == Step::Drill);
     let (response, cause) = match watch.and_then(|watch| watch.wrong.first()) {
-        Some(problem) if problem.id == "no-answer" => {
+        Some(problem) if problem.id == FindingId::NoAnswer => {
             let (error, cause) = polled_error(problem);
             (Err(error), cause)
         }

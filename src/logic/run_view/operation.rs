@@ -3,13 +3,11 @@
 use super::RunView;
 use crate::{
     event::{Ended, Finding, Intent},
-    logic::steps::OperationKind,
+    logic::{
+        findings::{FindingId, placeholder},
+        steps::OperationKind,
+    },
 };
-
-/// Every plan that restores a snapshot has this finding.
-const RESTORE_COST: &str = "restore-loses-writes";
-/// Every plan that stops the members for a move to TLS has this finding.
-pub const TLS_COST: &str = "tls-outage";
 
 impl RunView {
     /// Older logs name no operation, and are shown by their intent.
@@ -30,20 +28,23 @@ impl RunView {
         self.has_intent(Intent::Up) && self.has_existing_cluster() && self.changes.is_empty()
     }
 
-    /// What a planned restore costs. Its evidence describes the snapshot and the current data.
+    /// What a planned restore costs; every restore has this finding. Its evidence describes the
+    /// snapshot and the current data.
     pub fn restore_cost(&self) -> Option<&Finding> {
-        self.findings.iter().find(|finding| finding.id == RESTORE_COST)
+        self.findings.iter().find(|finding| finding.id == FindingId::RestoreLosesWrites)
     }
 
-    /// What a planned move to TLS costs. Its evidence has the outage, and what clients must change.
+    /// What a planned move to TLS costs; every plan that stops the members for the move has this
+    /// finding. Its evidence has the outage, and what clients must change.
     pub fn tls_cost(&self) -> Option<&Finding> {
-        self.findings.iter().find(|finding| finding.id == TLS_COST)
+        self.findings.iter().find(|finding| finding.id == FindingId::TlsOutage)
     }
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.
     pub fn restore_result(&self) -> String {
-        let cost = self.diagnoses.iter().find(|(finding, _)| finding.id == RESTORE_COST);
-        let revision = cost.and_then(|(_, diagnosis)| diagnosis.value("revision"));
+        let cost =
+            self.diagnoses.iter().find(|(finding, _)| finding.id == FindingId::RestoreLosesWrites);
+        let revision = cost.and_then(|(_, diagnosis)| diagnosis.value(placeholder::revision));
         let revision = revision.filter(|_| self.ended == Some(Ended::Well));
         revision.map(|revision| format!("Restored revision {revision}. ")).unwrap_or_default()
     }

@@ -2,7 +2,7 @@ use super::*;
 use crate::{
     event::{By, TaskId, changes::ChangeProgress},
     logic::{
-        findings::found,
+        findings::{Key, found, values},
         record::{
             Entry,
             change::{PlannedChange, Voter, VoterStatus},
@@ -110,10 +110,10 @@ fn changes_with_the_same_title_are_told_apart() {
 #[test]
 fn up_is_offered_only_for_problems_that_it_fixes() {
     let node = check().nodes[0].plan.name.clone();
-    let down = found("no-answer/failed", Some(&node), &[("reason", &"timed out")]);
-    let repairable = down.clone().with_remedy_of("no-answer/repairable");
-    let consequence = found("no-read", Some(&node), &[]);
-    let takeover = found("takeover", None, &[("nodes", &node), ("name", &"lab")]);
+    let down = found(Key::NO_ANSWER_FAILED, Some(&node), values!(reason = "timed out", ago = ""));
+    let repairable = down.clone().with_remedy_of(Key::NO_ANSWER_REPAIRABLE);
+    let consequence = found(Key::NO_READ, Some(&node), values!());
+    let takeover = found(Key::TAKEOVER, None, values!(nodes = node, name = "lab"));
     for (problems, expected) in [
         (vec![], Repair::Complete),
         (vec![takeover], Repair::NeedsConsent),
@@ -143,7 +143,7 @@ fn a_new_log_is_not_decoded_as_an_old_one() {
     view.apply(&Record::new(
         1,
         RunEvent::Found {
-            finding: found("restore-loses-writes", None, &[("revision", &1)]).finding(),
+            finding: found(Key::RESTORE_LOSES_WRITES, None, values!(revision = 1)).finding(),
         },
     ));
     assert!(!view.is_restore());

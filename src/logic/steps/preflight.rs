@@ -4,7 +4,7 @@ pub mod cross_node;
 pub mod obstacles;
 mod restrictions;
 
-use std::{collections::BTreeSet, fmt::Display};
+use std::collections::BTreeSet;
 
 use super::{
     NodeContext, NodeInputs, Role,
@@ -16,7 +16,7 @@ use crate::{
     cluster::{Address, Digest, EtcdVersion, Member, kubeadm},
     event::{observation::NodeSeen, words},
     logic::{
-        findings::{self, Diagnosis, found},
+        findings::{self, Diagnosis, FindingId, Key, Values, found, values},
         script::layout::{
             self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
         },
@@ -57,18 +57,17 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     checks.chain(firewall::findings::of_node(node)).collect()
 }
 
-fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Diagnosis {
+fn node_finding<V>(node: &NodeContext<'_>, key: Key<V>, values: Values<V>) -> Diagnosis {
     found(key, Some(&node.member.name), values)
 }
 
 fn check_systemd(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.facts.obstacles.lacks_systemd {
-        return Some(node_finding(node, "no-systemd", &[]));
+        return Some(node_finding(node, Key::NO_SYSTEMD, values!()));
     }
     let version = node.facts.obstacles.systemd_version.filter(|v| *v < tools::MIN_SYSTEMD)?;
-    let values: [(&str, &dyn Display); 2] =
-        [("version", &version), ("needed", &tools::MIN_SYSTEMD)];
-    Some(node_finding(node, "no-systemd/old", &values))
+    let values = values!(version = version, needed = tools::MIN_SYSTEMD);
+    Some(node_finding(node, Key::NO_SYSTEMD_OLD, values))
 }
 
 fn check_tools(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -76,18 +75,17 @@ fn check_tools(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let missing = node.facts.obstacles.missing_tools.iter().map(String::as_str);
     let missing: Vec<_> = missing.filter(|tool| installs || tools::ALWAYS.contains(tool)).collect();
     let packages: BTreeSet<_> = missing.iter().map(|tool| tools::package(tool)).collect();
-    let values: [(&str, &dyn Display); 2] =
-        [("tools", &words::list(&missing)), ("packages", &Vec::from_iter(packages).join(" "))];
-    (!missing.is_empty()).then(|| node_finding(node, "tools-missing", &values))
+    let values =
+        values!(tools = words::list(&missing), packages = Vec::from_iter(packages).join(" "));
+    (!missing.is_empty()).then(|| node_finding(node, Key::TOOLS_MISSING, values))
 }
 
 /// Without apt, etcd has to be an upstream release.
 fn check_package_source(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let has_source = node.inputs.etcd.version.or(node.facts.upstream).is_some();
-    let values: [(&str, &dyn Display); 2] =
-        [("system", &node.facts.system()), ("version", &kubeadm::RECOMMENDED)];
+    let values = values!(system = node.facts.system(), version = kubeadm::RECOMMENDED);
     (node.facts.obstacles.lacks_apt && !has_source)
-        .then(|| node_finding(node, "no-debian", &values))
+        .then(|| node_finding(node, Key::NO_DEBIAN, values))
 }
 
 fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -100,33 +98,39 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
         let host = node.member.host();
         return Some(node_finding(
             node,
-            "wrong-machine",
-            &[("host", &host), ("other", &other.name)],
+            Key::WRONG_MACHINE,
+            values!(host = host, other = other.name),
         ));
     }
-    Some(node_finding(node, "other-hostname", &[("hostname", &node.facts.hostname)]))
+    Some(node_finding(node, Key::OTHER_HOSTNAME, values!(hostname = node.facts.hostname)))
 }
 
 fn check_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    require_address(node, node.member.address, "address-not-there")
+    let address = node.member.address;
+    let actual = addresses_instead_of(node, address)?;
+    Some(node_finding(node, Key::ADDRESS_NOT_THERE, values!(address = address, actual = actual)))
 }
 
 fn check_client_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    require_address(node, node.inputs.client_address?, "client-address-not-there")
+    let address = node.inputs.client_address?;
+    let actual = addresses_instead_of(node, address)?;
+    let values = values!(address = address, actual = actual);
+    Some(node_finding(node, Key::CLIENT_ADDRESS_NOT_THERE, values))
 }
 
-fn require_address(node: &NodeContext<'_>, address: Address, key: &str) -> Option<Diagnosis> {
+/// Lists the node's addresses, if they are known and lack `address`.
+fn addresses_instead_of(node: &NodeContext<'_>, address: Address) -> Option<String> {
     if node.facts.addresses.is_empty() || node.facts.addresses.contains(&address.ip()) {
         return None;
     }
     let actual: Vec<_> = node.facts.addresses.iter().map(ToString::to_string).collect();
-    Some(node_finding(node, key, &[("address", &address), ("actual", &actual.join(", "))]))
+    Some(actual.join(", "))
 }
 
 fn check_metrics_port(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let Listener { port, program, pid } = node.facts.obstacles.on_metrics_port.as_ref()?;
-    let values: [(&str, &dyn Display); 3] = [("port", port), ("program", program), ("pid", pid)];
-    Some(node_finding(node, "metrics-port-taken", &values))
+    let values = values!(port = port, program = program, pid = pid);
+    Some(node_finding(node, Key::METRICS_PORT_TAKEN, values))
 }
 
 fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -137,22 +141,22 @@ fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
     };
     Some(if apt_cache::cleaning_helps(node.facts) {
         let cache_mb = node.facts.apt_cache_kib >> 10;
-        node_finding(node, "apt-cache-full", &[("space", &space), ("cache_mb", &cache_mb)])
+        node_finding(node, Key::APT_CACHE_FULL, values!(space = space, cache_mb = cache_mb))
     } else if *free < MIN_FREE_KIB {
         let largest = node.facts.largest_dirs.iter();
         let dir = node.cluster.data_dir.display();
         Diagnosis {
             evidence: largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect(),
-            ..node_finding(node, "disk-full", &[("space", &space), ("dir", &dir)])
+            ..node_finding(node, Key::DISK_FULL, values!(space = space, dir = dir))
         }
     } else {
-        node_finding(node, "disk-small", &[("space", &space)])
+        node_finding(node, Key::DISK_SMALL, values!(space = space))
     })
 }
 
 fn check_apt_lock(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let (pid, name) = node.facts.apt_lock.as_ref()?;
-    Some(node_finding(node, "apt-locked", &[("program", name), ("pid", pid)]))
+    Some(node_finding(node, Key::APT_LOCKED, values!(program = name, pid = pid)))
 }
 
 fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
@@ -163,7 +167,8 @@ fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
         let is_other = |process: &Process| process.pid != *pid && !process.has_private_network;
         main_pid != Some(&pid.to_string()) && member.is_none_or(is_other)
     });
-    others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
+    others
+        .map(|(pid, name)| node_finding(node, Key::PORT_TAKEN, values!(program = name, pid = pid)))
 }
 
 fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -171,8 +176,8 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
         return None;
     }
     Some(match node.facts.obstacles.pinned.first() {
-        Some(path) => node_finding(node, "no-candidate/pinned", &[("path", path)]),
-        None => node_finding(node, "no-candidate", &[]),
+        Some(path) => node_finding(node, Key::NO_CANDIDATE_PINNED, values!(path = path)),
+        None => node_finding(node, Key::NO_CANDIDATE, values!()),
     })
 }
 
@@ -181,7 +186,8 @@ fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let version = node.facts.installed.or(node.facts.offered)?;
     let is_unsupported =
         node.inputs.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
-    is_unsupported.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
+    is_unsupported
+        .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED, values!(version = version)))
 }
 
 fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -211,18 +217,18 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
             evidence: vec![line],
             ..node_finding(
                 node,
-                "peer-port-blocked/misrouted",
-                &[("peers", &peers), ("anomaly", &anomaly)],
+                Key::PEER_PORT_BLOCKED_MISROUTED,
+                values!(peers = peers, anomaly = anomaly),
             )
         },
-        None if is_dropped => node_finding(node, "peer-port-blocked", &[("peers", &peers)]),
+        None if is_dropped => node_finding(node, Key::PEER_PORT_BLOCKED, values!(peers = peers)),
         None => match node.facts.peer_error.as_ref().filter(|error| *error != "no route to host") {
             Some(error) => node_finding(
                 node,
-                "peer-port-blocked/failed",
-                &[("peers", &peers), ("error", error)],
+                Key::PEER_PORT_BLOCKED_FAILED,
+                values!(peers = peers, error = error),
             ),
-            None => node_finding(node, "peer-port-blocked/rejected", &[("peers", &peers)]),
+            None => node_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),
         },
     };
     // In an existing cluster, a peer that does not answer may just be powered off.
@@ -246,10 +252,11 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // readable WAL is this member's damaged data, not another cluster's.
     let failures: Vec<_> = node.facts.inspection.failures.iter().map(String::as_str).collect();
     let mut logged = findings::journal(&node.member.name, &failures).into_iter();
-    if let Some(Diagnosis { evidence, .. }) = logged.find(|line| line.id() == "member-was-wiped")
+    if let Some(Diagnosis { evidence, .. }) =
+        logged.find(|line| line.id() == FindingId::MemberWasWiped)
         && data == Data::Unknown
     {
-        let finding = node_finding(node, "damaged-data", &[("name", &node.cluster.name)]);
+        let finding = node_finding(node, Key::DAMAGED_DATA, values!(name = node.cluster.name));
         return Some(Diagnosis { evidence, ..finding });
     }
     let owner = match data {
@@ -257,9 +264,9 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
         Data::Unknown => "an unknown cluster".to_owned(),
     };
     let (key, state) = if node.facts.etcd_runs() {
-        ("foreign-data/running", "etcd is running on it")
+        (Key::FOREIGN_DATA_RUNNING, "etcd is running on it")
     } else {
-        ("foreign-data", "etcd is not running")
+        (Key::FOREIGN_DATA, "etcd is not running")
     };
     let dir = node.facts.data_dir(node.cluster).display();
     Some(Diagnosis {
@@ -267,7 +274,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
             state.to_owned(),
             format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
         ],
-        ..node_finding(node, key, &[("owner", &owner), ("dir", &dir), ("name", &node.cluster.name)])
+        ..node_finding(node, key, values!(owner = owner, dir = dir, name = node.cluster.name))
     })
 }
 
@@ -278,7 +285,7 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
         return None;
     }
     let dir = node.facts.elsewhere.as_ref()?.dir.display();
-    Some(node_finding(node, "data-elsewhere", &[("dir", &dir)]))
+    Some(node_finding(node, Key::DATA_ELSEWHERE, values!(dir = dir)))
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -294,7 +301,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
         return None;
     }
     let files = others.join(", ");
-    Some(node_finding(node, "file-in-the-way", &[("files", &files), ("name", &node.cluster.name)]))
+    Some(node_finding(node, Key::FILE_IN_THE_WAY, values!(files = files, name = node.cluster.name)))
 }
 
 /// Returns the paths that `--move-aside` would rename, the data directory first.

@@ -1,5 +1,9 @@
 //! The checklist for steps done by hand: each task's goal, how it is checked, and a hint.
 
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use serde::Deserialize;
+
 use crate::{
     event::{Step, TaskId},
     logic::script::task_name,
@@ -16,167 +20,28 @@ pub struct ChecklistItem {
     pub hint: &'static str,
 }
 
+/// A table in [`FILE`].
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Entry {
+    goal: String,
+    check: String,
+    hint: String,
+}
+
+/// The entries by the ID of their step, then by the name of their task.
+type Checklist = BTreeMap<String, BTreeMap<String, Entry>>;
+
+const FILE: &str = include_str!("../../../assets/lessons/checklist.toml");
+
 /// Returns the task's checklist item, or `None` if no lesson teaches the task.
-#[expect(clippy::too_many_lines, reason = "one row per task")]
 pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
+    // The file is embedded, and a test checks that it parses.
+    static CHECKLIST: LazyLock<Checklist> =
+        LazyLock::new(|| toml::from_str(FILE).unwrap_or_default());
     // The name of a request ends with the member that it is about.
-    let name = if id.step == Step::Members { task_name::verb(&id.name) } else { &id.name };
-    let (goal, check, hint) = match (id.step, name) {
-        (Step::Certificates, task_name::DIRECTORY) => {
-            ("/etc/etcd exists", "the directory is there", "mkdir creates a directory.")
-        }
-        (Step::Certificates, task_name::CA) => (
-            "ca.pem copied",
-            "the same content as the original",
-            "It is the certificate of the CA, which signed the others. Copy it to /etc/etcd; anyone may read it.",
-        ),
-        (Step::Certificates, task_name::CERTIFICATE) => (
-            "kubernetes.pem copied",
-            "the same content as the original",
-            "It is the certificate of the members. Copy it to /etc/etcd; anyone may read it.",
-        ),
-        (Step::Certificates, task_name::KEY) => (
-            "key copied, private",
-            "the same content, closed to other users",
-            "kubernetes-key.pem is the private key. Copy it to /etc/etcd, and let only root read it.",
-        ),
-        (Step::Install, task_name::DISK_SPACE) => (
-            "disk space for etcd",
-            "at least 300 MB free",
-            "apt keeps every package that it has downloaded.",
-        ),
-        (Step::Install, task_name::HOLD_BACK) => (
-            "etcd stays off for now",
-            "no etcd process is running",
-            "systemctl can mask a service. Nothing can start it then, not even its package.",
-        ),
-        (Step::Install, task_name::MEND) => (
-            "dpkg has finished",
-            "no package is half installed",
-            "dpkg can finish an interrupted installation.",
-        ),
-        (Step::Install, task_name::LISTS) => (
-            "apt has package lists",
-            "apt knows what it can install",
-            "apt has to download its package lists first.",
-        ),
-        (Step::Install, task_name::PACKAGES) => (
-            "etcd is installed",
-            "both packages are installed",
-            "The package has a different name now: apt-cache search etcd.",
-        ),
-        (Step::Install, task_name::RELEASE) => (
-            "etcd allowed to start",
-            "the service is not masked",
-            "A masked service has to be unmasked before it can start.",
-        ),
-        (Step::Configure, task_name::ETCDCTL) => (
-            "etcdctl is set up",
-            "each login gets its address and files",
-            "Every login reads the files in /etc/profile.d. etcdctl.sh belongs there.",
-        ),
-        (Step::Configure, task_name::DATA_DIR) => (
-            "data directory",
-            "only the user etcd has access",
-            "It belongs to etcd, and only etcd has access.",
-        ),
-        (Step::Configure, task_name::DATA_ASIDE) => (
-            "no other member's data",
-            "the data directory is free for this member",
-            "Stop etcd, and rename the old data.",
-        ),
-        (Step::Configure, task_name::KEY) => (
-            "etcd can read its key",
-            "the user etcd can open the private key",
-            "Give the private key to the group etcd, and let the group read it.",
-        ),
-        (Step::Configure, task_name::BLANKS) => (
-            "blanks filled in",
-            "no blank is left",
-            "Edit etcd.default with nano. The state is new, or existing for a join.",
-        ),
-        (Step::Configure, task_name::SETTINGS) => (
-            "settings as planned",
-            "/etc/default/etcd has the right values",
-            "etcd reads /etc/default/etcd. To start again, delete the file that you have edited.",
-        ),
-        (Step::Configure, task_name::SNAPSHOT) => (
-            "snapshot on this node",
-            "/root/snapshot.db, copied by quorate",
-            "quorate copies it from this computer.",
-        ),
-        (Step::Configure, task_name::RESTORE) => (
-            "snapshot restored",
-            "the data belongs to the new cluster",
-            "Every member restores the same file, with the same new token.",
-        ),
-        (Step::Configure, task_name::RESTORE_OWNER) => (
-            "etcd owns the new data",
-            "every file belongs to the user etcd",
-            "You restored it as root, but etcd runs as the user etcd.",
-        ),
-        (Step::Configure, task_name::STOPPED) => (
-            "etcd is stopped",
-            "the service is not running",
-            "etcd must not have its data open while you exchange it.",
-        ),
-        (Step::Configure, task_name::OLD_DATA) => (
-            "old data moved aside",
-            "not in the data directory",
-            "Rename the folder member. Never delete data during a restore.",
-        ),
-        (Step::Configure, task_name::REPLACE_DATA) => (
-            "restored data in place",
-            "the data belongs to the new cluster",
-            "etcd looks for the folder member in its data directory.",
-        ),
-        (Step::Start, task_name::LOADED) => (
-            "settings loaded",
-            "systemd has read its current files",
-            "systemd rereads the files that describe its services only after a daemon-reload.",
-        ),
-        (Step::Start, task_name::ENABLED) => (
-            "starts at boot",
-            "the service is enabled",
-            "enable is for the next boot, start is for now.",
-        ),
-        (Step::Start, task_name::STARTED) => (
-            "running",
-            "the process has the planned settings",
-            "Start it, or restart it if it is running with old settings.",
-        ),
-        (Step::Start, task_name::READY) => (
-            "has a leader",
-            "this member knows who leads",
-            "It is waiting for the others. Press F2, then Enter, to start them.",
-        ),
-        (Step::Start, task_name::JOINED) => (
-            "marked as joined",
-            "it will refuse to start without its data",
-            "quorate does this once the member has a leader.",
-        ),
-        (Step::Members, task_name::REMOVE) => (
-            "old entry removed",
-            "its ID has left the member list",
-            "`etcdctl member list` shows the ID that `member remove` needs.",
-        ),
-        (Step::Members, task_name::ADD) => (
-            "in the member list",
-            "the member list has its peer URL",
-            "`etcdctl member add` needs a name, a peer URL, and a flag for a learner. If it is too early, retry.",
-        ),
-        (Step::Members, task_name::PROMOTE) => (
-            "has a vote",
-            "it is no longer a learner",
-            "`etcdctl member promote` needs the new ID, and a learner that has caught up.",
-        ),
-        (Step::Verify, task_name::WRITTEN) => (
-            "your test value",
-            "quorate has read it back",
-            "etcdctl put stores a value under a name, its key. Use the key quorate/proof, and any value.",
-        ),
-        _ => return None,
-    };
+    let name = if id.step == Step::Members { task_name::verb(&id.name) } else { id.name.as_str() };
+    let Entry { goal, check, hint } = CHECKLIST.get(id.step.id())?.get(name)?;
     Some(ChecklistItem { goal, check, hint })
 }
 
@@ -194,4 +59,68 @@ pub fn join_note(step: Step) -> Option<&'static str> {
         Step::Start => "The state is `existing`, so etcd fetches the data from the leader.",
         _ => return None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    /// The tasks that the lessons teach, by the constants that the tasks are built with.
+    const TAUGHT: &[(Step, &str)] = &[
+        (Step::Certificates, task_name::DIRECTORY),
+        (Step::Certificates, task_name::CA),
+        (Step::Certificates, task_name::CERTIFICATE),
+        (Step::Certificates, task_name::KEY),
+        (Step::Install, task_name::DISK_SPACE),
+        (Step::Install, task_name::HOLD_BACK),
+        (Step::Install, task_name::MEND),
+        (Step::Install, task_name::LISTS),
+        (Step::Install, task_name::PACKAGES),
+        (Step::Install, task_name::RELEASE),
+        (Step::Configure, task_name::ETCDCTL),
+        (Step::Configure, task_name::DATA_DIR),
+        (Step::Configure, task_name::DATA_ASIDE),
+        (Step::Configure, task_name::KEY),
+        (Step::Configure, task_name::BLANKS),
+        (Step::Configure, task_name::SETTINGS),
+        (Step::Configure, task_name::SNAPSHOT),
+        (Step::Configure, task_name::RESTORE),
+        (Step::Configure, task_name::RESTORE_OWNER),
+        (Step::Configure, task_name::STOPPED),
+        (Step::Configure, task_name::OLD_DATA),
+        (Step::Configure, task_name::REPLACE_DATA),
+        (Step::Start, task_name::LOADED),
+        (Step::Start, task_name::ENABLED),
+        (Step::Start, task_name::STARTED),
+        (Step::Start, task_name::READY),
+        (Step::Start, task_name::JOINED),
+        (Step::Members, task_name::REMOVE),
+        (Step::Members, task_name::ADD),
+        (Step::Members, task_name::PROMOTE),
+        (Step::Verify, task_name::WRITTEN),
+    ];
+
+    #[test]
+    fn the_file_parses_and_names_exactly_the_taught_tasks() {
+        let checklist: Checklist = toml::from_str(FILE).unwrap();
+        let mut in_file = BTreeSet::new();
+        for (step, entries) in &checklist {
+            in_file.extend(entries.keys().map(|name| (step.as_str(), name.as_str())));
+        }
+        let taught: BTreeSet<_> = TAUGHT.iter().map(|&(step, name)| (step.id(), name)).collect();
+        assert_eq!(in_file, taught);
+    }
+
+    #[test]
+    fn an_item_is_found_by_its_step_and_name_or_by_the_verb_of_a_request() {
+        let goal =
+            |step, name: &str| checklist_item(&TaskId::new(step, name)).map(|item| item.goal);
+        assert_eq!(goal(Step::Certificates, task_name::KEY), Some("key copied, private"));
+        assert_eq!(goal(Step::Configure, task_name::KEY), Some("etcd can read its key"));
+        assert_eq!(goal(Step::Reset, task_name::KEY), None);
+        let add = task_name::with_target(task_name::ADD, "icc-etcd-6");
+        assert_eq!(goal(Step::Members, &add), Some("in the member list"));
+    }
 }

@@ -51,7 +51,7 @@ struct PredictionsFile {
     question: Vec<Question>,
 }
 
-/// `build.rs` writes this list of paths and contents.
+/// `build/course.rs` writes this list of paths and contents.
 const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/course.rs"));
 
 static BUILT_IN_FILES: LazyLock<CourseFiles> = LazyLock::new(|| EMBEDDED.iter().copied().collect());

@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    error::Error,
     path::PathBuf,
     sync::{Mutex, PoisonError},
 };
@@ -32,11 +33,11 @@ impl BackupFolder for Folder {
         node: &mut Node,
         path: &str,
         progress: Progress<'_>,
-    ) -> Result<LocalFile, String> {
+    ) -> Result<LocalFile, Box<dyn Error + Send + Sync>> {
         let fetched = || self.fetched.lock().unwrap_or_else(PoisonError::into_inner);
         fetched().remove(path);
         let backup = fetch_from(node, &self.cluster, path, &self.dir, progress);
-        let file = backup.and_then(|backup| open(&backup.path)).map_err(|e| e.to_string())?.file;
+        let file = backup.and_then(|backup| open(&backup.path))?.file;
         fetched().insert(path.to_owned(), file.clone());
         Ok(file)
     }

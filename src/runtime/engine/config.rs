@@ -1,6 +1,6 @@
 //! The configuration of a run.
 
-use std::{path::PathBuf, sync::Arc};
+use std::{error::Error, path::PathBuf, sync::Arc};
 
 use super::{node::Node, vault::Vault};
 use crate::{
@@ -62,13 +62,14 @@ pub trait BackupFolder: Send + Sync {
     /// received and the total.
     ///
     /// # Errors
-    /// The reason, as a clause.
+    /// If the copy fails or is damaged. The error is boxed, because its type belongs to a layer that
+    /// uses the engine. Its message is a clause.
     fn fetch(
         &self,
         node: &mut Node,
         path: &str,
         progress: &mut dyn FnMut(u64, u64),
-    ) -> Result<LocalFile, String>;
+    ) -> Result<LocalFile, Box<dyn Error + Send + Sync>>;
 
     /// The file that was last fetched from that path, on any node.
     fn fetched(&self, path: &str) -> Option<LocalFile>;

@@ -38,7 +38,7 @@ use crate::{
     cluster::MemberName,
     event::{Ended, Intent, RunEvent, Severity, Step},
     logic::{
-        findings::{Diagnosis, Tag},
+        findings::{Diagnosis, FindingId, Tag},
         plan::{Change, ChangeKind, Reconciler},
         record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
@@ -392,10 +392,9 @@ impl Coordinator {
         let is_up = self.config.intent == Intent::Up;
         stop |= is_up && overview.plan.refusal().is_some();
         // A machine that the user does not trust must not get into firewalls and certificates.
-        stop |=
-            self.state.findings.iter().any(|finding| {
-                matches!(finding.id.as_str(), "host-key-unknown" | "not-disposable")
-            });
+        stop |= self.state.findings.iter().any(|finding| {
+            finding.id == FindingId::HostKeyUnknown || finding.id == FindingId::NotDisposable
+        });
         let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
         if reconciles {
             // The planner has already accounted for unreachable nodes.

@@ -5,7 +5,6 @@ mod root_user;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Display,
     sync::Arc,
 };
 
@@ -16,7 +15,7 @@ use crate::{
         observation::KnownMember,
     },
     logic::{
-        findings::{self, Diagnosis, Fix, Tag},
+        findings::{self, Diagnosis, FindingId, Fix, Key, Tag, values},
         plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
         reconcile::{self, Assessment, Inputs, KnownCluster},
         render::plan_text::{Basis, PlanText, review::differences},
@@ -140,7 +139,7 @@ pub fn before_run(
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
     // Whatever else the nodes show is the student's work.
     if surveys.values().any(|node| node.facts.is_in_exam) {
-        return (expiry, vec![findings::found("exam-in-progress", None, &[])]);
+        return (expiry, vec![findings::found(Key::EXAM_IN_PROGRESS, None, values!())]);
     }
     let mut found = reconcile::findings(
         overview.inputs(config),
@@ -154,7 +153,9 @@ pub fn before_run(
         // A reset must not stop an etcd that belongs to another cluster.
         Intent::Reset => {
             found.extend(overview.explain_blocker(config, &found));
-            found.retain(|f| matches!(f.id(), "foreign-etcd" | "unknown-cluster"));
+            found.retain(|f| {
+                f.id() == FindingId::ForeignEtcd || f.id() == FindingId::UnknownCluster
+            });
             if config.vault.lacks_certificates() {
                 found.extend(sole_findings(config, overview).into_iter().flatten());
             }
@@ -182,21 +183,26 @@ pub fn before_run(
         found.extend(steps::check_across_nodes(cluster, surveys));
     }
     // A missed restore explains why the node's data looks foreign.
-    let missed = found.iter().filter(|f| f.id() == "missed-restore");
+    let missed = found.iter().filter(|f| f.id() == FindingId::MissedRestore);
     let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
-    let symptoms = ["foreign-data", "foreign-etcd", "not-a-member"];
-    found.retain(|f| !(missed.contains(&f.node) && symptoms.contains(&f.id())));
+    let is_symptom = |f: &Diagnosis| {
+        matches!(
+            FindingId::parse(f.id()),
+            Some(FindingId::ForeignData | FindingId::ForeignEtcd | FindingId::NotAMember)
+        )
+    };
+    found.retain(|f| !(missed.contains(&f.node) && is_symptom(f)));
     // Whatever else is unusual on such a node belongs to the other cluster.
-    let taken = found.iter().filter(|f| f.id() == "foreign-etcd");
+    let taken = found.iter().filter(|f| f.id() == FindingId::ForeignEtcd);
     let taken: Vec<_> = taken.map(|f| f.node.clone()).collect();
-    found.retain(|f| f.id() == "foreign-etcd" || !taken.contains(&f.node));
+    found.retain(|f| f.id() == FindingId::ForeignEtcd || !taken.contains(&f.node));
     complete_consents(&mut found);
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
 
 /// The findings that make all others pointless, if there are any.
 fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
-    let name: [(&str, &dyn Display); 1] = [("name", &config.cluster.name)];
+    let report = |key| findings::found(key, None, values!(name = config.cluster.name));
     let blocker = overview.plan.blocker;
     if overview.assessment.is_in_tls_move() {
         let unfinished = (!config.is_mutating()).then_some(Reason::TlsMoveUnfinished);
@@ -219,16 +225,16 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
         _ if !found.is_empty() => {}
         // New certificates would lock every client out.
         _ if is_managed && config.vault.lacks_certificates() => {
-            found.push(findings::found("older-file/has-tls", None, &name));
+            found.push(report(Key::OLDER_FILE_HAS_TLS));
         }
         Some(reason @ Reason::OlderFile) if was_plain || is_asked => found = refusal(reason),
         Some(reason @ Reason::NoTls) => found = refusal(reason),
         Some(reason) if is_asked && overview.plan.refusal().is_some() => found = refusal(reason),
         _ if is_asked && overview.plan.changes.is_empty() => {
-            return Some(vec![findings::found("has-tls", None, &name)]);
+            return Some(vec![report(Key::HAS_TLS)]);
         }
         _ if config.vault.lacks_certificates() => {
-            found.push(findings::found("no-certificates", None, &name));
+            found.push(report(Key::NO_CERTIFICATES));
         }
         _ => {}
     }
@@ -238,7 +244,8 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
 
 /// A run is refused as long as any node has files in the way, so each remedy names all of them.
 fn complete_consents(found: &mut [Diagnosis]) {
-    let is_about_files = |f: &Diagnosis| matches!(f.id(), "file-in-the-way" | "other-unit");
+    let is_about_files =
+        |f: &Diagnosis| f.id() == FindingId::FileInTheWay || f.id() == FindingId::OtherUnit;
     let nodes = found.iter().filter(|f| is_about_files(f)).filter_map(|f| f.node.clone());
     let nodes = Vec::from_iter(nodes.collect::<BTreeSet<_>>());
     for finding in found.iter_mut().filter(|f| is_about_files(f)) {
@@ -298,9 +305,8 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Di
             }
         };
         let name = &config.cluster.name;
-        let values: [(&str, &dyn Display); 3] =
-            [("number", &number), ("reviewed", &reviewed.number), ("name", name)];
-        Some(Diagnosis { evidence, ..findings::found("plan-changed", None, &values) })
+        let values = values!(number = number, reviewed = reviewed.number, name = name);
+        Some(Diagnosis { evidence, ..findings::found(Key::PLAN_CHANGED, None, values) })
     })
 }
 
@@ -361,7 +367,7 @@ pub fn after_run(
     });
     let agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
         && run.measurements.values().all(|measurement| measurement.failure.is_none())
-        && !state.findings.iter().any(|f| f.id == "restarted")
+        && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
         && !found.iter().any(|f| f.severity == Severity::Stop);
     // With authentication enabled, even a healthy cluster denies the test write.
     let write_verified =
@@ -372,9 +378,9 @@ pub fn after_run(
     let differs = !run.defers_changes && outcomes.any(|outcome| *outcome == StepOutcome::Differs);
     if differs && run.reconciles() && agree && completed {
         found.push(findings::found(
-            "unplanned-difference",
+            Key::UNPLANNED_DIFFERENCE,
             None,
-            &[("name", &config.cluster.name)],
+            values!(name = config.cluster.name),
         ));
     }
     let ended = match config.intent {

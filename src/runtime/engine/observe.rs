@@ -58,10 +58,19 @@ pub fn caller(host: &mut dyn Host) -> Option<std::net::IpAddr> {
     survey::firewall_survey::FirewallSurvey::parse(&output).caller
 }
 
-/// Surveys a node that is in no cluster file. The error is a clause.
-pub(crate) fn survey_alone(host: &mut dyn Host) -> Result<Facts, String> {
-    let output = run_one(host, &survey::script_alone()).map_err(|error| error.to_string())?;
-    Facts::parse(&output, unix_ms()).map_err(|error| format!("the survey {error}"))
+/// Why a node could not be surveyed. The message is a lower-case clause.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SurveyError {
+    #[error(transparent)]
+    Host(HostError),
+    #[error("the survey {0}")]
+    Malformed(ParseFactsError),
+}
+
+/// Surveys a node that is in no cluster file.
+pub(crate) fn survey_alone(host: &mut dyn Host) -> Result<Facts, SurveyError> {
+    let output = run_one(host, &survey::script_alone()).map_err(SurveyError::Host)?;
+    Facts::parse(&output, unix_ms()).map_err(SurveyError::Malformed)
 }
 
 /// Runs `first` and then the survey, in one round trip.

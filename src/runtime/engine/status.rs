@@ -46,7 +46,7 @@ use crate::{
                 client::{identity_for, query_as_client},
             },
             exec::unix_ms,
-            node::Node,
+            node::{Failure, Node},
             vault::Vault,
         },
         ssh::{Host, network::Network},
@@ -55,6 +55,19 @@ use crate::{
 
 /// How long a poll waits for diagnoses. Slower ones appear in the next poll.
 const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
+
+/// Why a script's output could not be read from a node. The message is a lower-case clause that
+/// does not name the node.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ReadError {
+    #[error("it is not in the cluster file")]
+    UnknownMember,
+    #[error(transparent)]
+    Login(RequestError),
+    /// The script has failed, or has not finished.
+    #[error(transparent)]
+    Script(Failure),
+}
 
 /// Polls the members directly, and over SSH those that this computer cannot reach.
 pub struct StatusReader {
@@ -267,24 +280,24 @@ impl StatusReader {
     /// Reads the end of etcd's journal on a member's node; `None` if it still ends at `cursor`.
     ///
     /// # Errors
-    /// A lower-case clause, if the node cannot be reached.
+    /// If the node cannot be reached.
     pub fn read_journal(
         &self,
         name: &MemberName,
         cursor: &str,
-    ) -> Result<Option<JournalTail>, String> {
+    ) -> Result<Option<JournalTail>, ReadError> {
         self.read(name, &journal::script(cursor)).map(|output| JournalTail::parse(&output))
     }
 
     /// Runs a read-only script on a member's node, and returns its output.
     ///
     /// # Errors
-    /// A lower-case clause, if the node cannot be reached or the script fails.
-    pub fn read(&self, name: &MemberName, script: &Script) -> Result<String, String> {
-        let member = self.cluster.member(name).ok_or("it is not in the cluster file")?;
-        let mut node = self.take_node(member).map_err(|error| error.to_string())?;
-        let output = node.output(script).map_err(|error| error.failure.to_string())?;
-        let result = node.require_success(output).map_err(|error| error.failure.to_string());
+    /// If the node cannot be reached or the script fails.
+    pub fn read(&self, name: &MemberName, script: &Script) -> Result<String, ReadError> {
+        let member = self.cluster.member(name).ok_or(ReadError::UnknownMember)?;
+        let mut node = self.take_node(member).map_err(ReadError::Login)?;
+        let output = node.output(script).map_err(|error| ReadError::Script(error.failure))?;
+        let result = node.require_success(output).map_err(|error| ReadError::Script(error.failure));
         self.keep(node);
         result
     }

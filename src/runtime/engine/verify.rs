@@ -91,8 +91,9 @@ impl Verifier {
     /// # Errors
     /// If the certificate or key is missing or invalid.
     pub fn new(config: &RunConfig, member: &Member) -> Result<Self, Box<Diagnosis>> {
-        let identity = TlsIdentity::for_member(&config.vault, &member.name)
-            .map_err(|reason| Box::new(failures::unusable_certificate(&member.name, &reason)))?;
+        let identity = TlsIdentity::for_member(&config.vault, &member.name).map_err(|error| {
+            Box::new(failures::unusable_certificate(&member.name, &error.to_string()))
+        })?;
         // Start with the next member, so that each client port is checked by exactly one node.
         let members = &config.cluster.members;
         let own_index = members.iter().position(|m| m.name == member.name).unwrap_or_default();
@@ -291,7 +292,7 @@ impl Verifier {
 /// A tunnel whose SSH connection is lost ends like one that the member has closed, so the member is
 /// blamed only if that connection still works.
 fn blame(host: &mut dyn Host, error: RequestError) -> RequestError {
-    if !matches!(error, RequestError::Unusable(_)) {
+    if !matches!(error, RequestError::Http { .. } | RequestError::Unusable(_)) {
         return error;
     }
     run_all(host, &[":"]).err().filter(is_fatal).map_or(error, RequestError::Node)

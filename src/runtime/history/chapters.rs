@@ -197,11 +197,11 @@ mod tests {
             }
             chapters.all.into_iter().map(|chapter| chapter.key).collect::<Vec<_>>().join(" ")
         };
-        let setup = include_str!("../../../tests/screens/healthy.ndjson");
+        let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
         let reset =
             setup.lines().next().unwrap().replace(r#""intent":"up""#, r#""intent":"reset""#);
         let rerun = setup.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
-        let check = include_str!("../../../tests/screens/agrees.ndjson");
+        let check = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
         assert_eq!(keys(&[setup, &reset, setup]), format!("{0} {0}", keys(&[setup])));
         let restore = include_str!("../../../tests/fixtures/0.3-dev/exercise.ndjson");
         for (second, installs) in [(setup, 2), (&rerun, 1), (check, 1), (restore, 1)] {

@@ -46,7 +46,7 @@ mod tests {
     #[test]
     fn a_truncated_log_gives_a_partial_state() {
         let dir = tempfile::tempdir().unwrap();
-        let complete = include_str!("../../../tests/screens/healthy.ndjson");
+        let complete = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
         let (log, truncated) = (dir.path().join("a.ndjson"), dir.path().join("b.ndjson"));
         fs::write(&log, complete).unwrap();
         fs::write(&truncated, complete.get(..complete.len() / 2).unwrap()).unwrap();

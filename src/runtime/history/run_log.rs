@@ -171,7 +171,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("run.ndjson");
         let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
-        let setup = include_str!("../../../tests/screens/healthy.ndjson");
+        let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
         let repair = include_str!("../../../tests/fixtures/0.2-dev/repair.ndjson");
         for line in setup.lines().chain(repair.lines()) {
             log.write(&serde_json::from_str(line).unwrap()).unwrap();
@@ -226,7 +226,7 @@ mod tests {
             .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page))));
         let mut log =
             RunLog::new(file.reopen().unwrap(), file.path().into()).with_preface(preface.into());
-        for line in include_str!("../../../tests/screens/healthy.ndjson").lines() {
+        for line in include_str!("../../../tests/fixtures/screens/healthy.ndjson").lines() {
             log.write(&serde_json::from_str(line).unwrap()).unwrap();
         }
         let reader = RunLogReader::open(file.path()).unwrap();

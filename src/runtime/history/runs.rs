@@ -121,8 +121,8 @@ pub fn continued_lab(newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
 mod tests {
     use super::*;
 
-    const SETUP: &str = include_str!("../../../tests/screens/healthy.ndjson");
-    const CHECK: &str = include_str!("../../../tests/screens/agrees.ndjson");
+    const SETUP: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
+    const CHECK: &str = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
 
     #[test]
     fn a_later_run_in_a_log_is_timed_from_its_own_start() {

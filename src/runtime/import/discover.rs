@@ -173,7 +173,7 @@ fn log_in_and_survey(
 }
 
 fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
-    let mut facts = observe::survey_alone(host)?;
+    let mut facts = observe::survey_alone(host).map_err(|error| error.to_string())?;
     let mut certificates = BTreeMap::new();
     let mut expired = None;
     let Some(process) = facts.process.clone() else {
@@ -196,7 +196,7 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         Ok(running) if running.quorum => None,
         _ if expired.is_some() => expired,
         Ok(_) => Some("it has no quorum".to_owned()),
-        Err(error) => Some(format!("etcdctl fails with {error:?}")),
+        Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),
     };
     facts.running = answer.ok();
     let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));

@@ -322,7 +322,7 @@ mod tests {
 
     use super::*;
 
-    const HEALTHY: &str = include_str!("../../../tests/screens/healthy.ndjson");
+    const HEALTHY: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
 
     fn events(log: &str) -> Vec<Record> {
         log.lines().map(|line| serde_json::from_str(line).unwrap()).collect()

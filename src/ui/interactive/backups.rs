@@ -4,13 +4,15 @@ use std::sync::Arc;
 
 use crate::{
     app::{Result, backups, cluster_file::LoadedCluster},
-    event::words::capitalize,
     logic::steps::backup::status::BackupStatus,
     runtime::{
         backup::{self, Progress},
         engine::connector::ssh::SshConnector,
     },
-    ui::screen::backups::{BackupJob, BackupReport},
+    ui::screen::{
+        JobError,
+        backups::{BackupJob, BackupReport},
+    },
 };
 
 pub(super) fn run(
@@ -19,9 +21,8 @@ pub(super) fn run(
     job: BackupJob,
     progress: Progress<'_>,
 ) -> BackupReport {
-    try_run(loaded, ssh, job, progress).unwrap_or_else(|error| {
-        BackupReport::Finished(Err(format!("{}.", capitalize(&error.to_string()))))
-    })
+    try_run(loaded, ssh, job, progress)
+        .unwrap_or_else(|error| BackupReport::Finished(Err(JobError::new(error))))
 }
 
 fn try_run(

@@ -17,7 +17,7 @@ use crate::{
     base::sanitize,
     runtime::practice::{self, Mode, Options, State},
     ui::{
-        screen::{self, Context, Model},
+        screen::{self, Context, JobError, Model},
         terminal,
     },
 };
@@ -48,7 +48,7 @@ pub(crate) fn build(
     let uses_sudo = Mode::of(options) == Mode::Sudo;
     if let Err(error) = ensure_startable(options) {
         return show_progress(terminal, model, !machines.is_empty(), move |_| {
-            Err(error.to_string())
+            Err(JobError::new(error))
         });
     }
     if uses_sudo {
@@ -73,7 +73,7 @@ pub(crate) fn build(
         let reason = if stderr_lines.is_empty() { status.to_string() } else { stderr_lines };
         let problem = if uses_sudo { "No root access." } else { "The build did not start." };
         return show_progress(terminal, model, !machines.is_empty(), move |_| {
-            Err(format!("{problem}\n{reason}"))
+            Err(JobError::new(format!("{problem}\n{reason}")))
         });
     };
     let lines = lines.into_iter().flatten();
@@ -90,7 +90,7 @@ fn show_progress(
     terminal: &mut terminal::Session,
     model: &Model,
     machines_exist: bool,
-    work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
+    work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), JobError> + Send + 'static,
 ) -> Result<BuildOutcome> {
     let mut page = Model::from(Context {
         appearance: model.appearance,
@@ -113,7 +113,7 @@ fn forward_progress(
     rest: impl Iterator<Item = io::Result<String>>,
     stderr_lines: Option<Receiver<String>>,
     on_progress: &mut dyn FnMut(u8, String),
-) -> Result<(), String> {
+) -> Result<(), JobError> {
     let lines = std::iter::once(first).chain(rest.map_while(Result::ok));
     for line in lines {
         match serde_json::from_str(&line) {
@@ -121,13 +121,14 @@ fn forward_progress(
                 on_progress(percent, sanitize::truncated_line(&doing, 80));
             }
             Ok(BuildEvent::Up { .. }) => return Ok(()),
-            Ok(BuildEvent::Failed { why: reason }) => return Err(sanitize::text(&reason)),
+            Ok(BuildEvent::Failed { why: reason }) => return Err(JobError::new(reason)),
             Err(_) => {}
         }
     }
     let stderr_lines: Vec<_> =
         stderr_lines.map(|stderr_lines| stderr_lines.try_iter().collect()).unwrap_or_default();
-    Err(format!("quorate stopped before the machines were ready.\n{}", stderr_lines.join("\n")))
+    let stderr = stderr_lines.join("\n");
+    Err(JobError::new(format!("quorate stopped before the machines were ready.\n{stderr}")))
 }
 
 /// Collects standard error, at most 200 lines, to keep it off the screen.

@@ -12,13 +12,13 @@ use crate::{
         certificates::renewal,
         cluster_file::LoadedCluster,
         edits::PendingEdits,
-        exercises::{Attempt, ExerciseError, PracticeMachines},
+        exercises::{Attempt, PracticeMachines},
         launch::run_config,
         recordings,
         report_file::{self, SavedReport},
         run::Run,
     },
-    base::{parallel::in_parallel, sanitize},
+    base::parallel::in_parallel,
     event::Intent,
     logic::{
         connect::{Client, outcome::Outcome},
@@ -37,7 +37,7 @@ use crate::{
     ui::{
         export::report::{self, Detail, answers, verify},
         screen::{
-            Artifact, Job, JobProgress, JobResult, ReplaySource,
+            Artifact, Job, JobError, JobProgress, JobResult, ReplaySource,
             live::{
                 exercise::{ExerciseJob, ExerciseReport},
                 repair_options::RepairOptions,
@@ -96,18 +96,20 @@ impl RunServices {
         let connector = Arc::new(self.connector.non_interactive());
         let (run, records) = Run::start_unlogged(&self.loaded, config, connector)?;
         let mut view = RunView::default();
-        records.iter().for_each(|record| view.apply(&record));
+        for record in records {
+            view.apply(&record);
+        }
         run.finish()?;
         Ok(RepairOptions::of(&view))
     }
 
-    fn read_firewalls(&self) -> Vec<Result<FirewallSurvey, String>> {
+    fn read_firewalls(&self) -> Vec<Result<FirewallSurvey, JobError>> {
         let status = &self.status;
         let answers = in_parallel(&self.loaded.cluster.members, |member| {
             let output = status.read(&member.name, &firewall_survey::script(member));
-            output.map(|output| FirewallSurvey::parse(&output)).map_err(|why| sanitize::text(&why))
+            output.map(|output| FirewallSurvey::parse(&output)).map_err(JobError::new)
         });
-        let failed = |_| Err("internal error; please report it".to_owned());
+        let failed = |_| Err(JobError::new("internal error; please report it"));
         answers.into_iter().map(|answer| answer.unwrap_or_else(failed)).collect()
     }
 
@@ -178,37 +180,35 @@ impl Services for RunServices {
         Some(match job {
             Job::SaveArtifact(artifact) => {
                 let result = self.save_artifact(&artifact).map(|path| path.display().to_string());
-                JobResult::ArtifactSaved {
-                    result: result.map_err(|error| error.to_string()),
-                    artifact,
-                }
+                JobResult::ArtifactSaved { result: result.map_err(JobError::new), artifact }
             }
             Job::Exercise(job) => JobResult::Exercise(run_exercise(self.exercises.as_ref()?, &job)),
             Job::Refresh => JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())),
             Job::ReadJournal { node, cursor } => {
-                JobResult::JournalRead { tail: self.status.read_journal(&node, &cursor), node }
+                let tail = self.status.read_journal(&node, &cursor).map_err(JobError::new);
+                JobResult::JournalRead { node, tail }
             }
-            Job::Observe { node, script } => JobResult::Observed(self.status.read(&node, &script)),
+            Job::Observe { node, script } => {
+                JobResult::Observed(self.status.read(&node, &script).map_err(JobError::new))
+            }
             Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_default()),
             Job::Backup(job) => {
                 let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
                 let report = backups::run(&self.loaded, &self.connector, job, &mut progress);
                 JobResult::Backup(Box::new(report))
             }
-            Job::Edit(job) => JobResult::Edit(self.edits.run(job)),
+            Job::Edit(job) => JobResult::Edit(self.edits.run(job).map_err(JobError::new)),
             Job::CheckApplications => {
                 JobResult::ApplicationsChecked(applications::client_statuses(&self.loaded).ok())
             }
             Job::ReadFirewalls => JobResult::FirewallsRead(self.read_firewalls()),
             Job::ListConnections => JobResult::ConnectionsListed(
-                connections::read(&self.loaded.file).map_err(|error| error.to_string()),
+                connections::read(&self.loaded.file).map_err(JobError::new),
             ),
-            Job::Connect(client) => JobResult::Connected(
-                self.connect(client).map_err(|error| sanitize::text(&error.to_string())),
-            ),
-            Job::Report => JobResult::ReportWritten(
-                self.save_report().map_err(|error| format!("Cannot write the report: {error}.")),
-            ),
+            Job::Connect(client) => {
+                JobResult::Connected(self.connect(client).map_err(JobError::new))
+            }
+            Job::Report => JobResult::ReportWritten(self.save_report().map_err(JobError::new)),
             // Only the wizard starts these jobs.
             Job::Scan { .. }
             | Job::TryLogin(_)
@@ -224,12 +224,12 @@ impl Services for RunServices {
         Some(&self.shell_opener)
     }
 
-    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, ReplayOptions), String> {
+    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, ReplayOptions), JobError> {
         let (opened, start_chapter) = match source {
             ReplaySource::CurrentRun => (recordings::open_with_narration(&self.log), None),
             ReplaySource::Recorded(step) => (recordings::open_demo(), Some(step.id().to_owned())),
         };
-        let (reader, narration) = opened.map_err(|error| format!("Cannot show it: {error}."))?;
+        let (reader, narration) = opened.map_err(JobError::new)?;
         Ok((reader, ReplayOptions { start_chapter, ..default_options(narration) }))
     }
 }
@@ -240,16 +240,19 @@ fn run_exercise(machines: &PracticeMachines, job: &ExerciseJob) -> ExerciseRepor
     | ExerciseJob::Grade(current)
     | ExerciseJob::CleanUp(current)) = job;
     let attempt = Attempt { exercise: current.exercise, record: &current.record };
-    let describe = |error: ExerciseError| error.to_string();
     match job {
-        ExerciseJob::SetUp(_) => ExerciseReport::SetUp(machines.set_up(attempt).map_err(describe)),
+        ExerciseJob::SetUp(_) => {
+            ExerciseReport::SetUp(machines.set_up(attempt).map_err(JobError::new))
+        }
         ExerciseJob::Check(_, node) => {
             let progress = machines.check(attempt, node);
             ExerciseReport::Checked { exercise: current.exercise, node: node.clone(), progress }
         }
-        ExerciseJob::Grade(_) => ExerciseReport::Graded(machines.grade(attempt).map_err(describe)),
+        ExerciseJob::Grade(_) => {
+            ExerciseReport::Graded(machines.grade(attempt).map_err(JobError::new))
+        }
         ExerciseJob::CleanUp(_) => {
-            ExerciseReport::CleanedUp(machines.clean_up(attempt).map_err(describe))
+            ExerciseReport::CleanedUp(machines.clean_up(attempt).map_err(JobError::new))
         }
     }
 }

@@ -30,7 +30,10 @@ use crate::{
         engine::connector::ssh::SshConnector, history::draft, practice::Options, ssh::ssh_config,
     },
     ui::{
-        screen::{self, Context, MenuItem, Model, OpenedFrom, PageId, answers::draft::Draft},
+        screen::{
+            self, Context, MenuItem, Model, OpenedFrom, PageId,
+            answers::{Answers, draft::Draft},
+        },
         terminal::{self, PrompterSlot},
     },
 };
@@ -136,8 +139,7 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
 fn reopen(mut model: Model, is_up: bool) -> Model {
     if is_up {
         model.page = PageId::Welcome;
-        let cx = &mut model.cx;
-        (cx.nodes, cx.access, cx.certificates, cx.etcd, cx.clients) = Default::default();
+        model.answers = Answers::default();
     }
     (model.run, model.engine_exited, model.pages.building) = Default::default();
     model.dialogs.clear();

@@ -8,6 +8,7 @@ use crate::{
         state::NodeState,
     },
     logic::{
+        findings::FindingId,
         record::Record,
         run_view::{RunView, changes::Changes},
     },
@@ -117,12 +118,12 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         }
         // On a node where nothing is set up, etcd is not expected to answer.
         RunEvent::Found { finding }
-            if finding.id == "no-answer" && is_on_fresh_node(state, finding) =>
+            if finding.id == FindingId::NoAnswer && is_on_fresh_node(state, finding) =>
         {
             Vec::new()
         }
         // The summary prints this finding.
-        RunEvent::Found { finding } if finding.id == "unfinished" => Vec::new(),
+        RunEvent::Found { finding } if finding.id == FindingId::Unfinished => Vec::new(),
         RunEvent::Found { finding } => {
             let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
             format_finding_after(finding, earlier.next(), paint)

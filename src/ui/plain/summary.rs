@@ -13,7 +13,7 @@ use crate::{
         words::{all, number},
     },
     logic::{
-        findings::{Diagnosis, Fix, Tag, has_tag},
+        findings::{Diagnosis, FindingId, Fix, Key, Tag, has_tag},
         run_view::{Repair, RunView},
         steps::verify::stall,
     },
@@ -81,7 +81,7 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     if answered == 0 && state.nodes.iter().all(is_fresh) {
         return format!("{name} is not set up yet. To set it up: quorate up {name}");
     }
-    let is_alarm = |found: &Diagnosis| found.has_variant("nospace") || found.has_variant("corrupt");
+    let is_alarm = |found: &Diagnosis| found.is(Key::ALARM_NOSPACE) || found.is(Key::ALARM_CORRUPT);
     if stall::blocks_all_writes(members.iter().copied()) || state.diagnoses().iter().any(is_alarm) {
         return format!("{name} accepts no writes: see above.");
     }
@@ -92,10 +92,10 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     let has_errors = members.iter().any(|member| !member.errors.is_empty());
     let headline = match (answered, quorum) {
         // Clients that connect by host name may still work.
-        (0, _) if state.diagnoses().iter().any(|found| found.has_variant("other-address")) => {
+        (0, _) if state.diagnoses().iter().any(|found| found.is(Key::NO_ANSWER_OTHER_ADDRESS)) => {
             return format!("{name} could not be checked: its certificates lack the addresses.");
         }
-        (0, _) if state.diagnoses().iter().any(|found| found.id() == "etcd-login") => {
+        (0, _) if state.diagnoses().iter().any(|found| found.id() == FindingId::EtcdLogin) => {
             return format!("{name} could not be checked: etcd needs a user and password.");
         }
         (0, _) => format!("{name} is down: no member answered."),
@@ -221,7 +221,7 @@ pub fn proof_lines(state: &RunView) -> Vec<String> {
     let read = members().filter(|(_, m)| m.reads).count();
     let paths: Vec<_> = state.nodes.iter().flat_map(|n| &n.paths).collect();
     let working = paths.iter().filter(|p| p.fault.is_none()).count();
-    let restarted = state.findings.iter().filter(|f| f.id == "restarted").count();
+    let restarted = state.findings.iter().filter(|f| f.id == FindingId::Restarted).count();
     let cluster = cluster.map(|id| id.to_string()).unwrap_or_default();
     let mut proofs = vec![
         format!("member IDs: {matching_ids} of {count} as planned"),
@@ -264,7 +264,7 @@ fn describe_unfinished(
         })
         .collect();
     let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
-    let problems: Vec<_> = blockers.filter(|f| f.id != "unfinished").collect();
+    let problems: Vec<_> = blockers.filter(|f| f.id != FindingId::Unfinished).collect();
     let headline = match (ended, problems.len()) {
         (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
         _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),

@@ -6,3 +6,16 @@ pub mod clients;
 pub mod draft;
 pub mod etcd;
 pub mod nodes;
+
+/// The state of each page that asks about a new cluster.
+#[derive(Debug, Default)]
+pub struct Answers {
+    pub nodes: nodes::State,
+    /// SSH keys and passwords.
+    pub access: access::State,
+    pub certificates: certificates::State,
+    /// Name, token and data directory.
+    pub etcd: etcd::State,
+    /// The client addresses that the new cluster's firewalls admit.
+    pub clients: clients::State,
+}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, Job, PageId};
+use super::{Context, Effect, Job, JobError, PageId};
 use crate::logic::steps::backup::{
     snapshot::Snapshot,
     status::{BackupEntry, BackupStatus},
@@ -29,8 +29,8 @@ pub enum BackupReport {
         status: BackupStatus,
         now_unix: i64,
     },
-    /// The result of a job, in sentences.
-    Finished(Result<String, String>),
+    /// The summary of a job, for display.
+    Finished(Result<String, JobError>),
     Opened(Snapshot),
 }
 

@@ -11,12 +11,8 @@ use std::{
 use jiff::tz::Offset;
 
 use super::{
-    Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
-    answers::{access, certificates, clients, etcd, nodes},
-    applications, backups, firewalls,
-    input::mouse::Mouse,
-    live, predictions, replay,
-    widgets::scroll::Scroll,
+    Dialog, Effect, Exit, MenuItem, PageId, RunCommand, answers::Answers, applications, backups,
+    firewalls, input::mouse::Mouse, live, predictions, replay, widgets::scroll::Scroll,
 };
 use crate::{
     base::units::{TimeStyle, local_time},
@@ -196,14 +192,7 @@ pub struct Context {
     pub notice: Option<String>,
     /// The action that the caller runs after the screen closes.
     pub menu_choice: Option<MenuItem>,
-    pub nodes: nodes::State,
-    /// SSH keys and passwords.
-    pub access: access::State,
-    pub certificates: certificates::State,
-    /// Name, token and data directory.
-    pub etcd: etcd::State,
-    /// The client addresses that the new cluster's firewalls admit.
-    pub clients: clients::State,
+    pub answers: Answers,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
     /// The screen is drawn into a file.

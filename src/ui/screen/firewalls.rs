@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, net::IpAddr};
 
+use super::JobError;
 use crate::{
     cluster::firewall::FirewallPolicy,
     event::words::list,
@@ -15,14 +16,14 @@ use crate::{
 pub enum State {
     #[default]
     Pending,
-    /// No node has answered. The reason is a clause.
-    Unknown(String),
+    /// No node has answered.
+    Unknown(JobError),
     /// The nodes that have answered.
     Known { nodes: Vec<FirewallSurvey>, is_complete: bool },
 }
 
 impl State {
-    pub(crate) fn new(answers: Vec<Result<FirewallSurvey, String>>) -> Self {
+    pub(crate) fn new(answers: Vec<Result<FirewallSurvey, JobError>>) -> Self {
         let error = answers.iter().find_map(|answer| answer.as_ref().err().cloned());
         let nodes: Vec<_> = answers.into_iter().flatten().collect();
         match error {

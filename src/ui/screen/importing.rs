@@ -1,6 +1,6 @@
 //! The jobs that the front end runs to import a cluster, and their results.
 
-use super::{Context, Effect, Exit, MenuItem, PageId};
+use super::{Context, Effect, Exit, JobError, MenuItem, PageId};
 use crate::app::importing::{FoundCluster, SavedCluster};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,8 +18,7 @@ pub enum ImportJob {
 pub enum ImportReport {
     Found(FoundCluster),
     Saved(SavedCluster),
-    /// The reason, as a sentence.
-    Failed(String),
+    Failed(JobError),
 }
 
 /// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.

@@ -1,6 +1,6 @@
 //! The slow work that the screen asks its front end for, and the results.
 
-use std::path::PathBuf;
+use std::{fmt::Display, path::PathBuf};
 
 use super::{
     answers::nodes::{LoginResult, SshRoute},
@@ -16,11 +16,13 @@ use crate::{
         certificates::sorting::{FolderContents, FolderRequest},
         edits::{EditJob, EditReport},
         known_clusters::ClusterSummary,
-        new_cluster::{Answers, SaveError},
+        new_cluster::{NewCluster, SaveError},
         report_file::SavedReport,
         user_files::completion::Completion,
     },
+    base::sanitize,
     cluster::{Address, Cluster, MemberName},
+    event::words::capitalize,
     logic::{
         connect::{Client, Connection, client_status::ClientStatus, outcome::Outcome},
         script::Script,
@@ -43,7 +45,7 @@ pub enum Job {
     TryLogin(LoginRequest),
     /// Write the cluster file; responds with [`JobResult::Saved`].
     Save {
-        answers: Box<Answers>,
+        answers: Box<NewCluster>,
         /// An existing file may be moved aside.
         move_aside: bool,
     },
@@ -110,21 +112,44 @@ pub enum JobProgress {
     Build { percent: u8, task: String },
 }
 
-/// The result of a job. Errors are full sentences for display, unless noted otherwise.
+/// Why a job has failed: a lower-case clause, which more lines may follow. The page that shows it
+/// makes the sentence.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct JobError(String);
+
+impl JobError {
+    /// Sanitizes the message, which can quote a node or a file. Line breaks are kept.
+    pub fn new(error: impl Display) -> Self {
+        Self(sanitize::text(&error.to_string()))
+    }
+
+    pub(super) fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// The clause with a capital letter and a period.
+    pub(super) fn to_sentence(&self) -> String {
+        format!("{}.", capitalize(&self.0))
+    }
+}
+
+/// The result of a job.
 pub enum JobResult {
     /// The results of checking whether this computer can run practice machines.
     HostChecked(Vec<Check>),
-    /// The practice machines are built; the error can have several lines.
-    BuildFinished(Result<(), String>),
+    /// The practice machines are built. The page shows an error as it is, below its own headline.
+    BuildFinished(Result<(), JobError>),
     LoginFinished {
         address: Address,
         login: LoginResult,
     },
     /// The path of the saved cluster file.
     Saved(Result<PathBuf, SaveError>),
+    /// The page shows an error as it is, because `app` words it for that page.
     FolderRead {
         request: Box<FolderRequest>,
-        result: Result<Box<FolderContents>, String>,
+        result: Result<Box<FolderContents>, JobError>,
     },
     PathCompleted {
         /// The path, up to the cursor.
@@ -132,35 +157,33 @@ pub enum JobResult {
         completion: Completion,
     },
     /// The folder that the signing requests were written to.
-    CsrsWritten(Result<PathBuf, String>),
+    CsrsWritten(Result<PathBuf, JobError>),
     Import(ImportReport),
-    /// The path of a saved artifact. The error is a lower-case clause.
+    /// The path of a saved artifact.
     ArtifactSaved {
         artifact: Artifact,
-        result: Result<String, String>,
+        result: Result<String, JobError>,
     },
     Exercise(ExerciseReport),
     Refreshed(Box<Status>),
-    /// The tail is `None` if nothing is new. The error is a lower-case clause.
+    /// The tail is `None` if nothing is new.
     JournalRead {
         node: MemberName,
-        tail: Result<Option<JournalTail>, String>,
+        tail: Result<Option<JournalTail>, JobError>,
     },
-    /// The script's output. The error is a lower-case clause.
-    Observed(Result<String, String>),
+    /// The script's output.
+    Observed(Result<String, JobError>),
     RepairChecked(RepairOptions),
     Backup(Box<BackupReport>),
-    Edit(EditReport),
-    /// One entry per member. The errors are lower-case clauses.
-    FirewallsRead(Vec<Result<FirewallSurvey, String>>),
-    /// The error is a lower-case clause.
-    ConnectionsListed(Result<Vec<Connection>, String>),
+    Edit(Result<EditReport, JobError>),
+    /// One entry per member.
+    FirewallsRead(Vec<Result<FirewallSurvey, JobError>>),
+    ConnectionsListed(Result<Vec<Connection>, JobError>),
     /// `None` if `cluster.clients` cannot be read.
     ApplicationsChecked(Option<Vec<ClientStatus>>),
-    /// The error is a lower-case clause, and can have more lines.
-    Connected(Result<Box<Outcome>, String>),
+    Connected(Result<Box<Outcome>, JobError>),
     /// The path of the saved report.
-    ReportWritten(Result<SavedReport, String>),
+    ReportWritten(Result<SavedReport, JobError>),
 }
 
 /// A node to log in to, as entered in the wizard.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crossterm::event::{KeyEvent, MouseEvent};
 
 use super::{
-    Destination, Job, JobProgress, JobResult, RunCommand,
+    Destination, Job, JobError, JobProgress, JobResult, RunCommand,
     replay::{SeekResult, nested::LoadedReplay},
 };
 use crate::{
@@ -18,8 +18,7 @@ use crate::{
     },
 };
 
-/// An input to the screen: a key, a run event, or the result of an [`Effect`]. Errors are full
-/// sentences for display, unless noted otherwise.
+/// An input to the screen: a key, a run event, or the result of an [`Effect`].
 pub enum Msg {
     /// Time since the screen opened: the first message of every batch.
     Tick(Duration),
@@ -32,7 +31,7 @@ pub enum Msg {
     /// The result of [`Effect::Seek`].
     SeekDone(Box<SeekResult>),
     /// The result of [`Effect::OpenReplay`].
-    ReplayLoaded(Result<Box<LoadedReplay>, String>),
+    ReplayLoaded(Result<Box<LoadedReplay>, JobError>),
     /// A [`Job`] is still running, and has news.
     Progress(JobProgress),
     /// A [`Job`] has finished.

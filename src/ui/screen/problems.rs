@@ -7,7 +7,7 @@ use crate::{
         observation::NodeSeen,
         state::{Link, NodeState},
     },
-    logic::findings::{Tag, has_tag},
+    logic::findings::{FindingId, Key, Tag, has_tag, placeholder},
     ui::screen::Context,
 };
 
@@ -47,8 +47,10 @@ impl From<&Finding> for Problem {
 /// Everything that stopped the run, findings first.
 pub fn problems(cx: &Context) -> Vec<Problem> {
     let run = &cx.run;
-    let blockers =
-        run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
+    let blockers = run
+        .findings
+        .iter()
+        .filter(|f| f.severity == Severity::Stop && f.id != FindingId::Unfinished);
     let mut blockers: Vec<_> = blockers.collect();
     // Findings with a fix that continues without the lost members come first: that fix is more
     // useful than the news that a machine is unreachable.
@@ -103,7 +105,9 @@ pub fn unchecked_nodes(cx: &Context) -> Vec<Problem> {
 /// The member of a running cluster whose host key has changed, as after a reinstallation.
 pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
     let is_running = cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs));
-    let changed = cx.run.diagnoses().into_iter().find(|found| found.key == "host-key-changed");
+    let changed = cx.run.diagnoses().into_iter().find(|found| {
+        found.is(Key::HOST_KEY_CHANGED) && !found.is(Key::HOST_KEY_CHANGED_JUMP_HOST)
+    });
     if is_running && cx.capabilities.rerun { changed?.node } else { None }
 }
 
@@ -114,7 +118,8 @@ pub fn describe_changes(cx: &Context) -> String {
         return "nothing. Only read-only commands ran.".to_owned();
     }
     if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
-        && let Some((done, members)) = state.value("done").zip(state.value("members"))
+        && let Some((done, members)) =
+            state.value(placeholder::done).zip(state.value(placeholder::members))
     {
         return format!("{done} of {} planned changes; {members}.", run.changes.len());
     }

@@ -104,7 +104,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             return replay::on_log_extended(model, timeline, chapters, running);
         }
         Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
-        Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
+        Msg::ReplayLoaded(Err(error)) => model.notice = Some(format!("Cannot show it: {error}.")),
         Msg::Progress(progress) => return on_job_progress(model, progress),
         Msg::Done(result) => return on_job_done(model, result),
         Msg::Key(key) => return on_key(model, &key),
@@ -162,11 +162,12 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
             return predictions::on_script_ended(cx, &output).into_iter().collect();
         }
         JobResult::RepairChecked(repair_options) => {
-            pages.cluster.on_repair_checked(cx, repair_options)
+            pages.cluster.on_repair_checked(cx, repair_options);
         }
         JobResult::Exercise(report) => return live::exercise::on_report(cx, report),
         JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
-        JobResult::Edit(report) => return pages.edit.on_report(cx, report),
+        JobResult::Edit(Ok(report)) => return pages.edit.on_report(cx, report),
+        JobResult::Edit(Err(error)) => return pages.edit.on_error(&error),
         JobResult::FirewallsRead(nodes) => cx.firewalls = firewalls::State::new(nodes),
         JobResult::Import(report) => return pages.import.on_report(cx, report),
         JobResult::ReportWritten(result) => pages::cluster::on_report_written(cx, result),

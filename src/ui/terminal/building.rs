@@ -3,7 +3,7 @@
 use std::io;
 
 use super::{Session, effects::EffectRunner, jobs};
-use crate::ui::screen::{Exit, JobProgress, JobResult, Model, PageId, view};
+use crate::ui::screen::{Exit, JobError, JobProgress, JobResult, Model, PageId, view};
 
 /// Runs `work` on its own thread, and shows the quorum demo until the user continues. `work`
 /// reports a percentage and its current activity. If it fails, the page shows the error.
@@ -15,7 +15,7 @@ use crate::ui::screen::{Exit, JobProgress, JobResult, Model, PageId, view};
 pub fn show_build_progress(
     session: &mut Session,
     mut model: Model,
-    work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
+    work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), JobError> + Send + 'static,
 ) -> io::Result<(Exit, Model)> {
     model.page = PageId::Building;
     let exit = session.show(&mut model, view, &mut EffectRunner::default(), |_, messages| {

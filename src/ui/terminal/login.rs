@@ -9,6 +9,7 @@ use std::{
 
 use crate::{
     cluster::{Address, Member},
+    logic::findings::FindingId,
     runtime::{
         engine::{ConnectFailure, Connection, Connector, observe},
         ssh::{Cancel, ssh_config::Settings},
@@ -80,11 +81,13 @@ fn log_in_and_survey(
 }
 
 fn failed_login_stage(failure: &ConnectFailure) -> LoginStage {
-    match failure.finding.id() {
-        "host-key-unknown" => LoginStage::NewKey,
-        "host-key-changed" | "host-key-revoked" | "known-hosts" => LoginStage::ChangedKey,
-        "login-refused" => LoginStage::Login,
-        "no-root" => LoginStage::Root,
+    match FindingId::parse(failure.finding.id()) {
+        Some(FindingId::HostKeyUnknown) => LoginStage::NewKey,
+        Some(FindingId::HostKeyChanged | FindingId::HostKeyRevoked | FindingId::KnownHosts) => {
+            LoginStage::ChangedKey
+        }
+        Some(FindingId::LoginRefused) => LoginStage::Login,
+        Some(FindingId::NoRoot) => LoginStage::Root,
         _ => LoginStage::Connect,
     }
 }

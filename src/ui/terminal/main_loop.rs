@@ -88,7 +88,7 @@ mod tests {
     fn a_key_that_starts_another_run_is_answered_before_the_screen_closes() {
         let mut model = Model::default();
         model.capabilities.rerun = true;
-        for line in include_str!("../../../tests/screens/agrees.ndjson").lines() {
+        for line in include_str!("../../../tests/fixtures/screens/agrees.ndjson").lines() {
             update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).unwrap())));
         }
         let (messages, inbox) = channel();

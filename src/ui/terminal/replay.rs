@@ -16,7 +16,7 @@ use crate::{
         timeline::Timeline,
     },
     ui::screen::{
-        Exit, Model, Msg,
+        Exit, JobError, Model, Msg,
         replay::{self, SeekResult, State, StateUpdate, nested::LoadedReplay},
         view,
     },
@@ -125,13 +125,13 @@ fn initial_state(
 /// Starts the thread for a replay inside another screen. The returned sender takes seek positions,
 /// in milliseconds since the run began.
 pub(super) fn spawn_embedded(
-    open: impl FnOnce() -> Result<(RunLogReader, ReplayOptions), String> + Send + 'static,
+    open: impl FnOnce() -> Result<(RunLogReader, ReplayOptions), JobError> + Send + 'static,
     messages: SyncSender<Msg>,
 ) -> io::Result<Sender<u64>> {
     let (seek_tx, seek_rx) = channel();
     thread::Builder::new().name("replay".to_owned()).spawn(move || {
         let opened = open().and_then(|(reader, options)| {
-            let (loaded, events) = initial_state(&reader, &options).map_err(|e| e.to_string())?;
+            let (loaded, events) = initial_state(&reader, &options).map_err(JobError::new)?;
             let position_ms = loaded.state.run_ms();
             Ok((Box::new(loaded), reader, (position_ms, events), options))
         });

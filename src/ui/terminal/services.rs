@@ -3,7 +3,7 @@
 use super::{ReplayOptions, ShellOpener};
 use crate::{
     runtime::{history::run_log_reader::RunLogReader, ssh::Cancel},
-    ui::screen::{Capabilities, Job, JobProgress, JobResult, ReplaySource},
+    ui::screen::{Capabilities, Job, JobError, JobProgress, JobResult, ReplaySource},
 };
 
 /// A feature that the screen hides, unless its [`Services`] provide it.
@@ -41,9 +41,9 @@ pub trait Services: Send + Sync {
     /// Opens a recorded run for a replay. Needed for [`Service::Archive`].
     ///
     /// # Errors
-    /// If the run log cannot be read. The message is a sentence.
-    fn open_log(&self, _: ReplaySource) -> Result<(RunLogReader, ReplayOptions), String> {
-        Err("This screen has no recorded runs.".to_owned())
+    /// If the run log cannot be read.
+    fn open_log(&self, _: ReplaySource) -> Result<(RunLogReader, ReplayOptions), JobError> {
+        Err(JobError::new("this screen has no recorded runs"))
     }
 }
 

@@ -36,7 +36,7 @@ pub fn wizard(
     if let Some(item) = selected {
         model.pages.welcome.select(&model.cx, &item);
     }
-    model.etcd.propose_token(Some(jiff::Zoned::now().year()));
+    model.answers.etcd.propose_token(Some(jiff::Zoned::now().year()));
     let scan = Job::Scan { check_host: model.pages.welcome.checks.is_empty() };
     let mut effects =
         EffectRunner { services: Some(services), prompts_enabled, ..EffectRunner::default() };

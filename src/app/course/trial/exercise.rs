@@ -42,8 +42,11 @@ impl Trial {
     /// Reports the results, and returns whether the machines are fit for the next exercise.
     pub(super) fn test_exercise(&self, exercise: &'static Exercise) -> bool {
         let status = self.status.poll_and_diagnose();
-        let version =
-            status.members.iter().filter_map(|own| Some(own.response.as_ref().ok()?.version)).min();
+        let version = status
+            .members
+            .iter()
+            .filter_map(|member| Some(member.response.as_ref().ok()?.version))
+            .min();
         if !exercise.works_with(network(&self.loaded) == Network::Host, version) {
             let reason = if exercise.works_with(true, version) {
                 "it needs machines with root"
@@ -134,7 +137,7 @@ impl Test<'_> {
         let failing = self.cause_fault()?;
         if !has_commands {
             self.pass("the setup takes a member down".to_owned());
-            let never_fails = |index: &usize| failing.iter().any(|own| !own.contains(index));
+            let never_fails = |index: &usize| failing.iter().any(|steps| !steps.contains(index));
             (0..self.exercise.steps.len())
                 .find(never_fails)
                 .map_or(Ok(()), |index| Err(self.passes_early(index)))?;
@@ -190,7 +193,7 @@ impl Test<'_> {
         let shell = StudentShell::open(&self.trial.connector, member)
             .map_err(|error| self.error("step.0", format!("cannot open a shell: {error}")))?;
         let all = &self.trial.loaded.cluster.members;
-        let all: Vec<_> = all.iter().map(|own| (&own.name, own.address)).collect();
+        let all: Vec<_> = all.iter().map(|member| (&member.name, member.address)).collect();
         let placeholders = Placeholders::new(&member.name, &all, self.version);
         for (index, step) in self.exercise.steps.iter().enumerate() {
             if !has_failed.contains(&index) && self.passes(member, index)? {

@@ -87,7 +87,7 @@ impl TestLab {
 
     pub(super) fn replace_machines(&self) -> Result<()> {
         let names: Vec<_> =
-            practice::status(&self.options)?.into_iter().map(|own| own.name).collect();
+            practice::status(&self.options)?.into_iter().map(|machine| machine.name).collect();
         practice::recreate_machines(&self.options, &names).failed_to("replace the machines")
     }
 

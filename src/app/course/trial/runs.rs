@@ -72,9 +72,9 @@ impl Trial {
             let until = |step: &Step| RunCommand::RunUntil { nodes: nodes.clone(), step: *step };
             run.send(pauses.first().map_or(RunCommand::Go, until));
         }
-        match (run.finish()?.ended, view.findings.pop()) {
+        match (run.finish()?.ended, view.findings.last()) {
             (Ended::Well | Ended::WithFindings, _) => Ok(()),
-            (_, Some(finding)) => Err(RunError::Found(Box::new(finding))),
+            (_, Some(finding)) => Err(RunError::Found(Box::new(finding.clone()))),
             (_, None) => Err(RunError::Unfinished),
         }
     }

@@ -27,7 +27,9 @@ pub(super) struct StudentShell {
 impl StudentShell {
     pub(super) fn open(connector: &Arc<SshConnector>, member: &Member) -> io::Result<Self> {
         let tail = Arc::<Mutex<Vec<u8>>>::default();
-        let (connector, own, output) = (Arc::clone(connector), member.clone(), Arc::clone(&tail));
+        let connector = Arc::clone(connector);
+        let target = member.clone();
+        let output = Arc::clone(&tail);
         let emit = move |event| {
             if let ShellEvent::Output(bytes) = event {
                 let mut tail = output.lock().unwrap_or_else(PoisonError::into_inner);
@@ -37,7 +39,7 @@ impl StudentShell {
             }
             true
         };
-        let open = move |cancel: &_| connector.shell(&own, SIZE, cancel);
+        let open = move |cancel: &_| connector.shell(&target, SIZE, cancel);
         Ok(Self { handle: spawn(member.name.as_str(), open, emit)?, tail })
     }
 

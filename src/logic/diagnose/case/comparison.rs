@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         diagnose::evidence::{Evidence, Scope, UnitState},
-        findings::{Diagnosis, Lead, diagnosis::CLUSTER_VALUE},
+        findings::{Diagnosis, FindingId, Key, Lead, diagnosis::CLUSTER_VALUE, placeholder},
     },
 };
 
@@ -62,7 +62,7 @@ impl Case<'_> {
     pub(super) fn merge_deferred(self, causes: &mut [Diagnosis]) -> Vec<Diagnosis> {
         let mut unrelated = Vec::new();
         let (edited, blocked): (Vec<_>, Vec<_>) =
-            self.deferred.iter().partition(|finding| finding.id() == "file-in-the-way");
+            self.deferred.iter().partition(|finding| finding.id() == FindingId::FileInTheWay);
         for blocked in blocked {
             let mut leads = causes.iter().filter_map(|cause| cause.lead.as_ref());
             if !leads.any(|lead| blocked.node.as_ref() == Some(&lead.node)) {
@@ -70,7 +70,8 @@ impl Case<'_> {
             }
         }
         for edited in edited {
-            let files = || edited.value("files").into_iter().flat_map(|files| files.split(", "));
+            let listed = edited.value(placeholder::files);
+            let files = || listed.into_iter().flat_map(|files| files.split(", "));
             let is_about_file = |cause: &&mut Diagnosis| {
                 cause.lead.as_ref().is_some_and(|Lead { node, source, .. }| {
                     edited.node.as_ref() == Some(node) && files().any(|file| file == source)
@@ -79,7 +80,7 @@ impl Case<'_> {
             match causes.iter_mut().find(is_about_file) {
                 Some(cause) => {
                     cause.values.push((CLUSTER_VALUE.to_owned(), self.cluster.name.to_string()));
-                    *cause = cause.clone().with_remedy_of("node-differs/edited");
+                    *cause = cause.clone().with_remedy_of(Key::NODE_DIFFERS_EDITED);
                 }
                 None => unrelated.push(edited.clone()),
             }

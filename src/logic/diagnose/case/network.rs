@@ -6,12 +6,13 @@ use crate::{
     event::words::list,
     logic::{
         diagnose::evidence::UnitState,
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, FindingId, Key, found, values},
     },
 };
 
 /// The IDs of the survey's findings for an address that is missing, or belongs to another member.
-pub(super) const WRONG_ADDRESS_IDS: [&str; 2] = ["address-not-there", "address-taken"];
+pub(super) const WRONG_ADDRESS_IDS: [FindingId; 2] =
+    [FindingId::AddressNotThere, FindingId::AddressTaken];
 
 impl<'a> Case<'a> {
     /// Replaces the findings about broken `paths` with their causes, where those were seen.
@@ -70,7 +71,7 @@ impl<'a> Case<'a> {
     fn has_wrong_address(self, member: &Member) -> bool {
         let mut on_node =
             self.state.findings.iter().filter(|f| f.node.as_ref() == Some(&member.name));
-        on_node.any(|f| WRONG_ADDRESS_IDS.contains(&f.id.as_str()))
+        on_node.any(|f| WRONG_ADDRESS_IDS.iter().any(|id| f.id == *id))
     }
 
     /// The connections that fail although their target listens.
@@ -115,7 +116,7 @@ impl<'a> Case<'a> {
         let line = |peer: &&&Member| {
             Some(format!("ip route get {}: {}", peer.address, route(member, peer)?.line))
         };
-        let finding = found("wrong-route", Some(&member.name), &[("anomaly", &anomaly)]);
+        let finding = found(Key::WRONG_ROUTE, Some(&member.name), values!(anomaly = anomaly));
         Some(Diagnosis { evidence: affected.iter().filter_map(line).collect(), ..finding })
     }
 
@@ -137,7 +138,7 @@ impl<'a> Case<'a> {
         let targets: Vec<_> = targets.map(|member| &member.name).collect();
         (!evidence.is_empty()).then(|| Diagnosis {
             evidence,
-            ..found("peer-port-closed", None, &[("nodes", &list(&targets))])
+            ..found(Key::PEER_PORT_CLOSED, None, values!(nodes = list(&targets)))
         })
     }
 }

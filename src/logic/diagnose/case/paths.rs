@@ -5,7 +5,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         diagnose::evidence::{Evidence, PathProblem, ProblemKind},
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
     },
 };
 
@@ -59,19 +59,17 @@ impl Case<'_> {
         let usual = others
             .find_map(|other| self.evidence.get(&other.plan.name)?.properties.permissions(path));
         let finding = |key, (owner, mode): (&str, &str)| {
-            let (path, actual, owner, mode) = (&path, &actual, &owner, &mode);
-            let values: [(_, &dyn std::fmt::Display); 4] =
-                [("path", path), ("actual", actual), ("owner", owner), ("mode", mode)];
-            found(key, Some(name), &values)
+            let values = values!(path = path, actual = actual, owner = owner, mode = mode);
+            found(key, Some(name), values)
         };
         Some(match usual {
             // The owner and mode are the same as on a healthy node, so the groups of etcd's user or
             // an ACL must differ.
             Some(usual) if usual == actual => {
-                self.lead_with_difference(name, finding("path-denied", ("", "")))
+                self.lead_with_difference(name, finding(Key::PATH_DENIED, ("", "")))
             }
-            Some(usual) => finding("path-denied/compared", usual.split_once(' ')?),
-            None => self.with_repair(name, evidence, finding("path-denied", ("", ""))),
+            Some(usual) => finding(Key::PATH_DENIED_COMPARED, usual.split_once(' ')?),
+            None => self.with_repair(name, evidence, finding(Key::PATH_DENIED, ("", ""))),
         })
     }
 }
@@ -84,13 +82,13 @@ fn describe(
     then: &str,
 ) -> Option<Diagnosis> {
     let key = match problem.kind {
-        ProblemKind::ReadOnly => "mount-forbids",
-        ProblemKind::NoExec => "mount-forbids/noexec",
-        ProblemKind::NoInodes => "no-inodes",
-        ProblemKind::Immutable => "file-immutable",
-        ProblemKind::BrokenLink => "broken-link",
+        ProblemKind::ReadOnly => Key::MOUNT_FORBIDS,
+        ProblemKind::NoExec => Key::MOUNT_FORBIDS_NOEXEC,
+        ProblemKind::NoInodes => Key::NO_INODES,
+        ProblemKind::Immutable => Key::FILE_IMMUTABLE,
+        ProblemKind::BrokenLink => Key::BROKEN_LINK,
         ProblemKind::Denied => return None,
     };
     let path = &problem.place;
-    Some(found(key, Some(name), &[("failure", &failure), ("path", path), ("then", &then)]))
+    Some(found(key, Some(name), values!(failure = failure, path = path, then = then)))
 }

@@ -7,15 +7,13 @@ use crate::{
     logic::{
         diagnose::{
             evidence::{Evidence, Scope, UnitState},
-            unit,
+            unit::{self, Symptom},
         },
-        findings::{Diagnosis, Tag, found, has_tag},
+        findings::{Diagnosis, FindingId, Key, Tag, Variant, found, has_tag, values},
         plan::ChangeKind,
         steps::verify::measurement::FailedRequest,
     },
 };
-
-const REPAIRABLE: &str = "no-answer/repairable";
 
 /// The cause in the output of a failed start, which includes etcd's log.
 fn cause_of_failed_start(node: &NodeState) -> Option<Diagnosis> {
@@ -31,10 +29,11 @@ impl Case<'_> {
         let name = &node.plan.name;
         let reason = match self.failure(name) {
             Some(FailedRequest::Expired { local_copy_too: true }) => {
-                return Some(found("no-answer/expired/renew", Some(name), &[]));
+                let expired = found(Key::NO_ANSWER_EXPIRED, Some(name), values!());
+                return Some(expired.with_variant(Variant::NO_ANSWER_RENEW, values!()));
             }
             Some(FailedRequest::Expired { .. }) => {
-                return Some(found("no-answer/expired", Some(name), &[]));
+                return Some(found(Key::NO_ANSWER_EXPIRED, Some(name), values!()));
             }
             Some(FailedRequest::Other(reason)) => Some(reason),
             None if failed_to_start(node) => None,
@@ -44,11 +43,9 @@ impl Case<'_> {
         if earlier.any(|f| has_tag(&f.id, Tag::ExplainsOutage)) {
             return None;
         }
-        let symptom = |variant: &str| match reason {
-            Some(reason) => {
-                found(&format!("no-answer{variant}"), Some(name), &[("reason", reason)])
-            }
-            None => found(&format!("start-failed{variant}"), Some(name), &[]),
+        let report = |symptom: Symptom| match reason {
+            Some(reason) => symptom.no_answer(name, reason, ""),
+            None => symptom.start_failed(name),
         };
         let evidence = self.evidence.get(name);
         let observed = evidence.and_then(|evidence| self.observed_cause(name, evidence));
@@ -59,8 +56,8 @@ impl Case<'_> {
         if cause.is_some() || reason.is_none() && self.has_earlier_cause(node) {
             return cause;
         }
-        let Some(evidence) = evidence else { return Some(symptom("")) };
-        let mut finding = unit::diagnose(name, evidence, self.has_quorum(), symptom);
+        let Some(evidence) = evidence else { return Some(report(Symptom::Unknown)) };
+        let mut finding = unit::diagnose(name, evidence, self.has_quorum(), report);
         finding
             .evidence
             .extend(evidence.selinux_denial.iter().map(|line| format!("SELinux: {line}")));
@@ -89,7 +86,7 @@ impl Case<'_> {
         }
         finding.evidence = as_evidence(&differences);
         if is_untried && self.plans_change(name) {
-            finding.with_remedy_of(REPAIRABLE)
+            finding.with_remedy_of(Key::NO_ANSWER_REPAIRABLE)
         } else {
             finding
         }
@@ -103,7 +100,7 @@ impl Case<'_> {
         finding: Diagnosis,
     ) -> Diagnosis {
         if self.up_helps(name, evidence, &finding) {
-            finding.with_remedy_of(REPAIRABLE)
+            finding.with_remedy_of(Key::NO_ANSWER_REPAIRABLE)
         } else {
             finding
         }
@@ -127,7 +124,7 @@ impl Case<'_> {
         let corrects_files = drift.into_iter().flatten().any(|(task, _)| task.step != Step::Start);
         let is_retry = |kind: ChangeKind| kind.starts() || kind == ChangeKind::Restart;
         let may_recover = evidence.was_killed() && self.differences(name).is_empty();
-        finding.id() != "data-disk-full"
+        finding.id() != FindingId::DataDiskFull
             && self
                 .planned_changes(name)
                 .any(|kind| corrects_files || may_recover || !is_retry(kind))
@@ -145,9 +142,10 @@ impl Case<'_> {
         let error = evidence.decisive_line()?;
         let is_denied = error.to_lowercase().contains("permission denied");
         if is_denied && let Some(denial) = &evidence.selinux_denial {
+            let data = self.cluster.data_dir.display();
             return Some(Diagnosis {
                 evidence: vec![error.clone(), format!("SELinux: {denial}")],
-                ..found("selinux-denial", Some(name), &[("data", &self.cluster.data_dir.display())])
+                ..found(Key::SELINUX_DENIAL, Some(name), values!(data = data))
             });
         }
         self.explain_etcd_by_path(name, evidence, error)

@@ -264,7 +264,8 @@ fn an_edited_file_that_stops_etcd_is_one_finding() {
     let output = format!("{FAILED}fatal odd\nvariable /etc/default/etcd ETCD_CERT_FILE=/a\n");
     let mut scene = Scene::new(&output, false);
     let node = Some(&scene.cluster.members[2].name);
-    let edited = found("file-in-the-way", node, &[("files", &"/etc/default/etcd"), ("name", &"c")]);
+    let edited =
+        found(Key::FILE_IN_THE_WAY, node, values!(files = "/etc/default/etcd", name = "c"));
     scene.deferred.push(edited);
     let finding = scene.finding();
     assert!(finding.contains("ETCD_CERT_FILE=/a") && finding.ends_with("--move-aside icc-etcd-3"));
@@ -344,7 +345,7 @@ fn a_wrong_address_explains_why_its_member_cannot_read() {
     scene.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Member(seen) }));
     assert!(scene.finding().contains("did not answer a consistent read"));
 
-    let taken = found("address-taken", Some(&name), &[("others", &"icc-etcd-1")]);
+    let taken = found(Key::ADDRESS_TAKEN, Some(&name), values!(others = "icc-etcd-1"));
     scene.state.apply(&Record::new(3, taken));
     assert_eq!(scene.explain(), []);
 }

@@ -4,7 +4,7 @@ use crate::{
     base::units::bytes,
     cluster::{Cluster, Member},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::{ChangeKind, Plan},
         reconcile::Assessment,
     },
@@ -28,7 +28,8 @@ pub(in crate::logic::reconcile) fn of_plan(
         format!("Afterwards, clients connect to {}", urls.join(", ")),
         format!("They trust {}, and present a certificate from it", cluster.tls.ca.display()),
     ];
-    let outage = Diagnosis { evidence, ..found("tls-outage", None, &[("name", &cluster.name)]) };
-    let v2 = assessment.v2_api.is_on().then(|| found("v2-keys-lost", None, &[]));
+    let outage =
+        Diagnosis { evidence, ..found(Key::TLS_OUTAGE, None, values!(name = cluster.name)) };
+    let v2 = assessment.v2_api.is_on().then(|| found(Key::V2_KEYS_LOST, None, values!()));
     [outage].into_iter().chain(v2).collect()
 }

@@ -4,9 +4,9 @@ use crate::{
     logic::{record::Record, run_view::RunView},
 };
 
-const SETUP: &str = include_str!("../../../../tests/screens/healthy.ndjson");
-const DRILL: &str = include_str!("../../../../tests/screens/drill.ndjson");
-const REPAIR: &str = include_str!("../../../../tests/screens/repair.ndjson");
+const SETUP: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
+const DRILL: &str = include_str!("../../../../tests/fixtures/screens/drill.ndjson");
+const REPAIR: &str = include_str!("../../../../tests/fixtures/screens/repair.ndjson");
 
 fn play(log: &str, until_ms: u64) -> RunView {
     let mut view = RunView::default();

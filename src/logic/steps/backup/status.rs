@@ -1,7 +1,5 @@
 //! Which backups exist, and whether the scheduled ones work.
 
-use std::fmt::Display;
-
 use serde::Serialize;
 
 use crate::{
@@ -9,7 +7,7 @@ use crate::{
     cluster::MemberName,
     event::words::{count, list},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         script::quote,
         survey::records::TimerState,
     },
@@ -21,15 +19,16 @@ const GRACE_SECS: i64 = 3600;
 impl TimerState {
     /// The warning for a node that lacks the timer in the cluster file.
     pub fn missing(node: &MemberName) -> Diagnosis {
-        found("backups-not-scheduled", Some(node), &[])
+        found(Key::BACKUPS_NOT_SCHEDULED, Some(node), values!())
     }
 
     pub fn warning(&self, node: &MemberName, now_unix: i64) -> Option<Diagnosis> {
         if let Some(reason) = &self.failure {
-            return Some(found("scheduled-backup-failed", Some(node), &[("reason", reason)]));
+            return Some(found(Key::SCHEDULED_BACKUP_FAILED, Some(node), values!(reason = reason)));
         }
         let late = now_unix.saturating_sub(self.due_unix);
-        (late > GRACE_SECS).then(|| found("backup-overdue", Some(node), &[("age", &age(late))]))
+        (late > GRACE_SECS)
+            .then(|| found(Key::BACKUP_OVERDUE, Some(node), values!(age = age(late))))
     }
 }
 
@@ -92,8 +91,8 @@ impl BackupEntry {
     /// The warning if this backup is damaged. Meant for the newest backup of a node or of this
     /// computer.
     pub fn damage_warning(&self) -> Option<Diagnosis> {
-        let values: [(_, &dyn Display); 2] = [("place", &self.place()), ("path", &self.path)];
-        self.damaged.then(|| found("backup-damaged", self.node.as_ref(), &values))
+        let values = values!(place = self.place(), path = self.path);
+        self.damaged.then(|| found(Key::BACKUP_DAMAGED, self.node.as_ref(), values))
     }
 
     /// Why this is not an ordinary backup of the current cluster.
@@ -194,9 +193,8 @@ impl BackupStatus {
             }
         }
         let warning = |(reason, nodes): (&String, Vec<_>)| {
-            let values: [(_, &dyn Display); 3] =
-                [("nodes", &list(&nodes)), ("reason", reason), ("name", &quote(cluster))];
-            found("backups-not-seen", None, &values)
+            let values = values!(nodes = list(&nodes), reason = reason, name = quote(cluster));
+            found(Key::BACKUPS_NOT_SEEN, None, values)
         };
         reasons.into_iter().map(warning).collect()
     }

@@ -3,7 +3,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Display,
     net::IpAddr,
 };
 
@@ -12,7 +11,7 @@ use crate::{
     cluster::{Cluster, MemberId, MemberName, firewall::Network},
     event::words,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         script::quote,
         side_ports,
         steps::{NodeContext, SurveyedNode},
@@ -25,12 +24,22 @@ use crate::{
 
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
+/// How a firewall's settings block a source. A node's findings are reported in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum BlockKind {
+    Denied,
+    NoIpv6,
+    Zone,
+    /// The zone blocks the source, although it has the rule that admits it.
+    ZoneDespiteRule,
+}
+
 /// The findings that concern all firewalls.
 pub(in crate::logic::steps) fn of_cluster(cluster: &Cluster, surveys: &Surveys) -> Vec<Diagnosis> {
     let plan = surveys.values().next().map(|node| &node.inputs.firewalls);
     let no_port = plan.filter(|plan| plan.lacks_metrics_port).map(|_| {
         let urls = side_ports::metrics_urls(cluster);
-        found("no-metrics-port", None, &[("urls", &urls), ("name", &cluster.name)])
+        found(Key::NO_METRICS_PORT, None, values!(urls = urls, name = cluster.name))
     });
     announcement(surveys).into_iter().chain(no_port).collect()
 }
@@ -60,8 +69,8 @@ fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
     }
     let plan = &surveys.values().next()?.inputs.firewalls;
     let has_clients = plan.in_file.iter().any(|rule| rule.is_client());
-    let key = if has_clients { "firewall-rules" } else { "firewall-rules/without-clients" };
-    Some(found(key, None, &[("tool", &tools.join(", and in "))]))
+    let key = if has_clients { Key::FIREWALL_RULES } else { Key::FIREWALL_RULES_WITHOUT_CLIENTS };
+    Some(found(key, None, values!(tool = tools.join(", and in "))))
 }
 
 /// The administrator's settings that keep a member, a client or a metrics address from connecting.
@@ -70,10 +79,11 @@ pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis>
     let Some(managed) = node.inputs.firewalls.managed(name, node.facts) else {
         let stopped = node.facts.firewall.iter().filter(|firewall| firewall.is_stopped);
         let stopped = stopped.filter(|_| node.inputs.existing.is_some());
-        let finding = |tool| {
-            found("firewall-stopped", Some(name), &[("tool", tool), ("name", &node.cluster.name)])
-        };
-        return stopped.map(|firewall| finding(&firewall.tool)).collect();
+        let findings = stopped.map(|firewall| {
+            let values = values!(tool = firewall.tool, name = node.cluster.name);
+            found(Key::FIREWALL_STOPPED, Some(name), values)
+        });
+        return findings.collect();
     };
     let missing: BTreeSet<_> = managed.missing().into_iter().map(|(_, rule)| rule).collect();
     let mut groups: BTreeMap<_, (Vec<Rule>, bool)> = BTreeMap::new();
@@ -81,34 +91,38 @@ pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis>
         let is_new = missing.contains(&rule);
         // Only a conflict with a rule that this run would add stops the run, so that `up` can still
         // repair a cluster.
-        let (key, rule_set, source, stops) = match conflict {
+        let (kind, rule_set, source, stops) = match conflict {
             Conflict::Zone { rule_set, source }
                 if managed.firewall.rule_sets_with(rule).any(|set| set == rule_set) =>
             {
-                ("firewall-zone-blocks/admitted", rule_set, source, false)
+                (BlockKind::ZoneDespiteRule, rule_set, source, false)
             }
-            Conflict::Zone { rule_set, source } => {
-                ("firewall-zone-blocks", rule_set, source, is_new)
-            }
+            Conflict::Zone { rule_set, source } => (BlockKind::Zone, rule_set, source, is_new),
             Conflict::Denied { rule_set } => {
-                ("firewall-denies", rule_set, rule.source(), is_new && rule.is_member())
+                (BlockKind::Denied, rule_set, rule.source(), is_new && rule.is_member())
             }
-            Conflict::Ipv6 => ("firewall-without-ipv6", "", rule.source(), false),
+            Conflict::Ipv6 => (BlockKind::NoIpv6, "", rule.source(), false),
         };
-        let group = groups.entry((key, rule_set)).or_default();
+        let group = groups.entry((kind, rule_set)).or_default();
         group.0.push(with_source(rule, source));
         group.1 |= stops;
     }
-    let finding = |((key, rule_set), (rules, stops)): ((&str, &str), (Vec<Rule>, bool))| {
+    let finding = |((kind, rule_set), (rules, stops)): ((BlockKind, &str), (Vec<Rule>, bool))| {
+        let key = match kind {
+            BlockKind::Denied => Key::FIREWALL_DENIES,
+            BlockKind::NoIpv6 => Key::FIREWALL_WITHOUT_IPV6,
+            BlockKind::Zone => Key::FIREWALL_ZONE_BLOCKS,
+            BlockKind::ZoneDespiteRule => Key::FIREWALL_ZONE_BLOCKS_ADMITTED,
+        };
         let commands: Vec<_> = rules.iter().map(|rule| admit_first(rule_set, *rule)).collect();
-        let values: [(&str, &dyn Display); 5] = [
-            ("firewall", &describe(&[rule_set].into())),
-            ("zone", &zone(rule_set).unwrap_or_default()),
-            ("sources", &sources_with_ports(&rules)),
-            ("commands", &commands.join(" && ")),
-            ("name", &node.cluster.name),
-        ];
-        let finding = found(key, Some(name), &values);
+        let values = values!(
+            firewall = describe(&[rule_set].into()),
+            zone = zone(rule_set).unwrap_or_default(),
+            sources = sources_with_ports(&rules),
+            commands = commands.join(" && "),
+            name = node.cluster.name
+        );
+        let finding = found(key, Some(name), values);
         if stops { finding } else { finding.look() }
     };
     groups.into_iter().map(finding).collect()
@@ -186,16 +200,15 @@ pub fn shut_out(
         let port = rule.port();
         lines = format!("{lines}, and port {port} in `{flag}`");
     }
-    let values: [(&str, &dyn Display); 3] =
-        [("sources", &sources_with_ports(&gone)), ("lines", &lines), ("name", &cluster.name)];
-    Some(found("firewall-shuts-out", None, &values))
+    let values = values!(sources = sources_with_ports(&gone), lines = lines, name = cluster.name);
+    Some(found(Key::FIREWALL_SHUTS_OUT, None, values))
 }
 
 /// Reports the old rules that a run has kept, and how to get rid of them.
 pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
     let plan = &surveys.values().next()?.inputs.firewalls;
     if let Some(node) = &plan.unverified_node {
-        let finding = found("firewall-rules-kept", Some(node), &[("name", &cluster.name)]);
+        let finding = found(Key::FIREWALL_RULES_KEPT, Some(node), values!(name = cluster.name));
         return plan.awaits_verification().then_some(finding);
     }
     let mut addresses = Vec::<&IpAddr>::new();
@@ -222,12 +235,9 @@ pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
             addresses.extend(old.into_iter().map(|(address, _)| address));
         }
     }
-    let values: [(&str, &dyn Display); 3] = [
-        ("addresses", &words::list(&addresses)),
-        ("steps", &steps.join(" ")),
-        ("name", &cluster.name),
-    ];
-    (!steps.is_empty()).then(|| found("old-addresses", None, &values))
+    let values =
+        values!(addresses = words::list(&addresses), steps = steps.join(" "), name = cluster.name);
+    (!steps.is_empty()).then(|| found(Key::OLD_ADDRESSES, None, values))
 }
 
 fn remove_address(address: IpAddr, Interface { device, prefix_len, .. }: &Interface) -> String {

@@ -15,8 +15,6 @@ use crate::{
     logic::script::{LocalFile, Script},
 };
 
-/// The ID of the finding for an unreachable package mirror.
-pub const NO_ROUTE_TO_MIRROR: &str = "no-route-to-mirror";
 const MAX_FILE_BYTES: usize = 64 << 10;
 const MAX_DEB_BYTES: usize = 200 << 20;
 

@@ -6,7 +6,7 @@ use crate::{
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
     event::{Severity, words},
     logic::{
-        findings::{self, Diagnosis},
+        findings::{self, Diagnosis, Key, values},
         steps::{SurveyedNode, firewall},
         survey::Facts,
     },
@@ -55,9 +55,9 @@ fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
             let seconds =
                 format!("{}.{}", skew_ms(facts).abs() / 1000, skew_ms(facts).abs() % 1000 / 100);
             let finding = findings::found(
-                "clock-skew",
+                Key::CLOCK_SKEW,
                 Some(name),
-                &[("seconds", &seconds), ("direction", &direction)],
+                values!(seconds = seconds, direction = direction),
             );
             if stop { Diagnosis { severity: Severity::Stop, ..finding } } else { finding }
         })
@@ -86,25 +86,33 @@ fn check_duplicates(
         let others: Vec<_> = others.map(|(b, _)| b).collect();
         if !others.is_empty() {
             found.push(findings::found(
-                "address-taken",
+                Key::ADDRESS_TAKEN,
                 Some(a),
-                &[("others", &words::list(&others))],
+                values!(others = words::list(&others)),
             ));
         }
         for (b, second) in names.iter().skip(index + 1) {
             let shares_address = has_address_of(first, b) || has_address_of(second, a);
             if shares_address && !are_distinct(first, second) {
-                found.push(findings::found("same-machine", None, &[("first", a), ("second", b)]));
+                found.push(findings::found(
+                    Key::SAME_MACHINE,
+                    None,
+                    values!(first = a, second = b),
+                ));
                 continue;
             }
             if !first.machine_id.is_empty() && first.machine_id == second.machine_id {
-                found.push(findings::found("cloned-machine", None, &[("first", a), ("second", b)]));
+                found.push(findings::found(
+                    Key::CLONED_MACHINE,
+                    None,
+                    values!(first = a, second = b),
+                ));
             }
             if !first.host_keys.is_disjoint(&second.host_keys) {
                 found.push(findings::found(
-                    "cloned-host-key",
+                    Key::CLONED_HOST_KEY,
                     None,
-                    &[("first", a), ("second", b), ("command", &NEW_HOST_KEYS)],
+                    values!(first = a, second = b, command = NEW_HOST_KEYS),
                 ));
             }
         }
@@ -135,7 +143,7 @@ fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> 
             format!("{version} on {}", names.join(", "))
         })
         .collect();
-    vec![findings::found("mixed-versions", None, &[("versions", &groups.join("; "))])]
+    vec![findings::found(Key::MIXED_VERSIONS, None, values!(versions = groups.join("; ")))]
 }
 
 /// Finds more nodes with the same time for automatic reboots than the cluster can lose.
@@ -153,7 +161,7 @@ fn check_reboots(
     }
     let (time, names) = by_time.into_iter().find(|(_, names)| names.len() > tolerated)?;
     let names = words::list(&names);
-    Some(findings::found("same-reboot-time", None, &[("nodes", &names), ("time", &time)]))
+    Some(findings::found(Key::SAME_REBOOT_TIME, None, values!(nodes = names, time = time)))
 }
 
 #[cfg(test)]

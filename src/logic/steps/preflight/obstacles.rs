@@ -2,7 +2,7 @@
 
 use super::node_finding;
 use crate::logic::{
-    findings::{Diagnosis, found},
+    findings::{Diagnosis, Key, found, values},
     script::layout::LOCAL_UNIT_PATH,
     steps::{
         NodeContext,
@@ -40,20 +40,20 @@ fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let dir = node.cluster.data_dir.display();
     let others = node.facts.obstacles.unrelated_files.join(", ");
     (!others.is_empty())
-        .then(|| node_finding(node, "data-dir-in-use", &[("dir", &dir), ("files", &others)]))
+        .then(|| node_finding(node, Key::DATA_DIR_IN_USE, values!(dir = dir, files = others)))
 }
 
 fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let path = node.facts.obstacles.read_only.as_ref()?;
     let dir = node.cluster.data_dir.display();
-    Some(node_finding(node, "data-dir-read-only", &[("dir", &dir), ("path", path)]))
+    Some(node_finding(node, Key::DATA_DIR_READ_ONLY, values!(dir = dir, path = path)))
 }
 
 /// quorate's settings make etcd listen on `localhost`; someone else's may not.
 fn check_localhost(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_needed = !node.facts.is_foreign() || node.inputs.may_move_aside;
     (node.facts.obstacles.lacks_localhost && is_needed)
-        .then(|| node_finding(node, "no-localhost", &[]))
+        .then(|| node_finding(node, Key::NO_LOCALHOST, values!()))
 }
 
 fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -65,8 +65,8 @@ fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
         let name = &node.cluster.name;
         node_finding(
             node,
-            "other-unit",
-            &[("source", &source), ("path", &LOCAL_UNIT_PATH), ("name", name)],
+            Key::OTHER_UNIT,
+            values!(source = source, path = LOCAL_UNIT_PATH, name = name),
         )
     })
 }
@@ -75,7 +75,7 @@ fn check_holds(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let held = node.facts.obstacles.held.join(" ");
     (!held.is_empty() && node.facts.installed.is_none()).then(|| {
         let packages = held.replace(' ', " and ");
-        node_finding(node, "package-on-hold", &[("packages", &packages), ("args", &held)])
+        node_finding(node, Key::PACKAGE_ON_HOLD, values!(packages = packages, args = held))
     })
 }
 
@@ -83,8 +83,8 @@ fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let mode = node.facts.obstacles.not_executable.as_ref()?;
     // root may run a file with any execute bit.
     let has_bit = u32::from_str_radix(mode, 8).is_ok_and(|mode| mode & 0o111 != 0);
-    let key = if has_bit { "etcd-not-executable/mount" } else { "etcd-not-executable" };
-    Some(node_finding(node, key, &[("mode", mode)]))
+    let key = if has_bit { Key::ETCD_NOT_EXECUTABLE_MOUNT } else { Key::ETCD_NOT_EXECUTABLE };
+    Some(node_finding(node, key, values!(mode = mode)))
 }
 
 /// Reports only the overrides that differ from the planned value.
@@ -101,9 +101,9 @@ fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis
             wanted.iter().find(|(key, value)| *key == setting.key && *value != setting.value)?;
         let Override { path, key, value } = setting;
         Some(found(
-            "setting-overridden",
+            Key::SETTING_OVERRIDDEN,
             Some(&member.name),
-            &[("key", key), ("value", value), ("path", path), ("planned", planned)],
+            values!(key = key, value = value, path = path, planned = planned),
         ))
     })
 }

@@ -4,7 +4,7 @@ use super::node_finding;
 use crate::{
     cluster::kubeadm,
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Key, values},
         steps::{NodeContext, install::tarball},
         survey::restrictions::ClosedFolder,
     },
@@ -24,7 +24,7 @@ fn check_etc(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_set_up = node.is_member() && !node.facts.is_foreign();
     // A disk that is read-only as a whole has its own finding.
     (obstacles.restrictions.has_read_only_etc && obstacles.read_only.is_none() && !is_set_up)
-        .then(|| node_finding(node, "etc-read-only", &[]))
+        .then(|| node_finding(node, Key::ETC_READ_ONLY, values!()))
 }
 
 fn check_packages(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -35,23 +35,23 @@ fn check_packages(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     let reason = obstacles.restrictions.packages?;
     let key = match (facts.package.is_some(), installs_release(node)) {
-        (true, true) => "packages-blocked/removal",
-        (false, false) if node.release().is_none() => "packages-blocked",
+        (true, true) => Key::PACKAGES_BLOCKED_REMOVAL,
+        (false, false) if node.release().is_none() => Key::PACKAGES_BLOCKED,
         _ => return None,
     };
-    Some(node_finding(node, key, &[("reason", &reason), ("version", &kubeadm::RECOMMENDED)]))
+    Some(node_finding(node, key, values!(reason = reason, version = kubeadm::RECOMMENDED)))
 }
 
 fn check_data_parents(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let ClosedFolder { path, mode } = node.facts.obstacles.restrictions.closed_data.as_ref()?;
-    Some(node_finding(node, "data-dir-closed", &[("path", path), ("mode", mode)]))
+    Some(node_finding(node, Key::DATA_DIR_CLOSED, values!(path = path, mode = mode)))
 }
 
 fn check_fapolicyd(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let dir = node.facts.obstacles.restrictions.untrusted_releases.as_ref()?;
     let may_be_blocked =
         installs_release(node) || node.release().is_some() && !node.facts.etcd_runs();
-    may_be_blocked.then(|| node_finding(node, "fapolicyd", &[("dir", dir)]))
+    may_be_blocked.then(|| node_finding(node, Key::FAPOLICYD, values!(dir = dir)))
 }
 
 fn installs_release(node: &NodeContext<'_>) -> bool {

@@ -1,13 +1,13 @@
 //! Compares the members' data, through the hash that each one calculates over its keys.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use super::stall::Position;
 use crate::{
     cluster::{ClusterName, MemberName, quorum},
     event::words::list,
     logic::{
-        findings::{Diagnosis, Fix, found},
+        findings::{Diagnosis, Fix, Key, found, values},
         survey::response::DataHash,
     },
 };
@@ -64,13 +64,9 @@ impl<'a> Comparison<'a> {
             at.revision > ours.revision && quorum.iter().any(|(_, theirs)| at.is_ahead_of(*theirs))
         };
         let (node, theirs) = odd.iter().find(|(_, at)| is_ahead(at))?;
-        let values: [(_, &dyn Display); 4] = [
-            ("theirs", &theirs.revision),
-            ("ours", &ours.revision),
-            ("other", other),
-            ("name", cluster),
-        ];
-        Some(found("data-differs/newer", Some(node), &values))
+        let values =
+            values!(theirs = theirs.revision, ours = ours.revision, other = other, name = cluster);
+        Some(found(Key::DATA_DIFFERS_NEWER, Some(node), values))
     }
 
     /// Returns `None` if all hashes are equal.
@@ -78,11 +74,9 @@ impl<'a> Comparison<'a> {
         let (_, first) = self.hashes.first()?;
         self.hashes.iter().find(|(_, hash)| hash != first)?;
         let odd = self.outvoted();
-        let finding = found(
-            if odd.is_empty() { "data-differs/no-majority" } else { "data-differs" },
-            odd.first().copied().filter(|_| odd.len() == 1),
-            &[("nodes", &list(&odd)), ("name", cluster)],
-        );
+        let key = if odd.is_empty() { Key::DATA_DIFFERS_NO_MAJORITY } else { Key::DATA_DIFFERS };
+        let node = odd.first().copied().filter(|_| odd.len() == 1);
+        let finding = found(key, node, values!(nodes = list(&odd), name = cluster));
         let nodes: Vec<_> = odd.into_iter().cloned().collect();
         let finding =
             if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };

@@ -13,7 +13,7 @@ use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
     logic::{
-        findings::{self, Diagnosis},
+        findings::{self, Diagnosis, FindingId, Key, values},
         survey::response::OLD_CA,
     },
 };
@@ -47,7 +47,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
             found.extend(membership::check_member_list(name, status, &planned_ids));
             found.extend(check_read(name, status).filter(|_| !is_cut_off(name)));
         } else if !is_explained(state, name) {
-            found.push(findings::found("no-answer/unexplained", Some(name), &[]));
+            found.push(findings::found(Key::NO_ANSWER_UNEXPLAINED, Some(name), values!()));
         }
     }
     let no_leader = check_leader(state, is_cut_off);
@@ -57,7 +57,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     found.extend(no_leader);
     found.extend(check_auth(state, &found));
     if any_member_reports(state, OLD_CA) {
-        found.push(findings::found("old-ca", None, &[("name", &started.cluster)]));
+        found.push(findings::found(Key::OLD_CA, None, values!(name = started.cluster)));
     }
     found
 }
@@ -74,15 +74,35 @@ pub fn has_key_access(state: &RunState) -> bool {
     !any_member_reports(state, AUTH_ENABLED)
 }
 
+/// Why a drill's clients cannot use the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("A drill cannot read and write here: {}.", self.marker())]
+pub enum DrillAccessError {
+    AuthEnabled,
+    NoGateway,
+    OldCa,
+}
+
+impl DrillAccessError {
+    const ALL: [Self; 3] = [Self::AuthEnabled, Self::NoGateway, Self::OldCa];
+
+    /// The marker in [`MemberSeen::errors`].
+    fn marker(self) -> &'static str {
+        match self {
+            Self::AuthEnabled => AUTH_ENABLED,
+            Self::NoGateway => NO_GATEWAY,
+            Self::OldCa => OLD_CA,
+        }
+    }
+}
+
 /// Checks that a drill's clients can read and write.
 ///
 /// # Errors
-/// Returns a message for the user if they cannot.
-pub fn may_drill(state: &RunState) -> Result<(), String> {
-    let reason = [AUTH_ENABLED, NO_GATEWAY, OLD_CA]
-        .into_iter()
-        .find(|reason| any_member_reports(state, reason));
-    reason.map_or(Ok(()), |reason| Err(format!("A drill cannot read and write here: {reason}.")))
+/// Returns the first reason why they cannot.
+pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
+    let is_reported = |error: &DrillAccessError| any_member_reports(state, error.marker());
+    DrillAccessError::ALL.into_iter().find(is_reported).map_or(Ok(()), Err)
 }
 
 fn any_member_reports(state: &RunState, marker: &str) -> bool {
@@ -95,12 +115,14 @@ fn check_auth(state: &RunState, found: &[Diagnosis]) -> Option<Diagnosis> {
         return None;
     }
     let is_healthy = found.iter().all(|f| f.severity != Severity::Stop);
-    Some(findings::found(if is_healthy { "etcd-users/healthy" } else { "etcd-users" }, None, &[]))
+    let key = if is_healthy { Key::ETCD_USERS_HEALTHY } else { Key::ETCD_USERS };
+    Some(findings::found(key, None, values!()))
 }
 
 /// Reports a failed linearizable read. Learners are exempt, because they never serve one.
 fn check_read(name: &MemberName, status: &MemberSeen) -> Option<Diagnosis> {
-    (!status.reads && !status.is_learner()).then(|| findings::found("no-read", Some(name), &[]))
+    (!status.reads && !status.is_learner())
+        .then(|| findings::found(Key::NO_READ, Some(name), values!()))
 }
 
 /// Returns one finding per kind of alarm, since every member reports the whole cluster's alarms.
@@ -140,12 +162,12 @@ fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Di
     let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
     let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
     let key = match kind {
-        "NOSPACE" => "alarm/nospace",
-        "CORRUPT" => "alarm/corrupt",
-        _ => "alarm",
+        "NOSPACE" => Key::ALARM_NOSPACE,
+        "CORRUPT" => Key::ALARM_CORRUPT,
+        _ => Key::ALARM,
     };
     let node = nodes.first().copied().filter(|_| nodes.len() == 1);
-    findings::found(key, node, &[("members", &members), ("alarm", &kind), ("name", &cluster)])
+    findings::found(key, node, values!(members = members, alarm = kind, name = cluster))
 }
 
 /// Whether the node's fsync latency is provably above etcd's limit.
@@ -160,8 +182,9 @@ fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis
     // etcd's fsync times include any wait for a CPU, so a CPU-starved node is not reported as
     // having a slow disk.
     let explained = strain::machine_findings(&inspected_members(state, measurements));
-    let is_starved =
-        |name| explained.iter().any(|f| f.id() == "starved-cpu" && f.node.as_ref() == Some(name));
+    let is_starved = |name| {
+        explained.iter().any(|f| f.id() == FindingId::StarvedCpu && f.node.as_ref() == Some(name))
+    };
     let slow: Vec<_> = state
         .nodes
         .iter()
@@ -174,13 +197,14 @@ fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
     let ms = worst / 2;
     let is_practice = state.started.as_ref().is_some_and(|started| started.practice);
-    let key = if is_practice { "slow-disk/practice" } else { "slow-disk" };
-    Some(findings::found(key, None, &[("ms", &ms), ("nodes", &names.join(", "))]))
+    let key = if is_practice { Key::SLOW_DISK_PRACTICE } else { Key::SLOW_DISK };
+    Some(findings::found(key, None, values!(ms = ms, nodes = names.join(", "))))
 }
 
 fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Diagnosis> {
     let connected = state.nodes.iter().filter(|n| !is_cut_off(&n.plan.name));
     let status = connected.filter_map(|n| n.member.as_ref());
     let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();
-    (leaders.len() > 1 || leaders.contains(&None)).then(|| findings::found("no-leader", None, &[]))
+    (leaders.len() > 1 || leaders.contains(&None))
+        .then(|| findings::found(Key::NO_LEADER, None, values!()))
 }

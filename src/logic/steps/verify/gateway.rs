@@ -1,12 +1,12 @@
 //! Detects a JSON gateway whose etcd user has a role, which all its clients can then use. See
 //! [`gateway_user`].
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use crate::{
     cluster::Cluster,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::Access,
         script::quote,
         survey::{
@@ -31,22 +31,22 @@ pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) ->
     if with_roles.is_empty() {
         let (name, error) =
             users().find_map(|user| Some((&user.name, user.roles.as_ref().err()?)))?;
-        let finding = found("gateway-role/unknown", None, &[("user", &quote(name))]);
+        let finding = found(Key::GATEWAY_ROLE_UNKNOWN, None, values!(user = quote(name)));
         return Some(Diagnosis { evidence: vec![error.clone()], ..finding });
     }
     let key = if with_roles.contains_key("root") {
-        "gateway-role/is-root"
+        Key::GATEWAY_ROLE_IS_ROOT
     } else if nodes.iter().all(|facts| facts.has_root_user()) {
-        "gateway-role/has-root-user"
+        Key::GATEWAY_ROLE_HAS_ROOT_USER
     } else {
-        "gateway-role"
+        Key::GATEWAY_ROLE
     };
     let commands = delete_commands(with_roles.keys().copied());
-    let values: [(&str, &dyn Display); 2] = [("commands", &commands), ("name", &cluster.name)];
+    let values = values!(commands = commands, name = cluster.name);
     let evidence = with_roles.iter().map(|(name, roles)| {
         format!("the gateway's user {name} has the role {}", roles.join(", "))
     });
-    Some(Diagnosis { evidence: evidence.collect(), ..found(key, None, &values) })
+    Some(Diagnosis { evidence: evidence.collect(), ..found(key, None, values) })
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::measurement::Measurement;
 use crate::logic::{
-    findings::{Diagnosis, found},
+    findings::{Diagnosis, Key, found, values},
     survey::Facts,
 };
 
@@ -48,6 +48,6 @@ pub fn never_compacted<'a>(
     let (flag, value) = AUTO_COMPACTION;
     (revision >= LONG_HISTORY && !is_compacted && !will_compact).then(|| {
         let line = format!("{flag} = \"{value}\"");
-        found("never-compacted", None, &[("revision", &revision), ("line", &line)])
+        found(Key::NEVER_COMPACTED, None, values!(revision = revision, line = line))
     })
 }

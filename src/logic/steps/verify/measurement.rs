@@ -1,6 +1,6 @@
 //! The results of verification that the run log does not store, and the findings they lead to.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use super::{
     PathFault,
@@ -18,7 +18,7 @@ use crate::{
         words::{all, capitalize, list},
     },
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, Variant, found, values},
         survey::response::DataHash,
     },
 };
@@ -101,9 +101,9 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let learners = members
         .iter()
         .filter(|seen| started.intent == Intent::Check && seen.is_learner())
-        .map(|seen| found("learner", Some(&seen.node), &[("name", &started.cluster)]));
+        .map(|seen| found(Key::LEARNER, Some(&seen.node), values!(name = started.cluster)));
     let loops = measurements.iter().filter_map(|(name, measured)| {
-        Some(found("restart-loop", Some(name), &[("count", &measured.recent_restarts?)]))
+        Some(found(Key::RESTART_LOOP, Some(name), values!(count = measured.recent_restarts?)))
     });
     let stall = stall::finding(&started.cluster, &members);
     let inspected = inspected_members(state, measurements);
@@ -151,7 +151,7 @@ fn check_data(
         });
         let missing: Vec<_> = missing.map(|seen| &seen.node).collect();
         (is_complete && members.len() > 1 && !missing.is_empty())
-            .then(|| found("data-not-compared", None, &[("nodes", &list(&missing))]))
+            .then(|| found(Key::DATA_NOT_COMPARED, None, values!(nodes = list(&missing))))
     })
 }
 
@@ -165,21 +165,22 @@ fn check_space(
     let full = unalarmed.clone().filter(|seen| is_at_quota(seen.db_bytes, quota(seen)));
     let full: Vec<_> = full.map(|seen| &seen.node).collect();
     if !full.is_empty() {
-        let values: [(_, &dyn Display); 2] = [("members", &list(&full)), ("name", cluster)];
-        return Some(found("alarm/nospace/not-raised", None, &values));
+        let values = values!(members = list(&full), name = cluster);
+        let finding = found(Key::ALARM_NOSPACE, None, values);
+        return Some(finding.with_variant(Variant::ALARM_NOT_RAISED, values!()));
     }
     let usage = unalarmed.filter_map(|seen| nearly_full(seen.db_bytes, quota(seen)));
     Some(nearly_full_finding(cluster, usage.max()?))
 }
 
 pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Diagnosis {
-    found("database-nearly-full", None, &[("percent", &percent), ("name", cluster)])
+    found(Key::DATABASE_NEARLY_FULL, None, values!(percent = percent, name = cluster))
 }
 
 /// The finding for a learner that was added, but has never run.
 pub fn unstarted_learner(cluster: &ClusterName, learner: &KnownMember) -> Diagnosis {
     let url = learner.peer_urls.join(", ");
-    found("learner-never-started", None, &[("url", &url), ("id", &learner.id), ("name", cluster)])
+    found(Key::LEARNER_NEVER_STARTED, None, values!(url = url, id = learner.id, name = cluster))
 }
 
 fn check_restart(
@@ -196,9 +197,9 @@ fn check_restart(
         let everyone = capitalize(&all(members.len(), "member"));
         let seconds = (last - first) / 1000 + 1;
         found(
-            "started-together",
+            Key::STARTED_TOGETHER,
             None,
-            &[("members", &everyone), ("seconds", &seconds), ("age", &age(ago_ms / 1000))],
+            values!(members = everyone, seconds = seconds, age = age(ago_ms / 1000)),
         )
     })
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
     event::observation::MemberSeen,
-    logic::findings::{Diagnosis, found},
+    logic::findings::{Diagnosis, Key, found, values},
 };
 
 /// Checks the member and cluster IDs.
@@ -17,13 +17,13 @@ pub(super) fn check_identity(
 ) -> Option<Diagnosis> {
     if status.cluster != cluster {
         return Some(found(
-            "other-cluster",
+            Key::OTHER_CLUSTER,
             Some(name),
-            &[("actual", &status.cluster), ("expected", &cluster)],
+            values!(actual = status.cluster, expected = cluster),
         ));
     }
     (status.id != id)
-        .then(|| found("other-member", Some(name), &[("actual", &status.id), ("expected", &id)]))
+        .then(|| found(Key::OTHER_MEMBER, Some(name), values!(actual = status.id, expected = id)))
 }
 
 /// Checks that the member lists every planned member. Extra ones may have been added since.
@@ -35,6 +35,6 @@ pub(super) fn check_member_list(
     let known: BTreeSet<_> = status.knows.iter().map(|k| k.id).collect();
     let missing = planned_ids.difference(&known).count();
     (missing > 0).then(|| {
-        found("other-members", Some(name), &[("missing", &missing), ("total", &planned_ids.len())])
+        found(Key::OTHER_MEMBERS, Some(name), values!(missing = missing, total = planned_ids.len()))
     })
 }

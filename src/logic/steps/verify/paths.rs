@@ -6,7 +6,7 @@ use super::measurement::Measurements;
 use crate::{
     cluster::{CLIENT_PORT, MemberName},
     event::{RunState, observation::PathSeen},
-    logic::findings::{self, Diagnosis},
+    logic::findings::{self, Diagnosis, Key, Variant, values},
 };
 
 /// Why a member cannot reach another. The run log has only its message.
@@ -26,24 +26,16 @@ pub enum PathFault {
 }
 
 impl PathFault {
-    /// Builds the finding. `key` selects the headline, and the fault selects the cause and remedy.
-    fn finding(
-        &self,
-        key: &str,
-        node: &MemberName,
-        values: &[(&str, &dyn fmt::Display)],
-    ) -> Diagnosis {
-        let mut values = values.to_vec();
-        values.push(("fault", self));
+    /// Gives a `path` finding the cause and remedy of this fault.
+    fn explain(&self, finding: Diagnosis, target: &MemberName) -> Diagnosis {
         let (variant, port) = match self {
-            Self::Refused(port) => ("refused", port),
-            Self::Timeout(port) => ("timeout", port),
-            Self::LargePackets(port) => ("mtu", port),
-            Self::Unopened(port, _) => ("unopened", port),
-            Self::Other(_) => return findings::found(key, Some(node), &values),
+            Self::Refused(port) => (Variant::PATH_REFUSED, port),
+            Self::Timeout(port) => (Variant::PATH_TIMEOUT, port),
+            Self::LargePackets(port) => (Variant::PATH_MTU, port),
+            Self::Unopened(port, _) => (Variant::PATH_UNOPENED, port),
+            Self::Other(_) => return finding,
         };
-        values.push(("port", port));
-        findings::found(&format!("{key}/{variant}"), Some(node), &values)
+        finding.with_variant(variant, values!(target = target, port = port))
     }
 }
 
@@ -83,15 +75,16 @@ pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<
         let inbound = common_fault(&ungrouped, name, |path| &path.to, &paths);
         let outbound = common_fault(&ungrouped, name, |path| &path.from, &paths);
         let (key, fault) = match (&inbound, &outbound) {
-            (Some(fault), Some(_)) => ("path/isolated", fault),
-            (Some(fault), None) => ("path/inbound", fault),
-            (None, Some(fault)) => ("path/outbound", fault),
+            (Some(fault), Some(_)) => (Key::PATH_ISOLATED, fault),
+            (Some(fault), None) => (Key::PATH_INBOUND, fault),
+            (None, Some(fault)) => (Key::PATH_OUTBOUND, fault),
             (None, None) => continue,
         };
         let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
         let is_explained = |other: &PathFault| other == fault || Some(other) == outbound.as_ref();
         ungrouped.retain(|(path, other)| !(concerns(path) && is_explained(other)));
-        found.push(fault.finding(key, name, &[("target", name)]));
+        let finding = findings::found(key, Some(name), values!(target = name, fault = fault));
+        found.push(fault.explain(finding, name));
     }
     found.extend(ungrouped.into_iter().map(|(path, fault)| single_path_finding(path, &fault)));
     found
@@ -125,7 +118,13 @@ fn common_fault(
 
 fn single_path_finding(path: &PathSeen, fault: &PathFault) -> Diagnosis {
     let PathSeen { from, to, address, .. } = path;
-    let client_port_faults = [PathFault::Refused, PathFault::Timeout].map(|kind| kind(CLIENT_PORT));
-    let key = if client_port_faults.contains(fault) { "path/client-port" } else { "path" };
-    fault.finding(key, from, &[("target", to), ("address", address)])
+    let finding =
+        if matches!(fault, PathFault::Refused(CLIENT_PORT) | PathFault::Timeout(CLIENT_PORT)) {
+            let values = values!(target = to, address = address, fault = fault, port = CLIENT_PORT);
+            findings::found(Key::PATH_CLIENT_PORT, Some(from), values)
+        } else {
+            let values = values!(target = to, address = address, fault = fault);
+            findings::found(Key::PATH, Some(from), values)
+        };
+    fault.explain(finding, to)
 }

@@ -1,11 +1,9 @@
 //! Notices a peer port that accepts the certificates of applications.
 
-use std::fmt::Display;
-
 use crate::{
     cluster::{Cluster, Etcd, etcd::variable},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         side_ports::{PEER_CN_FLAG, PEER_NAME, PEER_NAME_FLAG, PEER_NAME_SINCE},
         survey::Facts,
     },
@@ -32,16 +30,15 @@ pub fn open<'a>(
         return None;
     }
     let key = if oldest < PEER_NAME_SINCE {
-        "peer-port-open/old-etcd"
+        Key::PEER_PORT_OPEN_OLD_ETCD
     } else if have_name() {
-        "peer-port-open"
+        Key::PEER_PORT_OPEN
     } else {
-        "peer-port-open/no-name"
+        Key::PEER_PORT_OPEN_NO_NAME
     };
     let line = format!("{PEER_NAME_FLAG} = \"{PEER_NAME}\"");
-    let values: [(&str, &dyn Display); 3] =
-        [("line", &line), ("version", &oldest), ("cluster", &cluster.name)];
-    Some(found(key, None, &values))
+    let values = values!(line = line, version = oldest, cluster = cluster.name);
+    Some(found(key, None, values))
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@
 use crate::{
     cluster::ClusterName,
     event::{observation::MemberSeen, words::list},
-    logic::findings::{Diagnosis, found},
+    logic::findings::{Diagnosis, Key, found, values},
 };
 
 /// A member's Raft log index and store revision.
@@ -66,8 +66,8 @@ pub fn finding(cluster: &ClusterName, members: &[&MemberSeen]) -> Option<Diagnos
     let stalled: Vec<_> = members.iter().filter(|seen| Stall::of(seen).is_some()).collect();
     let names: Vec<_> = stalled.iter().map(|seen| &seen.node).collect();
     let is_behind = stalled.iter().any(|seen| Stall::of(seen) == Some(Stall::LogBehindDatabase));
-    let key = if is_behind { "log-behind-database" } else { "writes-time-out" };
-    (!names.is_empty()).then(|| found(key, None, &[("nodes", &list(&names)), ("name", cluster)]))
+    let key = if is_behind { Key::LOG_BEHIND_DATABASE } else { Key::WRITES_TIME_OUT };
+    (!names.is_empty()).then(|| found(key, None, values!(nodes = list(&names), name = cluster)))
 }
 
 /// Whether no member that serves reads completes a write.

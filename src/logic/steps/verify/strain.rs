@@ -12,7 +12,7 @@ use crate::{
     cluster::{MemberId, MemberName},
     event::words::list,
     logic::{
-        findings::{Diagnosis, found, journal},
+        findings::{Diagnosis, Key, found, journal, values},
         script::Script,
     },
 };
@@ -208,14 +208,14 @@ impl InspectedMember<'_> {
                 || sign.is_some() && cpu.highest_percent() >= STARVED_PERCENT
         });
         let finding = if let Some(cpu) = starved {
-            found("starved-cpu", Some(name), &[("percent", &cpu.highest_percent())])
+            found(Key::STARVED_CPU, Some(name), values!(percent = cpu.highest_percent()))
         } else if !node.slow_syncs.is_empty() && node.has_waited_for_disk() {
-            found("disk-stalls", Some(name), &[])
+            found(Key::DISK_STALLS, Some(name), values!())
         } else {
             // One heartbeat can be late on any machine.
             let is_repeated =
                 !node.slow_syncs.is_empty() || node.late_heartbeats.len() >= all.len();
-            is_repeated.then(|| found("slow-machine", Some(name), &[]))?
+            is_repeated.then(|| found(Key::SLOW_MACHINE, Some(name), values!()))?
         };
         Some(Diagnosis { evidence: sign.into_iter().collect(), ..finding })
     }
@@ -255,7 +255,7 @@ pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
         None => list(&others),
     };
     evidence.truncate(3);
-    Some(Diagnosis { evidence, ..found("slow-network", None, &[("nodes", &between)]) })
+    Some(Diagnosis { evidence, ..found(Key::SLOW_NETWORK, None, values!(nodes = between)) })
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use crate::{
     runtime::{
         engine::diagnose::failures,
         ssh::{
-            Cancel, Host,
+            Cancel, Host, HostError,
             connect::{ConnectError, HostSpec},
             etcd_login::{EtcdLogin, LoginHost},
             keys::KeyCache,
@@ -36,6 +36,15 @@ type LogIn = fn(&HostSpec, &KeyCache, &dyn Prompter, &Cancel) -> Result<SshHost,
 
 /// Decides, from a member and the fingerprint of its host key, whether a login may be used.
 pub type MachineGuard = Arc<dyn Fn(&Member, &str) -> bool + Send + Sync>;
+
+/// Why a shell could not be opened. The message is a lower-case clause.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenShellError {
+    #[error("{}", .0.reason)]
+    Login(Box<ConnectFailure>),
+    #[error(transparent)]
+    Host(HostError),
+}
 
 pub struct SshConnector {
     login: Login,
@@ -163,11 +172,15 @@ impl SshConnector {
     /// Opens an interactive shell on the member's node, in a new SSH session.
     ///
     /// # Errors
-    /// If the login fails or the shell cannot be opened. The message is a lower-case clause.
-    pub fn shell(&self, member: &Member, size: Size, cancel: &Cancel) -> Result<Shell, String> {
-        let ssh =
-            self.log_in(member, cancel, SshHost::connect).map_err(|failure| failure.reason)?;
-        ssh.open_shell(size).map_err(|error| error.to_string())
+    /// If the login fails or the shell cannot be opened.
+    pub fn shell(
+        &self,
+        member: &Member,
+        size: Size,
+        cancel: &Cancel,
+    ) -> Result<Shell, OpenShellError> {
+        let ssh = self.log_in(member, cancel, SshHost::connect).map_err(OpenShellError::Login)?;
+        ssh.open_shell(size).map_err(OpenShellError::Host)
     }
 
     fn log_in(

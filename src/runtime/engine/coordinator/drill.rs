@@ -112,7 +112,7 @@ impl Coordinator {
     }
 
     fn begin_drill(&mut self, node: &MemberName) -> Result<(), String> {
-        verify::may_drill(&self.state)?;
+        verify::may_drill(&self.state).map_err(|error| error.to_string())?;
         let version = self.state.nodes.iter().find_map(|n| n.member.as_ref()).map(|m| m.version);
         let version = version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let (Some(connect), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {
@@ -340,7 +340,10 @@ mod tests {
     use crate::{
         cluster::Member,
         event::drill::Pulse,
-        logic::record::{Entry, Record},
+        logic::{
+            findings::{Key, found, values},
+            record::{Entry, Record},
+        },
         runtime::{
             engine::{
                 connector::{ConnectFailure, Connection, Connector},
@@ -356,12 +359,9 @@ mod tests {
 
     impl Connector for FailingConnector {
         fn connect(&self, _: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
-            let finding = crate::logic::findings::found("no-way-in", None, &[]);
-            Err(Box::new(ConnectFailure {
-                reason: "nobody answers".to_owned(),
-                retryable: true,
-                finding,
-            }))
+            let reason = "nobody answers".to_owned();
+            let finding = found(Key::NO_WAY_IN, None, values!(reason = reason));
+            Err(Box::new(ConnectFailure { reason, retryable: true, finding }))
         }
     }
 

@@ -6,7 +6,7 @@ use super::{Coordinator, change_report};
 use crate::{
     event::{Ended, Intent, Observation, RunEvent},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
         record::{Detail, Entry, guidance::PausedChange},
@@ -74,7 +74,8 @@ impl Coordinator {
         self.report_progress(overview);
         if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
             self.run.defers_changes = true;
-            let finding = found("pending-changes", None, &[("name", &self.config.cluster.name)]);
+            let finding =
+                found(Key::PENDING_CHANGES, None, values!(name = self.config.cluster.name));
             self.emit(Diagnosis {
                 evidence: deferred.iter().map(ToString::to_string).collect(),
                 ..finding

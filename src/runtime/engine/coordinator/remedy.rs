@@ -4,10 +4,7 @@ use super::Coordinator;
 use crate::{
     cluster::MemberName,
     event::{Finding, Remedy, RunEvent},
-    logic::{
-        diagnose::compare_nodes,
-        steps::install::peer_copy::{MissingItem, NO_ROUTE_TO_MIRROR},
-    },
+    logic::{diagnose::compare_nodes, findings::FindingId, steps::install::peer_copy::MissingItem},
 };
 
 impl Coordinator {
@@ -16,7 +13,7 @@ impl Coordinator {
     pub(super) fn compare(&mut self, node: MemberName, resolves: Option<bool>) {
         let ruled_out = compare_nodes::ruled_out(&self.surveyed, &node, resolves);
         let is_download_failure =
-            |f: &Finding| f.id == NO_ROUTE_TO_MIRROR && f.node.as_ref() == Some(&node);
+            |f: &Finding| f.id == FindingId::NoRouteToMirror && f.node.as_ref() == Some(&node);
         if self.state.findings.iter().any(is_download_failure)
             && let Some(facts) = self.surveyed.get(&node)
         {

@@ -169,7 +169,7 @@ pub(crate) fn data_hash(
 ) -> Option<DataHash> {
     let mut connection = identity.open(host, member, Port::Peer, timeout).ok()?;
     match connection.call::<HashKvResponse>(&hash_request(revision)) {
-        Err(RequestError::Unusable(_)) if revision.is_some() => {
+        Err(RequestError::Http { .. } | RequestError::Unusable(_)) if revision.is_some() => {
             connection.call::<HashKvResponse>(&hash_request(None)).ok()?.data_hash(None)
         }
         response => response.ok()?.data_hash(revision),
@@ -411,7 +411,7 @@ impl EtcdClient<'_> {
         drop(connection);
         let list = match list {
             // A learner serves the member list only on its peer port.
-            Err(RequestError::Unusable(message)) if message.contains("learner") => {
+            Err(error) if error.mentions("learner") => {
                 let members = self.open(Port::Peer)?.call(&get("/members"))?;
                 MemberListResponse { members: Some(members) }
             }
@@ -502,10 +502,8 @@ fn observe_member(
 fn has_timed_out<T>(answer: &Result<T, RequestError>) -> bool {
     match answer {
         Err(RequestError::TimedOut) => true,
-        Err(RequestError::Unusable(message)) => {
-            message.contains("request timed out") || message.contains("deadline exceeded")
-        }
-        _ => false,
+        Err(error) => error.mentions("request timed out") || error.mentions("deadline exceeded"),
+        Ok(_) => false,
     }
 }
 

@@ -83,7 +83,7 @@ fn parse<T: DeserializeOwned>(response: &Response) -> Result<T, RequestError> {
         sanitize::truncated_line(&String::from_utf8_lossy(&response.body), 200).trim().to_owned()
     };
     if response.status != 200 {
-        return Err(RequestError::Unusable(format!("HTTP {}: {}", response.status, excerpt())));
+        return Err(RequestError::Http { status: response.status, excerpt: excerpt() });
     }
     serde_json::from_slice(&response.body)
         .map(sanitize::json_response)
@@ -104,5 +104,13 @@ mod tests {
         for body in ["<html>", r#"{"alarms":7}"#, r#"{"alarms":[{"memberID":"x"}]}"#] {
             assert!(matches!(alarms(body), Err(RequestError::Unusable(_))), "{body}");
         }
+    }
+
+    #[test]
+    fn an_error_response_keeps_its_status_and_body() {
+        let response = Response { status: 404, body: "not found".into() };
+        let error = parse::<Value>(&response).unwrap_err();
+        assert_eq!(error, RequestError::Http { status: 404, excerpt: "not found".to_owned() });
+        assert_eq!(error.to_string(), "HTTP 404: not found");
     }
 }

@@ -23,6 +23,14 @@ use crate::{
     },
 };
 
+/// `etcdctl` ran on the node, but printed no status.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct EtcdctlError {
+    /// The error as `etcdctl` printed it.
+    pub(crate) message: String,
+}
+
 /// Returns the running etcd's state, or `None` if it is down or does not respond.
 ///
 /// # Errors
@@ -60,12 +68,12 @@ pub(crate) fn running_etcd(
         .map(|running| RunningEtcd { tls_error, ..running }))
 }
 
-/// Runs `etcdctl` with the process's own URL and certificates. The inner error is etcdctl's.
+/// Runs `etcdctl` with the process's own URL and certificates.
 pub(crate) fn query_on_node(
     host: &mut dyn Host,
     facts: &Facts,
     process: &Process,
-) -> Result<Result<RunningEtcd, String>, HostError> {
+) -> Result<Result<RunningEtcd, EtcdctlError>, HostError> {
     loop {
         let output = run_one(host, &local_etcd::query_local(facts))?;
         let (mut running, error) =
@@ -89,7 +97,7 @@ pub(crate) fn query_on_node(
         {
             running.access = Access::Password;
         }
-        return Ok(running.ok_or_else(|| error.to_owned()));
+        return Ok(running.ok_or_else(|| EtcdctlError { message: error.to_owned() }));
     }
 }
 

@@ -36,7 +36,14 @@ pub enum RequestError {
     /// The member has TLS, but this computer has no CA to check its certificate with.
     #[error("its certificate is from no known CA")]
     NoCa,
-    /// An error response, a malformed response, or an unusable local certificate.
+    /// The member answered with another status than 200.
+    #[error("HTTP {status}: {excerpt}")]
+    Http {
+        status: u16,
+        /// The start of the response's body, sanitized.
+        excerpt: String,
+    },
+    /// An error from `etcdctl`, a missing or malformed response, or an unusable local certificate.
     #[error("{0}")]
     Unusable(String),
 }
@@ -49,32 +56,47 @@ impl RequestError {
 
     /// Whether etcd's role-based access control denied the request.
     pub(crate) fn is_permission_denied(&self) -> bool {
-        matches!(self, Self::Unusable(error) if response::is_denial(error))
+        self.detail().is_some_and(response::is_denial)
     }
 
     /// Whether authentication is on, and etcd has found no user in the request.
     pub(crate) fn lacks_user(&self) -> bool {
-        matches!(self, Self::Unusable(error) if error.contains("user name is empty"))
+        self.mentions("user name is empty")
     }
 
     /// How etcd's authentication has answered a request that quorate cannot do without.
     pub(super) fn denial(&self) -> Option<Denial> {
-        if let Self::Unusable(error) = self { denial(error) } else { None }
+        self.detail().and_then(denial)
     }
 
     /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
     /// certificates with a common name when authentication is on. It also fails if etcd's server
     /// certificate is not valid for a client, because it connects with that.
     pub(crate) fn is_gateway_unavailable(&self) -> bool {
-        let Self::Unusable(message) = self else { return *self == Self::NoCa };
-        message.starts_with("HTTP 404")
-            || self.refuses_common_name()
-            || message.starts_with("HTTP 503") && !message.contains("etcdserver:")
+        match self {
+            Self::NoCa | Self::Http { status: 404, .. } => true,
+            // An error from etcd itself has come through a working gateway.
+            Self::Http { status: 503, excerpt } if !excerpt.contains("etcdserver:") => true,
+            _ => self.refuses_common_name(),
+        }
     }
 
     /// Whether the gateway has rejected the certificate, which shows that authentication is on.
     pub(crate) fn refuses_common_name(&self) -> bool {
-        matches!(self, Self::Unusable(message) if message.contains("CommonName of client"))
+        self.mentions("CommonName of client")
+    }
+
+    /// Whether the error from etcd or `etcdctl` contains `phrase`.
+    pub(super) fn mentions(&self, phrase: &str) -> bool {
+        self.detail().is_some_and(|detail| detail.contains(phrase))
+    }
+
+    /// The text that can hold etcd's own error, whether it came over HTTP or from `etcdctl`.
+    fn detail(&self) -> Option<&str> {
+        match self {
+            Self::Http { excerpt: detail, .. } | Self::Unusable(detail) => Some(detail),
+            _ => None,
+        }
     }
 }
 
@@ -117,5 +139,48 @@ impl From<RequestError> for NoAnswer {
             _ => NoAnswerKind::Other,
         };
         Self::new(kind, error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const COMMON_NAME: &str =
+        "CommonName of client sending a request against gateway will be ignored";
+
+    fn http(status: u16, excerpt: &str) -> RequestError {
+        RequestError::Http { status, excerpt: excerpt.to_owned() }
+    }
+
+    #[test]
+    fn an_unavailable_gateway_is_told_from_a_failing_member() {
+        for (error, expected) in [
+            (http(404, "404 page not found"), true),
+            (http(404, "etcdserver: member not found"), true),
+            (http(503, "connection closed"), true),
+            (http(503, ""), true),
+            (http(400, COMMON_NAME), true),
+            (RequestError::Unusable(format!("no JSON: {COMMON_NAME}")), true),
+            (RequestError::NoCa, true),
+            (http(503, "etcdserver: no leader"), false),
+            (http(403, "etcdserver: permission denied"), false),
+            (http(500, "HTTP 404"), false),
+            (HttpsError::Closed.into(), false),
+            (RequestError::TimedOut, false),
+            (RequestError::NotListening(2379), false),
+            (RequestError::Node(HostError::Cancelled), false),
+        ] {
+            assert_eq!(error.is_gateway_unavailable(), expected, "{error:?}");
+        }
+    }
+
+    #[test]
+    fn a_denial_is_recognized_over_http_and_from_etcdctl() {
+        let message = "etcdserver: user name is empty";
+        for error in [http(400, message), RequestError::Unusable(message.to_owned())] {
+            assert!(error.is_permission_denied() && error.lacks_user(), "{error:?}");
+            assert!(matches!(error.denial(), Some(Denial::Blocking)), "{error:?}");
+        }
     }
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use openssl::error::ErrorStack;
+
 use super::{connection::EtcdConnection, error::RequestError};
 use crate::{
     cluster::{Member, MemberName},
@@ -18,6 +20,16 @@ use crate::{
         },
     },
 };
+
+/// Why a member's certificate cannot be used. The message is a clause about the certificate.
+#[derive(Debug, thiserror::Error)]
+pub enum IdentityError {
+    #[error("it is missing")]
+    Missing,
+    /// OpenSSL rejects the certificate, its key or the CA.
+    #[error(transparent)]
+    Rejected(#[from] ErrorStack),
+}
 
 /// TLS clients for the members' peer ports and client ports.
 pub struct TlsIdentity {
@@ -36,8 +48,8 @@ impl TlsIdentity {
     /// certificates: all of them accept the same clients.
     ///
     /// # Errors
-    /// A clause, if the certificate is missing, or OpenSSL rejects it or its key.
-    pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, String> {
+    /// If the certificate is missing, or OpenSSL rejects it or its key.
+    pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, IdentityError> {
         let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
         let has_root_user = vault.root_user().is_some();
         if vault.lacks_certificates() {
@@ -47,10 +59,9 @@ impl TlsIdentity {
         let (owner, (files, key)) = owner
             .into_iter()
             .find_map(|name| Some((name, vault.tls(name)?)))
-            .ok_or("it is missing")?;
+            .ok_or(IdentityError::Missing)?;
         let ca = vault.old_ca.bundle_with(&files.ca);
-        let client_for =
-            |cert, key| vault.tls_client(&ca, cert, key).map_err(|error| error.to_string());
+        let client_for = |cert, key| vault.tls_client(&ca, cert, key);
         let client = vault.client(owner).map(|(client, key)| client_for(&client.cert, key));
         let member = Some(client_for(&files.cert, key)?);
         Ok(Self { member, client: client.transpose()?, old_ca, has_root_user, listed })

@@ -2,24 +2,19 @@
 
 pub(super) mod disallowed;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Display,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     base::units::{TimeStyle, utc_time},
     cluster::{Member, MemberName},
     event::{Severity, words::all},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         steps::SurveyedNode,
     },
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
     runtime::engine::config::RunConfig,
 };
-
-const DATES: &str = "certificate-dates";
 
 /// A member and the result of parsing its certificate files.
 pub(super) type MemberBundle<'a> = (&'a Member, Result<Bundle, BadBundle>);
@@ -58,7 +53,7 @@ pub(super) fn check(
         // A new CA brings new certificates. Only an expired one is more urgent than a CA that expires.
         problems.retain(|problem| {
             let is_covered = |ca: &Diagnosis| problem.is_warning || ca.severity == Severity::Stop;
-            problem.finding_id != DATES || !ca.as_ref().is_some_and(is_covered)
+            problem.check != Some(Check::Dates) || !ca.as_ref().is_some_and(is_covered)
         });
         for problem in problems {
             match merged.iter_mut().find(|(known, _)| known.reason == problem.reason) {
@@ -73,10 +68,10 @@ pub(super) fn check(
             _ => names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", "),
         };
         let node = if names.len() == 1 { names.first().copied() } else { None };
-        problem.finding("member", node, &owners)
+        problem.finding(Usage::Member, node, &owners)
     });
     let client = client_problems(config).into_iter();
-    let client = client.map(|problem| problem.finding("client", None, ""));
+    let client = client.map(|problem| problem.finding(Usage::Client, None, ""));
     let others = [
         missing_extra_names(config),
         missing_client_addresses(config),
@@ -91,9 +86,9 @@ fn ca_expiry(config: &RunConfig, bundles: &[MemberBundle<'_>]) -> Option<Diagnos
     let end = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ca_ends()).min()?;
     let days = (end - config.started_unix).div_euclid(86_400);
     let day = utc_time(jiff::Timestamp::from_second(end).ok()?, TimeStyle::IsoDay);
-    let id = if days < 0 { "ca-expired" } else { "ca-expires" };
+    let key = if days < 0 { Key::CA_EXPIRED } else { Key::CA_EXPIRES };
     let is_due = days < i64::from(config.expiry_warning_days);
-    is_due.then(|| found(id, None, &[("day", &day), ("name", &config.cluster.name)]))
+    is_due.then(|| found(key, None, values!(day = day, name = config.cluster.name)))
 }
 
 /// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
@@ -102,19 +97,20 @@ fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
     let files = config.vault.node_files().values();
     let missing = files.flat_map(|files| extra_names::missing_in(files.cert.as_bytes(), wanted));
     let names: Vec<_> = missing.collect::<BTreeSet<_>>().iter().map(ToString::to_string).collect();
-    let key =
-        if config.applies_file() { "extra-names-missing/no-key" } else { "extra-names-missing" };
-    let values: [(_, &dyn Display); 2] =
-        [("names", &names.join(", ")), ("cluster", &config.cluster.name)];
-    (!names.is_empty()).then(|| found(key, None, &values))
+    let key = if config.applies_file() {
+        Key::EXTRA_NAMES_MISSING_NO_KEY
+    } else {
+        Key::EXTRA_NAMES_MISSING
+    };
+    let values = values!(names = names.join(", "), cluster = config.cluster.name);
+    (!names.is_empty()).then(|| found(key, None, values))
 }
 
 /// A member must not advertise an address at which its clients would refuse it.
 fn missing_client_addresses(config: &RunConfig) -> Option<Diagnosis> {
     let addresses = config.vault.uncertified_client_addresses()?;
-    let values: [(_, &dyn Display); 2] =
-        [("addresses", &addresses), ("cluster", &config.cluster.name)];
-    let finding = found("client-address-not-certified", None, &values);
+    let values = values!(addresses = addresses, cluster = config.cluster.name);
+    let finding = found(Key::CLIENT_ADDRESS_NOT_CERTIFIED, None, values);
     Some(if config.is_mutating() { finding } else { finding.look() })
 }
 
@@ -155,9 +151,17 @@ fn client_problems(config: &RunConfig) -> Vec<Problem> {
     }
 }
 
+/// What a certificate is used for.
+#[derive(Clone, Copy)]
+enum Usage {
+    Member,
+    Client,
+}
+
 /// A failed check, with the reason and remedy that `certs inspect` prints.
 struct Problem {
-    finding_id: &'static str,
+    /// `None` if the files cannot be parsed.
+    check: Option<Check>,
     reason: String,
     remedy: String,
     is_warning: bool,
@@ -171,36 +175,36 @@ impl Problem {
             Verdict::Look => true,
             Verdict::Wrong => false,
         };
-        let finding_id = match requirement.check {
-            Check::Chain => "certificate-chain",
-            Check::Key => "certificate-key",
-            Check::Dates => DATES,
-            Check::Address | Check::Loopback => "certificate-names",
-            Check::Server | Check::Client => "certificate-usage",
-            Check::Strength => "certificate-weak",
-        };
         let remedy = requirement.remedy.unwrap_or_default();
-        Some(Self { finding_id, reason: requirement.says, remedy, is_warning })
+        Some(Self { check: Some(requirement.check), reason: requirement.says, remedy, is_warning })
     }
 
     /// The files cannot be parsed. The catalog has the remedy.
     fn unreadable(reason: String) -> Self {
-        Self {
-            finding_id: "certificate-unusable",
-            reason,
-            remedy: String::new(),
-            is_warning: false,
-        }
+        Self { check: None, reason, remedy: String::new(), is_warning: false }
     }
 
-    /// `variant` is the catalog's `member` or `client`. Only the former names the `owners`.
-    fn finding(&self, variant: &str, node: Option<&MemberName>, owners: &str) -> Diagnosis {
-        let key = format!("{}/{variant}", self.finding_id);
-        let finding = found(
-            &key,
-            node,
-            &[("owners", &owners), ("reason", &self.reason), ("remedy", &self.remedy)],
-        );
+    /// Only the finding about a member's certificate names the `owners`.
+    fn finding(&self, usage: Usage, node: Option<&MemberName>, owners: &str) -> Diagnosis {
+        let (member_key, client_key) = match self.check {
+            Some(Check::Chain) => (Key::CERTIFICATE_CHAIN_MEMBER, Key::CERTIFICATE_CHAIN_CLIENT),
+            Some(Check::Key) => (Key::CERTIFICATE_KEY_MEMBER, Key::CERTIFICATE_KEY_CLIENT),
+            Some(Check::Dates) => (Key::CERTIFICATE_DATES_MEMBER, Key::CERTIFICATE_DATES_CLIENT),
+            Some(Check::Address | Check::Loopback) => {
+                (Key::CERTIFICATE_NAMES_MEMBER, Key::CERTIFICATE_NAMES_CLIENT)
+            }
+            Some(Check::Server | Check::Client) => {
+                (Key::CERTIFICATE_USAGE_MEMBER, Key::CERTIFICATE_USAGE_CLIENT)
+            }
+            Some(Check::Strength) => (Key::CERTIFICATE_WEAK_MEMBER, Key::CERTIFICATE_WEAK_CLIENT),
+            None => (Key::CERTIFICATE_UNUSABLE_MEMBER, Key::CERTIFICATE_UNUSABLE_CLIENT),
+        };
+        let key = match usage {
+            Usage::Member => member_key,
+            Usage::Client => client_key,
+        };
+        let finding =
+            found(key, node, values!(owners = owners, reason = self.reason, remedy = self.remedy));
         if self.is_warning { finding.look() } else { finding }
     }
 }
@@ -234,11 +238,11 @@ mod tests {
             "Run `quorate certs inspect` to see what each file is.",
         );
         for (problem, remedy) in failed.into_iter().chain([unreadable]) {
-            for (variant, owner, cause) in [
-                ("member", "n1", "Members use it to prove who they are, in both directions."),
-                ("client", "the operator", "The nodes connect to etcd with it."),
+            for (usage, owner, cause) in [
+                (Usage::Member, "n1", "Members use it to prove who they are, in both directions."),
+                (Usage::Client, "the operator", "The nodes connect to etcd with it."),
             ] {
-                let finding = problem.finding(variant, None, "n1");
+                let finding = problem.finding(usage, None, "n1");
                 assert_eq!(
                     finding.finding().says,
                     format!("The certificate for {owner}: it is bad.")

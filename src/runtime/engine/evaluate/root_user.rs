@@ -1,11 +1,11 @@
 //! Keeps a run from taking the role root away from the nodes' etcdctl and backups.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         plan::Access,
         steps::SurveyedNode,
     },
@@ -29,7 +29,7 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
 fn unusable(config: &RunConfig) -> Option<Diagnosis> {
     let (ca, files, key) = config.vault.root_user()?;
     let report = |reason: &str| {
-        found("root-user-unusable", None, &[("reason", &reason), ("name", &config.cluster.name)])
+        found(Key::ROOT_USER_UNUSABLE, None, values!(reason = reason, name = config.cluster.name))
     };
     let bundle = match Bundle::read(ca.as_bytes(), files.cert.as_bytes(), key) {
         Ok(bundle) => bundle,
@@ -52,9 +52,8 @@ fn only_on_nodes(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
     let is_affected = |node: &SurveyedNode| node.facts.has_root_user() && node.facts.data.is_some();
     let (node, _) = surveys.iter().find(|(_, node)| is_affected(node))?;
     let [cert, key] = root_user::pair(&config.cluster);
-    let values: [(&str, &dyn Display); 3] =
-        [("source", node), ("cert", &cert.display()), ("key", &key.display())];
-    Some(found("root-user-missing", None, &values))
+    let values = values!(source = node, cert = cert.display(), key = key.display());
+    Some(found(Key::ROOT_USER_MISSING, None, values))
 }
 
 /// The nodes have their rights from the gateway's certificate, and the next one has another common name.
@@ -66,8 +65,8 @@ fn changed_user(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
             |_| facts.running.as_ref().is_some_and(|etcd| etcd.access == Access::Granted),
             |roles| roles.iter().any(|role| role == "root"),
         );
-        let values: [(&str, &dyn Display); 2] =
-            [("old", &old.name), ("name", &config.cluster.name)];
-        (is_root && new.as_ref() != Some(&old.name)).then(|| found("root-role-lost", None, &values))
+        let values = values!(old = old.name, name = config.cluster.name);
+        (is_root && new.as_ref() != Some(&old.name))
+            .then(|| found(Key::ROOT_ROLE_LOST, None, values))
     })
 }

@@ -14,7 +14,7 @@ use crate::{
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     logic::{
         diagnose::evidence::Evidence,
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         reconcile::{Approval, Assessment, address::old_address, tasks},
         record::{
             Entry,
@@ -445,7 +445,7 @@ impl RunProgress {
         if evidence.is_empty() {
             return Vec::new();
         }
-        let finding = found("not-reviewed", None, &[("name", &config.cluster.name)]);
+        let finding = found(Key::NOT_REVIEWED, None, values!(name = config.cluster.name));
         let finding = Entry::from(Diagnosis { evidence, ..finding });
         [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
     }

@@ -189,7 +189,10 @@ mod tests {
 
     use super::*;
     use crate::{
-        logic::{findings::found, spec::Spec},
+        logic::{
+            findings::{Key, found, values},
+            spec::Spec,
+        },
         runtime::{
             engine::connector::{ConnectFailure, Connection},
             ssh::{
@@ -211,7 +214,7 @@ mod tests {
             self.logins.fetch_add(1, Ordering::SeqCst);
             if self.results.lock().unwrap().recv() != Ok(true) {
                 let reason = "no key".to_owned();
-                let finding = found("backup-failed", None, &[]);
+                let finding = found(Key::BACKUP_FAILED, None, values!());
                 return Err(Box::new(ConnectFailure { reason, retryable: false, finding }));
             }
             let host = Box::new(ScriptedHost::default());

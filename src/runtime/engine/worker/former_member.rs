@@ -6,7 +6,10 @@ use super::{Worker, millis};
 use crate::{
     cluster::Member,
     event::{RunEvent, TaskOutcome},
-    logic::{findings::found, script::Task},
+    logic::{
+        findings::{Key, found, values},
+        script::Task,
+    },
     runtime::engine::{
         exec::{output_lines, root_call},
         job::JobResult,
@@ -21,15 +24,16 @@ impl Worker {
         let started_at = Instant::now();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let (outcome, finding) = match self.run_on(former, task) {
-            Ok(()) => {
-                (TaskOutcome::Changed, found("former-member", None, &[("member", &former.name)]))
-            }
+            Ok(()) => (
+                TaskOutcome::Changed,
+                found(Key::FORMER_MEMBER, None, values!(member = former.name)),
+            ),
             Err(reason) => (
                 TaskOutcome::Differs { says: vec![reason.clone()] },
                 found(
-                    "former-member/enabled",
+                    Key::FORMER_MEMBER_ENABLED,
                     None,
-                    &[("member", &former.name), ("reason", &reason)],
+                    values!(member = former.name, reason = reason),
                 ),
             ),
         };

@@ -68,7 +68,7 @@ impl Worker {
         let fetched = self.config.backups.as_ref().and_then(|folder| {
             Node::with_host(name, &mut self.host, |node| folder.fetch(node, from, &mut progress))
         });
-        match fetched.unwrap_or_else(|| Err("there is no folder for backups".to_owned())) {
+        match fetched.unwrap_or_else(|| Err("there is no folder for backups".into())) {
             Ok(file) => {
                 let mut output = TaskOutput::new(name.clone(), task.id.clone(), reports.clone());
                 output.push(&format!("Saved {} on this computer", file.path.display()));
@@ -78,7 +78,7 @@ impl Worker {
             Err(error) => {
                 // A transfer that breaks off discards the shell, which releases the lock.
                 self.lock.held = false;
-                TaskOutcome::Failed { error, tail: Vec::new() }
+                TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() }
             }
         }
     }

@@ -3,12 +3,12 @@ use proptest::prelude::*;
 use super::*;
 use crate::event::{Ended, Looked, Step, TaskId};
 
-const HEALTHY: &str = include_str!("../../../../tests/screens/healthy.ndjson");
+const HEALTHY: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
 const LOGS: [&str; 4] = [
     HEALTHY,
-    include_str!("../../../../tests/screens/no-packages.ndjson"),
-    include_str!("../../../../tests/screens/foreign-data.ndjson"),
-    include_str!("../../../../tests/screens/agrees.ndjson"),
+    include_str!("../../../../tests/fixtures/screens/no-packages.ndjson"),
+    include_str!("../../../../tests/fixtures/screens/foreign-data.ndjson"),
+    include_str!("../../../../tests/fixtures/screens/agrees.ndjson"),
 ];
 
 fn open_log(bytes: &[u8]) -> Result<RunLogReader, RunLogError> {

@@ -5,6 +5,7 @@
 //! memory use stays flat. A keystroke wakes the thread immediately.
 
 use std::{
+    fmt::Display,
     io::{self, Read, Write},
     os::{fd::AsFd, unix::net::UnixStream},
     sync::mpsc::{self, Receiver, Sender, TryRecvError},
@@ -91,9 +92,9 @@ impl Drop for ShellHandle {
 ///
 /// # Errors
 /// If the thread or its wake-up socket cannot be created.
-pub fn spawn(
+pub fn spawn<E: Display + 'static>(
     name: &str,
-    open: impl FnOnce(&Cancel) -> Result<Shell, String> + Send + 'static,
+    open: impl FnOnce(&Cancel) -> Result<Shell, E> + Send + 'static,
     mut emit: impl FnMut(ShellEvent) -> bool + Send + 'static,
 ) -> io::Result<ShellHandle> {
     let (inputs, input_rx) = mpsc::channel();
@@ -107,7 +108,7 @@ pub fn spawn(
             Ok(shell) if emit(ShellEvent::Opened) => run(shell, &input_rx, &wake_rx, &mut emit),
             Ok(_) => ShellEnd::Closed,
             Err(_) if stop.is_cancelled() => ShellEnd::Closed,
-            Err(reason) => ShellEnd::Lost(reason),
+            Err(error) => ShellEnd::Lost(error.to_string()),
         };
         // The consumer may already be gone.
         let _ = emit(ShellEvent::Ended(end));

@@ -4,10 +4,11 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::{
     app::{Error, Result, importing::PendingImport, user_files::parse_path},
-    base::sanitize,
-    event::words::capitalize,
     runtime::{engine::connector::ssh::SshConnector, import::Entry},
-    ui::screen::importing::{ImportJob, ImportReport},
+    ui::screen::{
+        JobError,
+        importing::{ImportJob, ImportReport},
+    },
 };
 
 /// Keeps the cluster that was found last, until a job saves it.
@@ -17,9 +18,8 @@ pub(super) struct Importer(Mutex<Option<PendingImport>>);
 impl Importer {
     pub(super) fn run(&self, ssh: &SshConnector, job: ImportJob) -> ImportReport {
         let mut pending = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        try_run(ssh, job, &mut pending).unwrap_or_else(|error| {
-            ImportReport::Failed(format!("{}.", capitalize(&sanitize::text(&error.to_string()))))
-        })
+        try_run(ssh, job, &mut pending)
+            .unwrap_or_else(|error| ImportReport::Failed(JobError::new(error)))
     }
 
     /// Ends the import, and returns its connector, so that etcd's password is not asked for again.

@@ -11,7 +11,7 @@ use crate::{
         ssh::Cancel,
     },
     ui::{
-        screen::{Job, JobProgress, JobResult},
+        screen::{Job, JobError, JobProgress, JobResult},
         terminal::{self, Service, Services},
     },
 };
@@ -50,11 +50,7 @@ impl Services for WizardServices {
                 JobResult::Saved(self.files.save(&answers, move_aside))
             }
             Job::ReadFolder(request) => {
-                let result = self
-                    .files
-                    .read_folder(&request)?
-                    .map(Box::new)
-                    .map_err(|error| error.to_string());
+                let result = self.files.read_folder(&request)?.map(Box::new).map_err(JobError::new);
                 JobResult::FolderRead { request, result }
             }
             Job::CompletePath { prefix } => {
@@ -62,7 +58,7 @@ impl Services for WizardServices {
             }
             Job::WriteCsrs { cluster, folder, members, problems } => JobResult::CsrsWritten(
                 LocalFiles::write_csrs(&cluster, &folder, &members, &problems)
-                    .map_err(|error| format!("Cannot write the requests: {error}.")),
+                    .map_err(JobError::new),
             ),
             Job::Import(job) => JobResult::Import(self.importer.run(&self.connector, job)),
             // Only a run's screen starts these jobs.

@@ -91,8 +91,8 @@ pub(crate) fn needs_user_input(login: &LoginResult) -> bool {
 
 /// Whether any login needs something from the user.
 pub fn has_prompts(cx: &Context) -> bool {
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let login = |address: &Address| cx.nodes.logins.get(address);
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
+    let login = |address: &Address| cx.answers.nodes.logins.get(address);
     cx.mode == RunMode::Live
         && members.iter().any(|(_, address)| login(address).is_some_and(needs_user_input))
 }
@@ -100,16 +100,16 @@ pub fn has_prompts(cx: &Context) -> bool {
 /// Opens the page and retries failed logins, now that the user can answer prompts.
 pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
     cx.page = PageId::Access;
-    cx.access.focus = Focus::Continue;
-    cx.access.focus_moved = false;
-    cx.access.attempted.clear();
-    if cx.nodes.routes.values().all(|route| route.via.is_empty()) {
+    cx.answers.access.focus = Focus::Continue;
+    cx.answers.access.focus_moved = false;
+    cx.answers.access.attempted.clear();
+    if cx.answers.nodes.routes.values().all(|route| route.via.is_empty()) {
         let member_hosts: BTreeSet<String> = rows(cx)
             .into_iter()
             .filter(|row| row.is_member)
             .filter_map(|row| row.key.map(|key| key.presented.host.clone()))
             .collect();
-        cx.access.keys.retain(|host, _| member_hosts.contains(host));
+        cx.answers.access.keys.retain(|host, _| member_hosts.contains(host));
     }
     let mut effects = vec![Effect::AcceptPrompts(true)];
     effects.extend(retry_failed(cx));
@@ -119,18 +119,18 @@ pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
 
 /// Turns off prompts; logins that are waiting continue without an answer.
 pub(crate) fn leave(cx: &mut Context) -> Vec<Effect> {
-    cx.access.secrets.clear();
-    cx.access.attempted.clear();
-    cx.access.keys.values_mut().for_each(|key| key.prompt_ids.clear());
+    cx.answers.access.secrets.clear();
+    cx.answers.access.attempted.clear();
+    cx.answers.access.keys.values_mut().for_each(|key| key.prompt_ids.clear());
     vec![Effect::AcceptPrompts(false)]
 }
 
 pub(crate) fn retry_failed(cx: &mut Context) -> Vec<Effect> {
-    cx.nodes.logins.retain(|_, login| !matches!(login, LoginResult::Failed { .. }));
+    cx.answers.nodes.logins.retain(|_, login| !matches!(login, LoginResult::Failed { .. }));
     let effects = nodes::start_logins(cx);
     for effect in &effects {
         if let Effect::Job(Job::TryLogin(LoginRequest { address: Some(address), .. })) = effect {
-            cx.access.attempted.insert(*address);
+            cx.answers.access.attempted.insert(*address);
         }
     }
     effects

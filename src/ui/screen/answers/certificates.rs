@@ -13,7 +13,7 @@ use crate::{
     cluster::{MemberName, TlsPaths},
     pki::{Check, Need, Requirement, Verdict, sort::Column},
     ui::screen::{
-        Context, Effect, Job,
+        Context, Effect, Job, JobError,
         input::form::{Field, Form},
     },
 };
@@ -38,8 +38,7 @@ pub enum Folder {
     Unset,
     Reading(Box<FolderRequest>),
     Read(Box<FolderRequest>, Box<FolderContents>),
-    /// Reading failed; the text says why.
-    Failed(Box<FolderRequest>, String),
+    Failed(Box<FolderRequest>, JobError),
 }
 
 /// The choices below the table.
@@ -91,10 +90,10 @@ impl Default for State {
 /// Everything that can be selected, from top to bottom.
 pub fn focus_order(cx: &Context) -> Vec<Focus> {
     let mut items = vec![Focus::Folder];
-    if let Folder::Read(..) = &cx.certificates.folder {
+    if let Folder::Read(..) = &cx.answers.certificates.folder {
         items.extend((0..CHECKS.len()).map(Focus::Row));
     }
-    let choices: &[Choice] = match &cx.certificates.folder {
+    let choices: &[Choice] = match &cx.answers.certificates.folder {
         Folder::Read(..) => {
             &[Choice::Request, Choice::Reload, Choice::OtherFolder, Choice::Generate]
         }
@@ -110,12 +109,12 @@ pub fn focus_order(cx: &Context) -> Vec<Focus> {
 
 /// The selected item.
 pub fn current_focus(cx: &Context) -> Focus {
-    focus_order(cx).get(cx.certificates.focus_index).copied().unwrap_or(Focus::Button)
+    focus_order(cx).get(cx.answers.certificates.focus_index).copied().unwrap_or(Focus::Button)
 }
 
 /// The folder's contents, once it has been read.
 pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
-    match &cx.certificates.folder {
+    match &cx.answers.certificates.folder {
         Folder::Read(_, contents) => Some(contents),
         _ => None,
     }
@@ -137,7 +136,7 @@ pub fn have_loopback_names(cx: &Context) -> bool {
     let has_them = |column: &Column| {
         column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
     };
-    match &cx.certificates.folder {
+    match &cx.answers.certificates.folder {
         Folder::Unset => true,
         Folder::Read(_, contents) => contents.columns.iter().all(has_them),
         Folder::Reading(_) | Folder::Failed(..) => false,
@@ -148,7 +147,7 @@ pub fn have_loopback_names(cx: &Context) -> bool {
 pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
     let contents = folder_contents(cx)?;
     if let Focus::Row(row) = current_focus(cx) {
-        let column = contents.columns.get(cx.certificates.column)?;
+        let column = contents.columns.get(cx.answers.certificates.column)?;
         return Some((column, CHECKS.get(row).and_then(|check| column.cell(*check))));
     }
     let empty = contents.columns.iter().find(|column| column.rows.is_empty());
@@ -165,10 +164,10 @@ pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
 /// # Errors
 /// A sentence saying why the wizard cannot continue yet.
 pub fn source(cx: &Context) -> Result<Source, String> {
-    match &cx.certificates.folder {
+    match &cx.answers.certificates.folder {
         Folder::Unset => Ok(Source::Generated),
         Folder::Reading(_) => Err("The folder is being read.".to_owned()),
-        Folder::Failed(_, message) => Err(message.clone()),
+        Folder::Failed(_, error) => Err(error.to_string()),
         Folder::Read(_, contents) => match count_problems(contents) {
             (0, _) => Ok(contents
                 .in_place
@@ -198,9 +197,10 @@ pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
     let request = folder_request(cx);
     if request.is_none() {
         // Select Continue, so that pressing Enter is enough.
-        (cx.certificates.focus_index, cx.certificates.form.focus) = (focus_order(cx).len() - 1, 1);
+        (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) =
+            (focus_order(cx).len() - 1, 1);
     }
-    let last_request = match &cx.certificates.folder {
+    let last_request = match &cx.answers.certificates.folder {
         Folder::Unset => None,
         Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Failed(previous, _) => {
             Some(&**previous)
@@ -212,18 +212,19 @@ pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
 /// Reads the folder, if one is given.
 pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
     let Some(request) = folder_request(cx) else {
-        cx.certificates.folder = Folder::Unset;
+        cx.answers.certificates.folder = Folder::Unset;
         return Vec::new();
     };
-    cx.certificates.folder = Folder::Reading(Box::new(request.clone()));
-    (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
+    cx.answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
+    (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) = (0, 0);
     vec![Effect::Job(Job::ReadFolder(Box::new(request)))]
 }
 
 pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
-    let folder = cx.certificates.form.text(0).to_owned();
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let folder = cx.answers.certificates.form.text(0).to_owned();
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     let clock_offsets: BTreeMap<_, _> = cx
+        .answers
         .nodes
         .logins
         .iter()
@@ -237,7 +238,7 @@ pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
     let needs = members.into_iter().map(|(name, address)| {
         (Need::member(name, address.ip()), clock_offsets.get(&address).copied().unwrap_or_default())
     });
-    let cluster_dir = cx.etcd.folder().to_owned();
+    let cluster_dir = cx.answers.etcd.folder().to_owned();
     (!folder.is_empty()).then(|| FolderRequest { folder, cluster_dir, needs: needs.collect() })
 }
 
@@ -245,18 +246,18 @@ pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
 pub(crate) fn on_folder_read(
     cx: &mut Context,
     request: FolderRequest,
-    result: Result<FolderContents, String>,
+    result: Result<FolderContents, JobError>,
 ) {
-    let state = &mut cx.certificates;
+    let state = &mut cx.answers.certificates;
     if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
         return;
     }
     let request = Box::new(request);
     match result {
         Ok(contents) => state.folder = Folder::Read(request, Box::new(contents)),
-        Err(message) => {
+        Err(error) => {
             // Most likely the path is wrong, so its field stays selected.
-            state.folder = Folder::Failed(request, message);
+            state.folder = Folder::Failed(request, error);
             return;
         }
     }
@@ -268,7 +269,7 @@ pub(crate) fn on_folder_read(
     });
     let last = focus_order(cx).len().saturating_sub(1);
     let position = worst.and_then(|(member, row)| Some((column_of(cx, &member)?, row)));
-    let state = &mut cx.certificates;
+    let state = &mut cx.answers.certificates;
     (state.column, state.focus_index) =
         position.map_or((0, last), |(column, row)| (column, row + 1));
     state.form.focus = 1;
@@ -279,11 +280,11 @@ pub(crate) fn column_of(cx: &Context, member: &MemberName) -> Option<usize> {
 }
 
 /// Reports where the signing requests were saved, or why they were not.
-pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, String>) {
+pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, JobError>) {
     cx.notice = Some(match result {
         Ok(folder) => {
             format!("Saved in {}. Leave the keys there; quorate finds them.", folder.display())
         }
-        Err(message) => message,
+        Err(error) => format!("Cannot write the requests: {error}."),
     });
 }

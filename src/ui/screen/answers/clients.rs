@@ -50,12 +50,13 @@ pub(crate) struct FirewalledNode<'a> {
 }
 
 pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default().into_iter();
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default().into_iter();
     let filtered = members.filter_map(|(name, address)| {
-        let LoginResult::LoggedIn { facts, caller, .. } = cx.nodes.logins.get(&address)? else {
+        let LoginResult::LoggedIn { facts, caller, .. } = cx.answers.nodes.logins.get(&address)?
+        else {
             return None;
         };
-        let is_direct = cx.nodes.routes.get(&name).is_none_or(|route| route.via.is_empty());
+        let is_direct = cx.answers.nodes.routes.get(&name).is_none_or(|route| route.via.is_empty());
         let firewall = facts.as_ref()?.firewall.as_ref()?;
         let own_address = if is_direct { *caller } else { None };
         Some(FirewalledNode { name, firewall, own_address })
@@ -71,7 +72,7 @@ pub(crate) fn own_addresses(cx: &Context) -> BTreeSet<IpAddr> {
 /// Whether the wizard shows the Clients page: if a node has a firewall, or if the page has an
 /// answer. A restored draft can have an answer before any node has been surveyed.
 pub(crate) fn is_asked(cx: &Context) -> bool {
-    let State { form, admits_this_computer } = &cx.clients;
+    let State { form, admits_this_computer } = &cx.answers.clients;
     *admits_this_computer
         || !form.text(ADDRESSES_FIELD).is_empty()
         || !firewalled_nodes(cx).is_empty()
@@ -79,7 +80,8 @@ pub(crate) fn is_asked(cx: &Context) -> bool {
 
 /// The name of the application that the cluster is for, or "your application" if it is unknown.
 pub(crate) fn application(cx: &Context) -> String {
-    purpose::current(&cx.etcd).map_or_else(|| "your application".to_owned(), |app| app.to_string())
+    purpose::current(&cx.answers.etcd)
+        .map_or_else(|| "your application".to_owned(), |app| app.to_string())
 }
 
 /// The `[firewall]` table of the new cluster file. `None` if there are no clients, so that quorate
@@ -88,8 +90,8 @@ pub(crate) fn application(cx: &Context) -> String {
 /// # Errors
 /// A sentence about the first entry that is not an address.
 pub fn policy(cx: &Context) -> Result<Option<FirewallPolicy>, String> {
-    let mut clients = addresses::networks(cx.clients.form.text(ADDRESSES_FIELD))?;
-    if cx.clients.admits_this_computer {
+    let mut clients = addresses::networks(cx.answers.clients.form.text(ADDRESSES_FIELD))?;
+    if cx.answers.clients.admits_this_computer {
         clients.extend(own_addresses(cx).into_iter().map(Network::from));
     }
     Ok((!clients.is_empty()).then(|| FirewallPolicy { clients, ..FirewallPolicy::default() }))

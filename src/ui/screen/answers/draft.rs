@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    certificates,
+    Answers, certificates,
     clients::ADDRESSES_FIELD,
     etcd::{PURPOSE_FIELD, VERSION_FIELD, purpose, version},
     nodes::COLUMNS,
@@ -62,34 +62,35 @@ impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     pub fn from_context(cx: &Context) -> Option<Self> {
         let done = wizard::page_index(cx.page).unwrap_or_default();
-        let initial = Context { etcd: cx.etcd.defaults(), ..Context::default() };
+        let answers = Answers { etcd: cx.answers.etcd.defaults(), ..Answers::default() };
+        let initial = Context { answers, ..Context::default() };
         let draft = Self::capture(cx, done);
         let empty = Self::capture(&initial, done);
         (draft != empty).then_some(draft)
     }
 
     pub(crate) fn capture(cx: &Context, done: usize) -> Self {
-        let rows = cx.nodes.form.fields.chunks(COLUMNS).map(|row| {
+        let rows = cx.answers.nodes.form.fields.chunks(COLUMNS).map(|row| {
             let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
             (text(0), text(1))
         });
         // Fields that quorate 0.1 did not have are saved only if they differ from their defaults.
-        let mut defaults = cx.etcd.defaults().form;
-        defaults.set(PURPOSE_FIELD, implied_purpose(&cx.etcd.form));
+        let mut defaults = cx.answers.etcd.defaults().form;
+        defaults.set(PURPOSE_FIELD, implied_purpose(&cx.answers.etcd.form));
         let is_saved = |index: usize, field: &Field| {
             index < PURPOSE_FIELD || field.text() != defaults.text(index)
         };
-        let fields = cx.etcd.form.fields.iter().enumerate();
+        let fields = cx.answers.etcd.form.fields.iter().enumerate();
         let etcd =
             ETCD_KEYS.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
         Self {
             done,
             rows: rows.collect(),
-            aliases: cx.nodes.aliases.clone(),
-            user: cx.access.user().to_owned(),
-            certificates: cx.certificates.form.text(0).to_owned(),
-            clients: cx.clients.form.text(ADDRESSES_FIELD).to_owned(),
-            admits_this_computer: cx.clients.admits_this_computer,
+            aliases: cx.answers.nodes.aliases.clone(),
+            user: cx.answers.access.user().to_owned(),
+            certificates: cx.answers.certificates.form.text(0).to_owned(),
+            clients: cx.answers.clients.form.text(ADDRESSES_FIELD).to_owned(),
+            admits_this_computer: cx.answers.clients.admits_this_computer,
             etcd: etcd
                 .map(|((key, _), (_, field))| ((*key).to_owned(), field.text().to_owned()))
                 .collect(),
@@ -108,26 +109,26 @@ impl Draft {
 
     /// Puts the answers into the pages' forms.
     pub(crate) fn fill_in(&self, cx: &mut Context) {
-        for (index, field) in cx.etcd.form.fields.iter_mut().enumerate() {
+        for (index, field) in cx.answers.etcd.form.fields.iter_mut().enumerate() {
             if let Some(text) = self.etcd_field(index) {
                 field.set(text);
             }
         }
         if self.etcd_field(PURPOSE_FIELD).is_none() {
-            let purpose = implied_purpose(&cx.etcd.form);
-            cx.etcd.form.set(PURPOSE_FIELD, purpose);
+            let purpose = implied_purpose(&cx.answers.etcd.form);
+            cx.answers.etcd.form.set(PURPOSE_FIELD, purpose);
         }
         let fields = self
             .rows
             .iter()
             .flat_map(|(name, address)| [Field::new("name", name), Field::new("address", address)]);
-        cx.nodes.form = Form::new(COLUMNS, fields.collect());
-        cx.nodes.form.focus = cx.nodes.form.fields.len();
-        cx.nodes.aliases.clone_from(&self.aliases);
-        cx.access.form.set(0, &self.user);
-        cx.certificates.form.set(0, &self.certificates);
-        cx.clients.form.set(ADDRESSES_FIELD, &self.clients);
-        cx.clients.admits_this_computer = self.admits_this_computer;
+        cx.answers.nodes.form = Form::new(COLUMNS, fields.collect());
+        cx.answers.nodes.form.focus = cx.answers.nodes.form.fields.len();
+        cx.answers.nodes.aliases.clone_from(&self.aliases);
+        cx.answers.access.form.set(0, &self.user);
+        cx.answers.certificates.form.set(0, &self.certificates);
+        cx.answers.clients.form.set(ADDRESSES_FIELD, &self.clients);
+        cx.answers.clients.admits_this_computer = self.admits_this_computer;
     }
 
     /// Restores the answers and opens the page where the user left off.
@@ -179,7 +180,7 @@ mod tests {
             };
             let mut restored = Model::default();
             draft.restore(&mut restored);
-            let etcd = restored.etcd.etcd().unwrap();
+            let etcd = restored.answers.etcd.etcd().unwrap();
             assert_eq!(etcd.version.map(|version| version.to_string()).as_deref(), version);
             assert_eq!(etcd.settings.contains_key("auto-compaction-retention"), compacts);
         }
@@ -191,11 +192,15 @@ mod tests {
             for version in [version::RECOMMENDED, version::PACKAGE, "3.5.36"] {
                 let mut model = Model::default();
                 let mut restored = Model::default();
-                model.etcd.form.set(PURPOSE_FIELD, purpose);
-                model.etcd.form.set(VERSION_FIELD, version);
+                model.answers.etcd.form.set(PURPOSE_FIELD, purpose);
+                model.answers.etcd.form.set(VERSION_FIELD, version);
                 Draft::capture(&model, 0).restore(&mut restored);
                 assert_eq!(
-                    [PURPOSE_FIELD, VERSION_FIELD].map(|field| restored.etcd.form.text(field)),
+                    [PURPOSE_FIELD, VERSION_FIELD].map(|field| restored
+                        .answers
+                        .etcd
+                        .form
+                        .text(field)),
                     [purpose, version]
                 );
             }
@@ -205,7 +210,7 @@ mod tests {
     #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
         let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
-        model.certificates.form.set(0, "~/of-our-ca");
+        model.answers.certificates.form.set(0, "~/of-our-ca");
         let draft = Draft::from_context(&model).unwrap();
         let mut restored = Model::default();
         let effects = draft.restore(&mut restored);

@@ -13,7 +13,7 @@ pub use self::{
 };
 use super::{certificates, clients, nodes};
 use crate::{
-    app::new_cluster::{Answers, SaveError, Source},
+    app::new_cluster::{NewCluster, SaveError, Source},
     cluster::{
         self, Cluster, Identity, Login, Member,
         backup::{BackupPolicy, check_schedule},
@@ -127,11 +127,12 @@ pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
 /// # Errors
 /// Returns the first validation error, as a message for the user.
 pub fn cluster(cx: &Context) -> Result<Cluster, String> {
-    let form = &cx.etcd.form;
-    let members = nodes::members(&cx.nodes.form)?;
+    let form = &cx.answers.etcd.form;
+    let members = nodes::members(&cx.answers.nodes.form)?;
     let name = form.text(NAME_FIELD).parse().map_err(|error| format!("The name {error}."))?;
     let token = form.text(TOKEN_FIELD).parse().map_err(|error| format!("The token {error}."))?;
-    let login = Login::of(cx.access.user()).map_err(|error| format!("The user {error}."))?;
+    let login =
+        Login::of(cx.answers.access.user()).map_err(|error| format!("The user {error}."))?;
     let data_dir = PathBuf::from(form.text(DATA_FIELD));
     if !data_dir.is_absolute() || data_dir.parent().is_none() {
         let text = form.text(DATA_FIELD);
@@ -151,7 +152,8 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
         members: members
             .into_iter()
             .map(|(name, address)| {
-                let ssh_host = cx.nodes.routes.get(&name).and_then(|route| route.host.clone());
+                let ssh_host =
+                    cx.answers.nodes.routes.get(&name).and_then(|route| route.host.clone());
                 Member { name, address, login: Login::default(), ssh_host }
             })
             .collect(),
@@ -165,7 +167,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
 /// # Errors
 /// See [`State::etcd`].
 pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String> {
-    let mut etcd = cx.etcd.etcd()?;
+    let mut etcd = cx.answers.etcd.etcd()?;
     let has_flag = etcd.version.map_or_else(
         || machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
         |version| version >= side_ports::PEER_NAME_SINCE,
@@ -176,7 +178,7 @@ pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String>
 
 /// The cluster's name, or "a cluster" if it has none yet.
 pub fn name(cx: &Context) -> &str {
-    match cx.etcd.form.text(NAME_FIELD) {
+    match cx.answers.etcd.form.text(NAME_FIELD) {
         "" => "a cluster",
         name => name,
     }
@@ -189,13 +191,14 @@ pub fn predict_ids(cx: &Context) -> Option<Identity> {
 
 /// Saves the cluster, or shows the first validation error.
 pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
-    let folder = cx.etcd.folder().to_owned();
+    let folder = cx.answers.etcd.folder().to_owned();
     let answers = cluster(cx)
         .and_then(|cluster| Ok((section(cx, &cluster)?, cluster, certificates::source(cx)?)));
     match answers.and_then(|answers| Ok((answers, clients::policy(cx)?))) {
         Ok(((etcd, cluster, source), firewall)) => {
-            let used_for = purpose::current(&cx.etcd);
-            let answers = Box::new(Answers { cluster, etcd, used_for, firewall, folder, source });
+            let used_for = purpose::current(&cx.answers.etcd);
+            let answers =
+                Box::new(NewCluster { cluster, etcd, used_for, firewall, folder, source });
             vec![Effect::Job(Job::Save { answers, move_aside: false })]
         }
         Err(message) => {
@@ -207,14 +210,14 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
 
 /// What Enter does on the wizard's last page.
 pub(crate) fn describe_saving(cx: &Context) -> String {
-    let folder = cx.etcd.folder().trim_end_matches('/');
+    let folder = cx.answers.etcd.folder().trim_end_matches('/');
     format!("Enter saves {folder}/cluster.toml, then checks the machines.")
 }
 
 /// Saves the cluster and moves the existing file aside, or else asks for another folder.
 pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
     if choice != Choice::MoveAside {
-        (cx.page, cx.etcd.form.focus) = (PageId::Etcd, FOLDER_FIELD);
+        (cx.page, cx.answers.etcd.form.focus) = (PageId::Etcd, FOLDER_FIELD);
         return Vec::new();
     }
     let mut effects = save(cx);
@@ -240,7 +243,7 @@ pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> 
 
 /// Updates the fields and surveys that depend on the edited field.
 pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
-    let State { form, year } = &mut cx.etcd;
+    let State { form, year } = &mut cx.answers.etcd;
     match index {
         // Folder and token follow the name until the user changes them.
         NAME_FIELD => {
@@ -257,7 +260,7 @@ pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> V
         // The survey looks for existing data in this directory, so it has to run again.
         DATA_FIELD => nodes::retry_logins(cx),
         VERSION_FIELD => {
-            version::restore_if_empty(&mut cx.etcd, before);
+            version::restore_if_empty(&mut cx.answers.etcd, before);
             Vec::new()
         }
         _ => Vec::new(),

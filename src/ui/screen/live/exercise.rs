@@ -18,7 +18,7 @@ use crate::{
         },
     },
     runtime::history::exercises::{Ending, ExerciseRecord, repaired_by},
-    ui::screen::{Context, Destination, Effect, Job, PageId, RunCommand},
+    ui::screen::{Context, Destination, Effect, Job, JobError, PageId, RunCommand},
 };
 
 use super::repair_shell;
@@ -61,18 +61,17 @@ pub enum ExerciseJob {
     CleanUp(Attempt),
 }
 
-/// Errors are lower-case clauses.
 #[derive(Debug)]
 pub enum ExerciseReport {
-    SetUp(Result<(), String>),
+    SetUp(Result<(), JobError>),
     Checked {
         exercise: &'static Exercise,
         node: MemberName,
         /// `None` if the node cannot be reached.
         progress: Option<Progress>,
     },
-    Graded(Result<Progress, String>),
-    CleanedUp(Result<(), String>),
+    Graded(Result<Progress, JobError>),
+    CleanedUp(Result<(), JobError>),
 }
 
 impl Attempt {
@@ -155,7 +154,7 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
 }
 
 /// Removes the item that `seed` selects, and leaves the rest of the seed for the next call.
-fn draw<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
+fn take_random<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
     let index = seed.checked_rem(items.len())?;
     *seed /= items.len();
     Some(items.remove(index))
@@ -164,7 +163,7 @@ fn draw<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
 pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect> {
     match report {
         ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
-        ExerciseReport::SetUp(Err(error)) => fail(cx, &error),
+        ExerciseReport::SetUp(Err(error)) => fail(cx, error.as_str()),
         ExerciseReport::Checked { exercise, node, progress } => {
             let is_news = repair_shell::on_probed(cx, exercise, &node, progress.as_ref());
             if let Some(progress) = progress

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::{
     cluster::MemberName,
     logic::survey::journal::JournalTail,
-    ui::screen::{Context, Effect, Job, Overlay, PageId, health::shows_failure},
+    ui::screen::{Context, Effect, Job, JobError, Overlay, PageId, health::shows_failure},
 };
 
 /// The pause between two reads while the journal fills the page.
@@ -20,8 +20,8 @@ pub(crate) const MIN_ROWS_FOR_PANEL: u16 = 32;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
     node: Option<MemberName>,
-    /// The error is a lower-case clause. `None` until the first read has ended.
-    tail: Option<Result<JournalTail, String>>,
+    /// `None` until the first read has ended.
+    tail: Option<Result<JournalTail, JobError>>,
     read_at: Duration,
     is_pending: bool,
 }
@@ -73,7 +73,7 @@ pub(super) fn tick(cx: &mut Context) -> Option<Effect> {
 pub(crate) fn on_read(
     cx: &mut Context,
     node: &MemberName,
-    tail: Result<Option<JournalTail>, String>,
+    tail: Result<Option<JournalTail>, JobError>,
 ) {
     let state = &mut cx.live.journal;
     if state.node.as_ref() == Some(node) {
@@ -83,7 +83,7 @@ pub(crate) fn on_read(
 }
 
 /// The selected node's journal; `None` until it has been read.
-pub fn tail(cx: &Context) -> Option<&Result<JournalTail, String>> {
+pub fn tail(cx: &Context) -> Option<&Result<JournalTail, JobError>> {
     let state = &cx.live.journal;
     let node = &cx.selected()?.plan.name;
     if state.node.as_ref() == Some(node) { state.tail.as_ref() } else { None }

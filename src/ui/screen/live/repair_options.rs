@@ -90,7 +90,7 @@ pub(crate) fn on_checked(cx: &mut Context, repair_options: RepairOptions) {
         (Some(repair_options), Some(cx.now), false);
 }
 
-/// The outlook for the current fault; `None` if there is no fault, or while it is not known.
+/// The repair options for the current fault; `None` if there is no fault, or while it is not known.
 pub fn current(cx: &Context) -> Option<RepairOptions> {
     super::if_unhealthy(cx)?;
     if let Some(attempt) = cx.live.fault() {
@@ -108,7 +108,7 @@ pub fn current(cx: &Context) -> Option<RepairOptions> {
     if state.fault == member_states(cx) { state.repair_options } else { None }
 }
 
-/// Whether the outlook is still being worked out.
+/// Whether the repair options are still being worked out.
 pub fn is_pending(cx: &Context) -> bool {
     cx.capabilities.refresh && needs_check(cx) && current(cx).is_none()
 }

@@ -82,7 +82,8 @@ pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     pages.retain(|(page, _)| *page != PageId::Clients || cx.page == *page || clients::is_asked(cx));
     let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
     // Whether the Access page needs input is unknown until one login has succeeded.
-    let any_logged_in = cx.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
+    let any_logged_in =
+        cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
         StepStatus::Pending if any_logged_in && !needs_input(cx, page) => StepStatus::Done,
         status => status,

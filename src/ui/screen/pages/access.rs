@@ -29,7 +29,7 @@ use crate::{
     },
 };
 
-/// The Access page. Its state is in [`Context::access`].
+/// The Access page. Its state is in [`Context::answers`].
 #[derive(Debug, Default)]
 pub struct Access;
 
@@ -39,14 +39,14 @@ impl Page for Access {
             KeyHint::new(&[Command::Up, Command::Down], "row"),
             KeyHint::new(&[Command::Next, Command::Previous], ""),
         ];
-        if cx.access.form.editing() {
+        if cx.answers.access.form.editing() {
             let mut key_hints = vec![KeyHint::new(&[Command::Enter], "keep")];
             key_hints.extend(navigation);
             key_hints.push(KeyHint::new(&[Command::Back], "undo"));
             return key_hints;
         }
         if is_typing_secret(cx) {
-            let secret = cx.access.secrets.front();
+            let secret = cx.answers.access.secrets.front();
             let typed = secret.is_some_and(|s| !s.input.0.value().is_empty());
             let passphrase = secret.is_some_and(|s| matches!(s.prompt, Prompt::Passphrase { .. }));
             // A passphrase can be skipped, but a password is required.
@@ -57,7 +57,7 @@ impl Page for Access {
             key_hints.push(KeyHint::new(&[Command::Back], if typed { "undo" } else { "back" }));
             return key_hints;
         }
-        let label = match &cx.access.focus {
+        let label = match &cx.answers.access.focus {
             Focus::Continue => Some("continue"),
             Focus::Login => Some("edit"),
             Focus::Secret => None,
@@ -76,7 +76,7 @@ impl Page for Access {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let access = &cx.access;
+        let access = &cx.answers.access;
         match &access.focus {
             Focus::Secret => match access.secrets.front().map(|secret| &secret.prompt) {
                 Some(Prompt::Passphrase { .. }) => {
@@ -88,11 +88,11 @@ impl Page for Access {
             Focus::Row(_) => status::selected_row(cx)
                 .map_or_else(String::new, |row| status::row_status(&row, cx)),
             Focus::Continue => {
-                let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+                let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
                 let count_logins = |predicate: fn(&LoginResult) -> bool| {
                     members
                         .iter()
-                        .filter(|(_, a)| cx.nodes.logins.get(a).is_some_and(predicate))
+                        .filter(|(_, a)| cx.answers.nodes.logins.get(a).is_some_and(predicate))
                         .count()
                 };
                 let logged_in = count_logins(|login| matches!(login, LoginResult::LoggedIn { .. }));
@@ -143,8 +143,9 @@ impl Page for Access {
 
     fn select(&mut self, cx: &mut Context, index: usize) -> bool {
         let clicked = focus_order(cx).into_iter().nth(index).unwrap_or(Focus::Continue);
-        cx.access.focus_moved = true;
-        mouse::select(&mut cx.access.focus, clicked) && cx.access.focus != Focus::Secret
+        cx.answers.access.focus_moved = true;
+        mouse::select(&mut cx.answers.access.focus, clicked)
+            && cx.answers.access.focus != Focus::Secret
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -160,13 +161,17 @@ impl Page for Access {
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        if cx.access.focus == Focus::Login { Some(&mut cx.access.form) } else { None }
+        if cx.answers.access.focus == Focus::Login {
+            Some(&mut cx.answers.access.form)
+        } else {
+            None
+        }
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        if cx.access.form.editing() || is_typing_secret(cx) {
+        if cx.answers.access.form.editing() || is_typing_secret(cx) {
             LetterKeys::Type
-        } else if cx.access.focus == Focus::Login {
+        } else if cx.answers.access.focus == Focus::Login {
             LetterKeys::StartTyping
         } else {
             LetterKeys::Command
@@ -174,8 +179,8 @@ impl Page for Access {
     }
 
     fn type_in(&mut self, cx: &mut Context, request: InputRequest) {
-        if cx.access.form.editing() {
-            cx.access.form.edit(request);
+        if cx.answers.access.form.editing() {
+            cx.answers.access.form.edit(request);
         } else {
             edit(cx, request);
         }
@@ -204,7 +209,7 @@ impl Page for Access {
 }
 
 fn on_enter(cx: &mut Context) -> Vec<Effect> {
-    let name = match &cx.access.focus {
+    let name = match &cx.answers.access.focus {
         Focus::Continue => {
             let mut effects = leave(cx);
             effects.push(Effect::Open(Destination::Next));
@@ -212,7 +217,7 @@ fn on_enter(cx: &mut Context) -> Vec<Effect> {
         }
         Focus::Secret => return secrets::submit(cx),
         Focus::Login => {
-            cx.access.form.begin();
+            cx.answers.access.form.begin();
             return Vec::new();
         }
         Focus::Row(name) => name.clone(),
@@ -232,7 +237,7 @@ fn key_to_compare<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKe
 fn focus_order(cx: &Context) -> Vec<Focus> {
     let mut items: Vec<_> = rows(cx).into_iter().map(|row| Focus::Row(row.name)).collect();
     items.push(Focus::Login);
-    if !cx.access.secrets.is_empty() {
+    if !cx.answers.access.secrets.is_empty() {
         items.push(Focus::Secret);
     }
     items.push(Focus::Continue);
@@ -242,10 +247,11 @@ fn focus_order(cx: &Context) -> Vec<Focus> {
 /// Selects the next item if `forward`, otherwise the previous one.
 fn move_focus(cx: &mut Context, forward: bool) {
     let items = focus_order(cx);
-    let current = items.iter().position(|item| *item == cx.access.focus).unwrap_or_default();
+    let current =
+        items.iter().position(|item| *item == cx.answers.access.focus).unwrap_or_default();
     let next = if forward { current + 1 } else { current.saturating_sub(1) };
     if let Some(item) = items.into_iter().nth(next) {
-        cx.access.focus = item;
+        cx.answers.access.focus = item;
     }
-    cx.access.focus_moved = true;
+    cx.answers.access.focus_moved = true;
 }

@@ -15,7 +15,7 @@ use crate::{
         training::lesson,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, Overlay, Page, PageId,
+        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command, mouse},
@@ -35,7 +35,7 @@ pub struct Backups {
     suggests_restore: bool,
     job: Option<RunningJob>,
     /// The result of the last job.
-    result: Option<Result<String, String>>,
+    result: Option<Result<String, JobError>>,
 }
 
 /// What Enter does with the selected backup.

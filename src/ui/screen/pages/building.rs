@@ -7,7 +7,7 @@ use std::time::Duration;
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    Context, Effect, Exit, Page, StepStatus,
+    Context, Effect, Exit, JobError, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
     widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
@@ -20,8 +20,8 @@ pub struct Building {
     pub task: String,
     /// The value of `Context::now` when the build began.
     pub started_at: Option<Duration>,
-    /// `None` while the build is running. An error can have several lines.
-    pub ended: Option<Result<(), String>>,
+    /// `None` while the build is running.
+    pub ended: Option<Result<(), JobError>>,
     /// Which of the five example members are up.
     pub members_up: [bool; 5],
     /// The machines exist, and only have to be started.
@@ -59,7 +59,7 @@ impl Building {
         (self.percent, self.task) = (percent.max(self.percent), task);
     }
 
-    pub(crate) fn on_finished(&mut self, result: Result<(), String>) {
+    pub(crate) fn on_finished(&mut self, result: Result<(), JobError>) {
         if result.is_ok() {
             self.percent = 100;
         }

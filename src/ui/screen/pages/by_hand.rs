@@ -23,7 +23,7 @@ use crate::{
         words::number,
     },
     logic::{
-        findings::{Diagnosis, Tag},
+        findings::{Diagnosis, FindingId, Tag, placeholder},
         record::{
             Detail, Entry, Record,
             guidance::Part,
@@ -380,14 +380,15 @@ impl ByHand {
     pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         let mistakes =
             self.watch_state(cx).and(self.node.as_ref()).map(|node| cx.run.mistakes(node))?;
-        mistakes.iter().find(|mistake| mistake.id() == "start-waits")?.value("duration")
+        let waiting = mistakes.iter().find(|mistake| mistake.id() == FindingId::StartWaits)?;
+        waiting.value(placeholder::duration)
     }
 
     /// The problems found, the latest from the shell's output first.
     pub fn problems<'a>(&'a self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
-        let findings = findings.iter().filter(|f| f.id != "start-waits");
+        let findings = findings.iter().filter(|f| f.id != FindingId::StartWaits);
         // A newly finished task clears the node's shell findings. The last command's error is still
         // on the screen, so keep showing that mistake.
         let last = self.shell_mistake.iter().filter(|last| !node.overheard.contains(last));

@@ -28,7 +28,7 @@ pub struct Certificates;
 
 impl Page for Certificates {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        if cx.certificates.form.editing() {
+        if cx.answers.certificates.form.editing() {
             return vec![
                 KeyHint::new(&[Command::Enter], "read it"),
                 KeyHint::new(&[Command::Next], "complete"),
@@ -53,7 +53,7 @@ impl Page for Certificates {
                 KeyHint::new(&[Command::Left, Command::Right], ""),
             ]),
         }
-        if cx.certificates.folder != Folder::Unset {
+        if cx.answers.certificates.folder != Folder::Unset {
             key_hints.push(KeyHint::new(&[Command::Retry], "again"));
         }
         key_hints.extend([
@@ -66,10 +66,10 @@ impl Page for Certificates {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        if cx.certificates.form.editing() {
+        if cx.answers.certificates.form.editing() {
             return "The folder with the files from your CA. Tab completes the name.".to_owned();
         }
-        match &cx.certificates.folder {
+        match &cx.answers.certificates.folder {
             Folder::Unset => match current_focus(cx) {
                 Focus::Folder => {
                     "Press Enter to name the folder with the files from your CA.".to_owned()
@@ -86,7 +86,7 @@ impl Page for Certificates {
             Folder::Failed(..) if current_focus(cx) == Focus::Folder => {
                 "Press Enter to correct the name. Tab completes it.".to_owned()
             }
-            Folder::Failed(_, message) => message.clone(),
+            Folder::Failed(_, error) => error.to_string(),
             Folder::Read(_, contents) => {
                 let cells = contents.columns.len() * CHECKS.len();
                 let message = match count_problems(contents) {
@@ -113,7 +113,7 @@ impl Page for Certificates {
         let items = focus_order(cx);
         let columns = folder_contents(cx).map_or(0, |contents| contents.columns.len());
         let focused = current_focus(cx);
-        let state = &mut cx.certificates;
+        let state = &mut cx.answers.certificates;
         match command {
             Command::Back => return vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -134,14 +134,14 @@ impl Page for Certificates {
             _ => {}
         }
         // Letter keys type text only in the folder field.
-        cx.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+        cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
         Vec::new()
     }
 
     fn select(&mut self, cx: &mut Context, index: usize) -> bool {
         let index = index.min(focus_order(cx).len().saturating_sub(1));
-        let was_selected = mouse::select(&mut cx.certificates.focus_index, index);
-        cx.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+        let was_selected = mouse::select(&mut cx.answers.certificates.focus_index, index);
+        cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
         was_selected
     }
 
@@ -162,11 +162,11 @@ impl Page for Certificates {
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.certificates.form)
+        Some(&mut cx.answers.certificates.form)
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        cx.certificates.form.letter_keys()
+        cx.answers.certificates.form.letter_keys()
     }
 
     fn on_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {

@@ -21,13 +21,13 @@ use crate::{
     },
 };
 
-/// The Clients page. Its state is in [`Context::clients`].
+/// The Clients page. Its state is in [`Context::answers`].
 #[derive(Debug, Default)]
 pub struct Clients;
 
 /// Whether the selected row has options, which Left and Right switch between.
 fn is_choosing(cx: &Context) -> bool {
-    cx.clients.form.focus == THIS_COMPUTER_FIELD && !clients::own_addresses(cx).is_empty()
+    cx.answers.clients.form.focus == THIS_COMPUTER_FIELD && !clients::own_addresses(cx).is_empty()
 }
 
 /// Whether Enter starts editing the selected row. On an empty field, Enter moves on, and typing
@@ -38,7 +38,7 @@ fn is_editable(form: &Form) -> bool {
 
 impl Page for Clients {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let form = &cx.clients.form;
+        let form = &cx.answers.clients.form;
         if form.editing() {
             return vec![
                 KeyHint::new(&[Command::Enter], "keep"),
@@ -62,7 +62,7 @@ impl Page for Clients {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        match cx.clients.form.focus {
+        match cx.answers.clients.form.focus {
             ADDRESSES_FIELD => "Type or paste addresses, such as 10.0.5.7, 10.0.6.0/24.".to_owned(),
             THIS_COMPUTER_FIELD => {
                 "etcdctl on this computer needs that. quorate can use SSH instead.".to_owned()
@@ -73,10 +73,10 @@ impl Page for Clients {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let is_valid = clients::policy(cx).is_ok();
-        let form = &mut cx.clients.form;
+        let form = &mut cx.answers.clients.form;
         match command {
             Command::Left | Command::Right => {
-                cx.clients.admits_this_computer = command == Command::Right;
+                cx.answers.clients.admits_this_computer = command == Command::Right;
             }
             Command::Back => return vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -118,26 +118,28 @@ impl Page for Clients {
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.clients.form)
+        Some(&mut cx.answers.clients.form)
     }
 
     /// No address starts with a letter that is a command, so those keys keep working.
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        if cx.clients.form.editing() { LetterKeys::Type } else { LetterKeys::Command }
+        if cx.answers.clients.form.editing() { LetterKeys::Type } else { LetterKeys::Command }
     }
 
     fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
-        cx.clients.form.focus == ADDRESSES_FIELD && cx.clients.form.begin_with(request)
+        cx.answers.clients.form.focus == ADDRESSES_FIELD
+            && cx.answers.clients.form.begin_with(request)
     }
 
     fn on_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
         let is_valid = clients::policy(cx).is_ok();
-        cx.clients.form.focus = if is_valid { THIS_COMPUTER_FIELD } else { ADDRESSES_FIELD };
+        cx.answers.clients.form.focus =
+            if is_valid { THIS_COMPUTER_FIELD } else { ADDRESSES_FIELD };
         Vec::new()
     }
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        let form = Some(&mut cx.clients.form).filter(|form| !form.editing())?;
+        let form = Some(&mut cx.answers.clients.form).filter(|form| !form.editing())?;
         let items: Vec<_> =
             list_items(form.text(ADDRESSES_FIELD)).chain(list_items(text)).collect();
         let list = items.join(", ").replace(char::is_control, "");

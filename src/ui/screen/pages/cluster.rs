@@ -20,8 +20,8 @@ use crate::{
     event::{Step, words::count},
     logic::steps::Operation,
     ui::screen::{
-        Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, OpenedFrom,
-        Overlay, Page, PageId, ReplaySource,
+        Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError,
+        OpenedFrom, Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
         health::shows_failure,
         input::{key_hints::KeyHint, keymap::Command, mouse},
@@ -379,7 +379,7 @@ impl Page for Cluster {
 }
 
 /// Starts a run that deploys the renewed certificates, or shows the error.
-pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Vec<Effect> {
+pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, JobError>) -> Vec<Effect> {
     match result {
         Ok(_) => vec![Effect::Exit(Exit::Repair)],
         Err(error) => {
@@ -390,7 +390,7 @@ pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Ve
 }
 
 /// Shows the report's path, or the error.
-pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, String>) {
+pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, JobError>) {
     cx.live.report = result.as_ref().ok().map(|saved| saved.path.clone());
     cx.notice = Some(match result {
         Ok(SavedReport { path, unanswered }) => {
@@ -398,6 +398,6 @@ pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, St
             let to_do = to_do.map(|left| format!("{} to answer. ", count(left, "question")));
             format!("{}Report saved: {}", to_do.unwrap_or_default(), cx.path(&path))
         }
-        Err(message) => message,
+        Err(error) => format!("Cannot write the report: {error}."),
     });
 }

@@ -13,7 +13,7 @@ use crate::{
         spec::Application,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, Overlay, Page, PageId,
+        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId,
         input::{
             form::LetterKeys, key_hints::KeyHint, keymap::Command, mouse, questions::Questions,
         },
@@ -35,8 +35,8 @@ pub struct Connect {
     naming: Option<Questions>,
     /// The client that the front end is connecting.
     busy_with: Option<Client>,
-    /// The last client, and its result. The error is a lower-case clause, and can have more lines.
-    result: Option<(Client, Result<Box<Outcome>, String>)>,
+    /// The last client, and its result.
+    result: Option<(Client, Result<Box<Outcome>, JobError>)>,
 }
 
 impl Connect {
@@ -82,7 +82,11 @@ impl Connect {
         vec![Effect::Job(Job::Connect(client))]
     }
 
-    pub(crate) fn on_listed(&mut self, cx: &mut Context, result: Result<Vec<Connection>, String>) {
+    pub(crate) fn on_listed(
+        &mut self,
+        cx: &mut Context,
+        result: Result<Vec<Connection>, JobError>,
+    ) {
         let selected = self.selected();
         match result {
             Ok(connections) => self.connections = connections,
@@ -91,7 +95,11 @@ impl Connect {
         self.select(&selected);
     }
 
-    pub(crate) fn on_connected(&mut self, cx: &mut Context, result: Result<Box<Outcome>, String>) {
+    pub(crate) fn on_connected(
+        &mut self,
+        cx: &mut Context,
+        result: Result<Box<Outcome>, JobError>,
+    ) {
         let Some(client) = self.busy_with.take() else { return };
         if let Ok(outcome) = &result {
             self.connections.retain(|known| known.client != client);

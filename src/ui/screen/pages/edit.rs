@@ -12,9 +12,9 @@ use tui_input::InputRequest;
 use self::proposal::Proposal;
 use crate::{
     app::edits::{ClusterFile, EditJob, EditReport},
-    logic::steps::Request,
+    logic::{findings::FindingId, steps::Request},
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, Page, PageId,
+        Context, Destination, Effect, Exit, Job, JobError, Page, PageId,
         edits::EditKind,
         input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -54,20 +54,6 @@ impl Edit {
                 }
                 self.file = Some(file);
             }
-            EditReport::Failed(message) => {
-                self.error = Some(message);
-                if let Some(undo) = self.undo.take() {
-                    self.queued.clear();
-                    return vec![Effect::Job(Job::Edit(undo))];
-                }
-                // Someone may have edited the file meanwhile.
-                return self
-                    .writing
-                    .take()
-                    .map(|_| Effect::Job(Job::Edit(EditJob::Read)))
-                    .into_iter()
-                    .collect();
-            }
             EditReport::Done if self.error.is_some() => {
                 self.writing = None;
                 return vec![Effect::Job(Job::Edit(EditJob::Read))];
@@ -88,6 +74,16 @@ impl Edit {
             }
         }
         Vec::new()
+    }
+
+    pub(crate) fn on_error(&mut self, error: &JobError) -> Vec<Effect> {
+        self.error = Some(error.to_sentence());
+        if let Some(undo) = self.undo.take() {
+            self.queued.clear();
+            return vec![Effect::Job(Job::Edit(undo))];
+        }
+        // Someone may have edited the file meanwhile.
+        self.writing.take().map(|_| Effect::Job(Job::Edit(EditJob::Read))).into_iter().collect()
     }
 
     /// `None` until the file has been read. The error is a sentence.
@@ -117,7 +113,7 @@ impl Edit {
 /// Why this cluster file cannot be edited: a newer copy has changed the cluster since, and applying
 /// this one would undo those changes.
 fn refusal(cx: &Context) -> Option<String> {
-    let older = cx.run.findings.iter().find(|finding| finding.id == "older-file")?;
+    let older = cx.run.findings.iter().find(|finding| finding.id == FindingId::OlderFile)?;
     Some(format!("{} {} {}", older.says, older.cause, older.remedy))
 }
 

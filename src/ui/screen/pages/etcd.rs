@@ -25,7 +25,7 @@ use crate::{
     },
 };
 
-/// The etcd page. Its state is in [`Context::etcd`].
+/// The etcd page. Its state is in [`Context::answers`].
 #[derive(Debug, Default)]
 pub struct Etcd;
 
@@ -36,7 +36,7 @@ fn is_choosing(cx: &Context) -> bool {
 
 impl Page for Etcd {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let form = &cx.etcd.form;
+        let form = &cx.answers.etcd.form;
         if form.editing() {
             return vec![
                 KeyHint::new(&[Command::Enter], "keep"),
@@ -44,7 +44,7 @@ impl Page for Etcd {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let label = match version::current(&cx.etcd) {
+        let label = match version::current(&cx.answers.etcd) {
             _ if form.on_button() => "continue",
             _ if purpose::is_choosing(cx) => "keep",
             Ok(VersionChoice::Recommended | VersionChoice::Package) if version::is_choosing(cx) => {
@@ -68,11 +68,11 @@ impl Page for Etcd {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let form = &cx.etcd.form;
+        let form = &cx.answers.etcd.form;
         if form.editing() && form.focus == VERSION_FIELD {
             return "Type a version, such as 3.6.17.".to_owned();
         }
-        let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?)));
+        let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.answers.etcd.etcd()?)));
         match answers {
             Ok(_) if form.on_button() && clients::is_asked(cx) => {
                 "Next: which machines the firewalls admit.".to_owned()
@@ -83,9 +83,11 @@ impl Page for Etcd {
                 |policy| format!("Each node keeps its last {} in {}.", policy.keep, policy.dir),
             ),
             Ok((_, etcd)) if form.focus == PURPOSE_FIELD => {
-                purpose::describe(&cx.etcd, etcd.version)
+                purpose::describe(&cx.answers.etcd, etcd.version)
             }
-            Ok((_, etcd)) if form.focus >= VERSION_FIELD => version::describe(&cx.etcd, &etcd),
+            Ok((_, etcd)) if form.focus >= VERSION_FIELD => {
+                version::describe(&cx.answers.etcd, &etcd)
+            }
             Ok((cluster, _)) => {
                 let id = Identity::predict(&cluster).cluster;
                 format!("The cluster ID will be {id}. Change the token, and it changes.")
@@ -97,15 +99,15 @@ impl Page for Etcd {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let choosing = is_choosing(cx);
         let choose = if purpose::is_choosing(cx) { purpose::choose } else { version::choose };
-        if choosing && choose(&mut cx.etcd, command) {
+        if choosing && choose(&mut cx.answers.etcd, command) {
             // If a machine cannot install the package, Right skips it and moves on to the next
             // option: a version that the user types.
             if version::avoid_package(cx) && command == Command::Right && version::is_choosing(cx) {
-                version::begin_version(&mut cx.etcd);
+                version::begin_version(&mut cx.answers.etcd);
             }
             return Vec::new();
         }
-        let form = &mut cx.etcd.form;
+        let form = &mut cx.answers.etcd.form;
         if form.move_focus(command) {
             return Vec::new();
         }
@@ -113,7 +115,7 @@ impl Page for Etcd {
             Command::Back => return vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Retry => return nodes::retry_logins(cx),
-            Command::Enter if form.on_button() => match cluster(cx).and(cx.etcd.etcd()) {
+            Command::Enter if form.on_button() => match cluster(cx).and(cx.answers.etcd.etcd()) {
                 Ok(_) => return vec![Effect::Open(Destination::Next)],
                 Err(message) => cx.notice = Some(message),
             },
@@ -143,18 +145,18 @@ impl Page for Etcd {
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.etcd.form)
+        Some(&mut cx.answers.etcd.form)
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        cx.etcd.form.letter_keys()
+        cx.answers.etcd.form.letter_keys()
     }
 
     fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
         if version::is_choosing(cx) {
-            return version::begin_typing(&mut cx.etcd, request);
+            return version::begin_typing(&mut cx.answers.etcd, request);
         }
-        !purpose::is_choosing(cx) && cx.etcd.form.begin_with(request)
+        !purpose::is_choosing(cx) && cx.answers.etcd.form.begin_with(request)
     }
 
     fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {

@@ -13,7 +13,10 @@ use crate::{
         state::{Link, NodeState},
         words::number,
     },
-    logic::record::{Detail, Entry, Record, guidance::Pause},
+    logic::{
+        findings::FindingId,
+        record::{Detail, Entry, Record, guidance::Pause},
+    },
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{
@@ -94,7 +97,7 @@ impl Guided {
         // A member that waits for the others has already been started.
         let is_waiting = |n: &&&NodeState| {
             manual_watch(n, Step::Start)
-                .is_some_and(|w| w.wrong.iter().any(|f| f.id == "start-waits"))
+                .is_some_and(|w| w.wrong.iter().any(|f| f.id == FindingId::StartWaits))
                 && step == Step::Start
         };
         let idle: Vec<_> = pending.iter().filter(|n| !is_waiting(n)).copied().collect();

@@ -116,7 +116,7 @@ impl Import {
                 let file = self.stage.file().unwrap_or_default().to_owned();
                 self.stage = Stage::Saved { cluster, file };
             }
-            ImportReport::Failed(message) => self.error = Some(message),
+            ImportReport::Failed(error) => self.error = Some(error.to_sentence()),
         }
         vec![Effect::AcceptPrompts(false)]
     }

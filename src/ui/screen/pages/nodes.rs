@@ -31,7 +31,7 @@ pub struct Nodes;
 
 impl Page for Nodes {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let form = &cx.nodes.form;
+        let form = &cx.answers.nodes.form;
         if form.editing() {
             return vec![
                 KeyHint::new(&[Command::Enter], "keep"),
@@ -67,7 +67,7 @@ impl Page for Nodes {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let form = &cx.nodes.form;
+        let form = &cx.answers.nodes.form;
         if form.editing() {
             return "Enter keeps it, Tab goes to the next field, Esc undoes it.".to_owned();
         }
@@ -89,7 +89,7 @@ impl Page for Nodes {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let form = &mut cx.nodes.form;
+        let form = &mut cx.answers.nodes.form;
         if command == Command::Next {
             form.focus = next_missing(form);
             return Vec::new();
@@ -141,7 +141,7 @@ impl Page for Nodes {
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        if cx.nodes.form.on_button() { "These rows" } else { "This row" }.to_owned()
+        if cx.answers.nodes.form.on_button() { "These rows" } else { "This row" }.to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
@@ -149,29 +149,29 @@ impl Page for Nodes {
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.nodes.form)
+        Some(&mut cx.answers.nodes.form)
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        cx.nodes.form.letter_keys()
+        cx.answers.nodes.form.letter_keys()
     }
 
     fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
         skip_to_address(cx, request);
-        cx.nodes.form.begin_with(request)
+        cx.answers.nodes.form.begin_with(request)
     }
 
     fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
-        let text = cx.nodes.form.text(field).to_owned();
+        let text = cx.answers.nodes.form.text(field).to_owned();
         if !is_list(field, &text) {
             return on_row_edited(cx, field);
         }
-        cx.nodes.form.set(field, before);
+        cx.answers.nodes.form.set(field, before);
         apply_list(cx, field, &text)
     }
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        let form = &mut cx.nodes.form;
+        let form = &mut cx.answers.nodes.form;
         if !form.editing() {
             return Some(paste(cx, text));
         }
@@ -191,13 +191,13 @@ impl Page for Nodes {
 
 /// What is wrong with the selected row, or with all rows if Continue is selected.
 fn problem(cx: &Context) -> Option<String> {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     match member(form, form.row()) {
         _ if form.editing() => None,
         _ if form.on_button() => members(form).err(),
         Err(RowError::Invalid(message)) => Some(format!("Row {}: {message}.", form.row() + 1)),
         Err(RowError::Empty | RowError::Typo(..)) => None,
-        Ok((name, address)) => match cx.nodes.logins.get(&address)? {
+        Ok((name, address)) => match cx.answers.nodes.logins.get(&address)? {
             LoginResult::Failed { reason, .. } => Some(format!("{name}: {reason}")),
             _ => None,
         },
@@ -209,18 +209,18 @@ fn long_problem(cx: &Context) -> Option<String> {
     // The user pressed Continue with a mistake in the table, and the status line refers to the
     // error below it.
     if cx.notice.as_deref() == Some(SEE_BELOW) {
-        return members(&cx.nodes.form).err();
+        return members(&cx.answers.nodes.form).err();
     }
     match problem(cx) {
-        None if cx.nodes.form.on_button() => first_failed_connection(cx),
+        None if cx.answers.nodes.form.on_button() => first_failed_connection(cx),
         problem => problem.filter(|problem| !status_line::fits(cx, problem)),
     }
 }
 
 fn first_failed_connection(cx: &Context) -> Option<String> {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let mut all = (0..rows(form)).filter_map(|row| member(form, row).ok());
-    all.find_map(|(name, address)| match cx.nodes.logins.get(&address)? {
+    all.find_map(|(name, address)| match cx.answers.nodes.logins.get(&address)? {
         LoginResult::Failed { stage: LoginStage::Connect, reason } => {
             Some(format!("{name}: {reason}"))
         }
@@ -242,15 +242,15 @@ fn is_list(field: usize, text: &str) -> bool {
 /// field on. A list with names replaces all rows, like any other paste.
 fn apply_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
     let Some(list) = address_list(text) else { return paste(cx, text) };
-    let form = &mut cx.nodes.form;
+    let form = &mut cx.answers.nodes.form;
     if let Err(message) = fill_rows(form, field / COLUMNS, &list) {
         (form.focus, cx.notice) = (field, Some(message));
         return Vec::new();
     }
     form.focus = 0;
     form.focus = next_missing(form);
-    cx.nodes.paste_summary = Some(format!("Read a list of {} addresses", list.len()));
-    cx.nodes.paste_notes.clear();
+    cx.answers.nodes.paste_summary = Some(format!("Read a list of {} addresses", list.len()));
+    cx.answers.nodes.paste_notes.clear();
     start_logins(cx)
 }
 
@@ -265,7 +265,7 @@ fn next_missing(form: &Form) -> usize {
 
 /// A digit typed on a name starts the missing address, instead of changing the name.
 fn skip_to_address(cx: &mut Context, request: InputRequest) {
-    let form = &mut cx.nodes.form;
+    let form = &mut cx.answers.nodes.form;
     let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
     let has_name = form.focus.is_multiple_of(COLUMNS) && !form.text(form.focus).is_empty();
     if digit && has_name && form.text(form.focus + 1).is_empty() {
@@ -275,15 +275,15 @@ fn skip_to_address(cx: &mut Context, request: InputRequest) {
 
 /// Retries the login for an edited row. In `user@host`, `user` becomes the SSH user.
 fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
-    if let Some((user, host)) = split_user(cx.nodes.form.text(index)) {
+    if let Some((user, host)) = split_user(cx.answers.nodes.form.text(index)) {
         let (user, host) = (user.to_owned(), host.to_owned());
-        cx.nodes.form.set(index, &host);
+        cx.answers.nodes.form.set(index, &host);
         if let Some(effects) = access::adopt_user(cx, &[user].into()) {
             return effects;
         }
     }
-    if let Ok((_, address)) = member(&cx.nodes.form, index / COLUMNS) {
-        cx.nodes.logins.remove(&address);
+    if let Ok((_, address)) = member(&cx.answers.nodes.form, index / COLUMNS) {
+        cx.answers.nodes.logins.remove(&address);
     }
     start_logins(cx)
 }
@@ -310,15 +310,15 @@ fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
         return Vec::new();
     }
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));
-    cx.nodes.form = Form::new(COLUMNS, fields.collect());
-    cx.nodes.paste_summary = Some(message);
-    cx.nodes.paste_notes = notes;
-    cx.nodes.aliases = aliases.into_iter().collect();
-    cx.nodes.routes.clear();
+    cx.answers.nodes.form = Form::new(COLUMNS, fields.collect());
+    cx.answers.nodes.paste_summary = Some(message);
+    cx.answers.nodes.paste_notes = notes;
+    cx.answers.nodes.aliases = aliases.into_iter().collect();
+    cx.answers.nodes.routes.clear();
     // Select the first row with a mistake, so that Enter can correct it.
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty));
     let typo = (0..self::rows(form)).find(invalid);
-    cx.nodes.form.focus = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
+    cx.answers.nodes.form.focus = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
     access::adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
 }

@@ -15,7 +15,7 @@ use crate::{
     },
     ui::screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
-        Page, RunCommand, RunMode,
+        JobError, Page, RunCommand, RunMode,
         input::{key_hints::KeyHint, keymap::Command, mouse},
         problems::replaceable_node,
         widgets::{diffs, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -134,7 +134,7 @@ impl Review {
     pub(crate) fn on_saved(
         &mut self,
         cx: &mut Context,
-        result: Result<String, String>,
+        result: Result<String, JobError>,
     ) -> Vec<Effect> {
         match result {
             Ok(file) => {

@@ -68,8 +68,8 @@ impl Welcome {
     /// problems, an unfinished wizard, or any other cluster. Practice comes first only if there is
     /// none of these.
     pub fn select_most_urgent(&mut self, cx: &Context) {
-        let Self { unfinished, known, touched, .. } = self;
-        if *touched {
+        let Self { unfinished, known, has_user_selection, .. } = self;
+        if *has_user_selection {
             return;
         }
         let cluster =

@@ -8,7 +8,7 @@ use crate::{
         run_view::cluster::ClusterHealth,
         training::predictions::{Source, Watch, script},
     },
-    ui::screen::{Context, Effect, Job},
+    ui::screen::{Context, Effect, Job, JobError},
 };
 
 /// How long writes must stall without a quorum before the observed answer is "no": three election
@@ -55,8 +55,11 @@ fn has_later_step_begun(cx: &Context, step: Step) -> bool {
     tasks.any(|task| task.plan.id.step > step && (task.running || task.outcome.is_some()))
 }
 
-/// Takes in the output of a question's script. The error is a lower-case clause.
-pub(crate) fn on_script_ended(cx: &mut Context, output: &Result<String, String>) -> Option<Effect> {
+/// Takes in the output of a question's script.
+pub(crate) fn on_script_ended(
+    cx: &mut Context,
+    output: &Result<String, JobError>,
+) -> Option<Effect> {
     cx.predicting = State::Idle;
     let asked = pending(cx)?;
     let observed = match output.as_ref().map(|output| output.trim().split_once('\n')) {

@@ -19,9 +19,9 @@ use crate::{
 
 /// One entry for each page, to begin the log with.
 pub fn entries(cx: &Context) -> Vec<Entry> {
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     let nodes = members.into_iter().zip(etcd::machines(cx)).map(|((name, address), machine)| {
-        let login = match cx.nodes.logins.get(&address) {
+        let login = match cx.answers.nodes.logins.get(&address) {
             Some(LoginResult::LoggedIn { user, root, took_ms, .. }) => {
                 let uses_sudo = *root != RootAccess::Login;
                 Some(WizardLogin { user: user.clone(), uses_sudo, took_ms: *took_ms })
@@ -32,7 +32,8 @@ pub fn entries(cx: &Context) -> Vec<Entry> {
             SurveyState::Done(survey) => Some(*survey),
             SurveyState::Pending | SurveyState::Unknown(_) => None,
         };
-        let via = cx.nodes.routes.get(&name).map(|route| route.via.clone()).unwrap_or_default();
+        let via =
+            cx.answers.nodes.routes.get(&name).map(|route| route.via.clone()).unwrap_or_default();
         WizardNode { name, address, via, login, survey }
     });
     let nodes = nodes.collect::<Vec<_>>();
@@ -54,9 +55,9 @@ pub(crate) fn follow_recording(cx: &mut Context) {
     let Some(WizardAnswers { page, nodes, etcd }) = cx.run.wizard.clone() else { return };
     let rows = nodes.iter().map(|node| (node.name.to_string(), node.address.to_string())).collect();
     Draft { rows, etcd, ..Draft::default() }.fill_in(cx);
-    cx.etcd.form.focus = cx.etcd.form.fields.len();
+    cx.answers.etcd.form.focus = cx.answers.etcd.form.fields.len();
     for WizardNode { name, address, via, login, .. } in nodes {
-        cx.nodes.routes.insert(name, SshRoute { via, ..SshRoute::default() });
+        cx.answers.nodes.routes.insert(name, SshRoute { via, ..SshRoute::default() });
         let login = login.map(|WizardLogin { user, uses_sudo, took_ms }| LoginResult::LoggedIn {
             user,
             root: if uses_sudo { RootAccess::Sudo } else { RootAccess::Login },
@@ -66,7 +67,7 @@ pub(crate) fn follow_recording(cx: &mut Context) {
             caller: None,
             facts: None,
         });
-        cx.nodes.logins.extend(login.map(|login| (address, login)));
+        cx.answers.nodes.logins.extend(login.map(|login| (address, login)));
     }
     cx.page = match page {
         WizardPage::Nodes => PageId::Nodes,

@@ -254,7 +254,7 @@ fn host_key_text(model: &Model, presented: &PresentedHostKey) -> (&'static str, 
             vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.describe_location(location))],
         ),
         HostKeyStatus::New | HostKeyStatus::Known(_) => {
-            let key = model.access.keys.get(host);
+            let key = model.answers.access.keys.get(host);
             let prompt = Prompt::HostKey {
                 host: host.clone(),
                 address: presented.address,

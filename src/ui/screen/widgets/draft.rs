@@ -15,7 +15,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
     let Ok((settings, cluster)) = answers else {
         return;
     };
-    let used_for = etcd::purpose::current(&cx.etcd);
+    let used_for = etcd::purpose::current(&cx.answers.etcd);
     let firewall = clients::policy(cx).ok().flatten();
     let file = Spec { firewall, used_for, ..Spec::new(cluster, settings) }.to_toml();
     cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);

@@ -17,7 +17,10 @@ use super::{
 use crate::{
     base::units::{self, TimeStyle},
     event::words::{count, list},
-    logic::steps::verify::{self, measurement::nearly_full},
+    logic::{
+        findings::FindingId,
+        steps::verify::{self, measurement::nearly_full},
+    },
     pki::inspect::SOON,
     ui::screen::{
         Context, applications, backups, live,
@@ -29,8 +32,6 @@ pub(crate) const LABEL_WIDTH: usize = 14;
 /// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
 pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
 
-/// The ID of the finding that the members' data could not be compared, because hashes are missing.
-pub(crate) const NOT_COMPARED: &str = "data-not-compared";
 const SECONDS_PER_DAY: i64 = 86_400;
 
 pub(crate) struct Fact {
@@ -174,7 +175,7 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
 }
 
 fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
-    let is_missing = cx.run.findings.iter().any(|finding| finding.id == NOT_COMPARED);
+    let is_missing = cx.run.findings.iter().any(|finding| finding.id == FindingId::DataNotCompared);
     is_missing.then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned(), theme))
 }
 

@@ -69,7 +69,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
 /// The name and size of the cluster that is open, or that the wizard describes.
 fn cluster(model: &Model) -> Option<(String, usize)> {
     let Some(started) = &model.run.started else {
-        let draft = || (etcd::name(model).to_string(), nodes::rows(&model.nodes.form));
+        let draft = || (etcd::name(model).to_string(), nodes::rows(&model.answers.nodes.form));
         return wizard::is_open(model).then(draft);
     };
     // While members join or leave, the cluster differs from its file.

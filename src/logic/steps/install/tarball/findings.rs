@@ -6,7 +6,7 @@ use super::{architecture, archive_name, missing_release};
 use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
     logic::{
-        findings::{Diagnosis, found, journal},
+        findings::{Diagnosis, Key, found, journal, values},
         steps::{NodeFiles, SurveyedNode},
         survey::restrictions::ClosedFolder,
     },
@@ -34,39 +34,38 @@ fn check_archive(
 ) -> Option<Diagnosis> {
     let version = missing_release(cluster, facts, inputs)?;
     let Some(arch) = architecture(facts) else {
-        return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
+        return Some(found(Key::NO_RELEASE_FOR_MACHINE, Some(name), values!(arch = facts.arch)));
     };
     // Before 3.5, upstream's etcd exits on these architectures (`checkSupportArch`). Binaries that
     // the node already runs may have been built without that check.
     let is_refused = version.minor < 5 && matches!(arch, "arm64" | "s390x");
     if is_refused && facts.foreign_release() != Some(version) {
         return Some(found(
-            "release-too-old",
+            Key::RELEASE_TOO_OLD,
             Some(name),
-            &[("version", &version), ("arch", &arch)],
+            values!(version = version, arch = arch),
         ));
     }
     let restrictions = &facts.obstacles.restrictions;
     if let Some(path) = &restrictions.read_only_release {
-        return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
+        return Some(found(Key::RELEASE_FOLDER_READ_ONLY, Some(name), values!(path = path)));
     }
     if let Some(path) = &restrictions.noexec_release {
-        return Some(found("release-folder/noexec", Some(name), &[("path", path)]));
+        return Some(found(Key::RELEASE_FOLDER_NOEXEC, Some(name), values!(path = path)));
     }
     if let Some(ClosedFolder { path, mode }) = &restrictions.closed_release {
         return Some(found(
-            "release-folder/closed",
+            Key::RELEASE_FOLDER_CLOSED,
             Some(name),
-            &[("path", &path), ("mode", &mode)],
+            values!(path = path, mode = mode),
         ));
     }
     match &files.etcd.source {
         _ if facts.foreign_release() == Some(version) => None,
         Source::Folder(folder) if !files.archives.contains_key(arch) => {
             let file = archive_name(version, arch);
-            let values: [(&str, &dyn std::fmt::Display); 2] =
-                [("file", &file), ("folder", &folder.display())];
-            Some(found("archive-missing", Some(name), &values))
+            let values = values!(file = file, folder = folder.display());
+            Some(found(Key::ARCHIVE_MISSING, Some(name), values))
         }
         Source::Folder(_) => None,
         Source::Upstream | Source::Mirror(_) => {
@@ -74,7 +73,8 @@ fn check_archive(
             let mut finding = journal(name, &[error]).into_iter().next()?;
             match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
                 Some(Ok(_)) => {
-                    let relayed = found("release-relayed", Some(name), &[("version", &version)]);
+                    let relayed =
+                        found(Key::RELEASE_RELAYED, Some(name), values!(version = version));
                     return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
                 }
                 Some(Err(local_error)) => {
@@ -99,5 +99,5 @@ fn kept_release(
         .filter(|node| node.inputs.etcd.version.is_none())
         .filter_map(|node| node.facts.upstream)
         .min()?;
-    Some(found("release-kept", None, &[("has", &version)]))
+    Some(found(Key::RELEASE_KEPT, None, values!(has = version)))
 }

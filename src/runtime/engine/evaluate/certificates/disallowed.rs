@@ -2,14 +2,14 @@
 //!
 //! A rehearsal cannot show that, because its etcd has neither peers nor TLS.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
 use openssl::x509::X509;
 
 use crate::{
     cluster::{MemberName, etcd::variable},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{Diagnosis, Key, found, values},
         side_ports::PEER_NAME,
         steps::{NodeFiles, OperationKind, SurveyedNode},
         survey::inspect::PEER_CERT,
@@ -50,8 +50,8 @@ pub(super) fn finding(config: &RunConfig) -> Option<Diagnosis> {
             (!is_allowed).then(|| format!("{member}'s certificate has {}", names.join(", ")))
         });
         let evidence: Vec<_> = refused.collect();
-        let values: [(&str, &dyn Display); 2] = [("flag", &flag), ("value", value)];
-        let finding = found("certificate-not-allowed", None, &values);
+        let finding =
+            found(Key::CERTIFICATE_NOT_ALLOWED, None, values!(flag = flag, value = value));
         (!evidence.is_empty()).then_some(Diagnosis { evidence, ..finding })
     })
 }
@@ -85,9 +85,8 @@ pub(super) fn on_nodes(
                 .then(|| format!("the certificate on {member} has {}", names.join(", ")))
         });
         let evidence: Vec<_> = refused.collect();
-        let values: [(&str, &dyn Display); 3] =
-            [("flag", &flag), ("value", value), ("cluster", &config.cluster.name)];
-        let finding = || found("certificate-not-allowed/on-nodes", None, &values);
+        let values = values!(flag = flag, value = value, cluster = config.cluster.name);
+        let finding = || found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values);
         (!evidence.is_empty()).then(|| Diagnosis { evidence, ..finding() })
     })
 }

@@ -23,18 +23,18 @@ pub(crate) fn on_login_result(
     mut login: LoginResult,
 ) -> Vec<Effect> {
     if let LoginResult::LoggedIn { took_ms, .. } = &mut login
-        && cx.access.attempted.contains(&address)
+        && cx.answers.access.attempted.contains(&address)
     {
         *took_ms = None;
     }
     let retry = cx.page == PageId::Access
         && needs_user_input(&login)
-        && !cx.access.attempted.contains(&address);
-    cx.nodes.logins.insert(address, login);
+        && !cx.answers.access.attempted.contains(&address);
+    cx.answers.nodes.logins.insert(address, login);
     version::avoid_package(cx);
     if retry {
-        cx.nodes.logins.remove(&address);
-        cx.access.attempted.insert(address);
+        cx.answers.nodes.logins.remove(&address);
+        cx.answers.access.attempted.insert(address);
         return nodes::start_logins(cx);
     }
     if cx.page == PageId::Access {
@@ -45,15 +45,16 @@ pub(crate) fn on_login_result(
 
 /// Records a presented host key, and checks it against the pasted keys.
 pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec<Effect> {
-    let known = cx.access.keys.get(&presented.host);
+    let known = cx.answers.access.keys.get(&presented.host);
     let mut effects = Vec::new();
     if let Some(key) = known.filter(|key| key.presented.fingerprint != presented.fingerprint) {
         // The host's key changed, so decline the prompts for the old one.
         let decline = |id: &u64| Effect::Reply { id: *id, reply: Reply::No };
         effects.extend(key.prompt_ids.iter().map(decline));
-        cx.access.keys.remove(&presented.host);
+        cx.answers.access.keys.remove(&presented.host);
     }
     let key = cx
+        .answers
         .access
         .keys
         .entry(presented.host.clone())
@@ -77,13 +78,13 @@ pub(crate) fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect
         let user = None;
         let presented = PresentedHostKey { host, address, key_type, fingerprint, status, user };
         effects = on_host_key(cx, &presented);
-        if let Some(key) = cx.access.keys.get_mut(&presented.host) {
+        if let Some(key) = cx.answers.access.keys.get_mut(&presented.host) {
             key.prompt_ids.push(id);
             key.replaces = replaces;
         }
         effects.extend(keys::reply_to_accepted(cx));
     } else {
-        cx.access.secrets.push_back(PendingPrompt {
+        cx.answers.access.secrets.push_back(PendingPrompt {
             id,
             prompt,
             input: TextInput::default(),
@@ -99,14 +100,14 @@ pub(crate) fn on_key_compared(
     presented: &PresentedHostKey,
     confirmed: bool,
 ) -> Vec<Effect> {
-    let Some(key) = cx.access.keys.get_mut(&presented.host) else { return Vec::new() };
+    let Some(key) = cx.answers.access.keys.get_mut(&presented.host) else { return Vec::new() };
     if key.presented.fingerprint != presented.fingerprint {
         cx.notice = Some("It shows a different key now. Compare again.".to_owned());
         return Vec::new();
     }
     key.accepted |= confirmed && key.presented.status == HostKeyStatus::New;
     key.skipped = !confirmed;
-    cx.access.focus_moved = false;
+    cx.answers.access.focus_moved = false;
     let effects = keys::reply_to_accepted(cx);
     auto_focus(cx);
     effects

@@ -80,9 +80,9 @@ pub struct Row<'a> {
 
 /// The table's rows: jump hosts first, then the members.
 pub fn rows(cx: &Context) -> Vec<Row<'_>> {
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     let keys_by_member: Vec<_> =
-        cx.access.keys.values().map(|key| (member_of(cx, &key.presented), key)).collect();
+        cx.answers.access.keys.values().map(|key| (member_of(cx, &key.presented), key)).collect();
     let jump_hosts =
         keys_by_member.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
             name: key.presented.host.clone(),
@@ -99,7 +99,7 @@ pub fn rows(cx: &Context) -> Vec<Row<'_>> {
                 .iter()
                 .find(|(member, _)| member.as_ref() == Some(name))
                 .map(|(_, key)| *key),
-            login: cx.nodes.logins.get(address),
+            login: cx.answers.nodes.logins.get(address),
         }
     }));
     rows
@@ -118,10 +118,10 @@ pub fn member_by_host(cx: &Context, host: &str) -> Option<MemberName> {
 fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<MemberName> {
     let host = host.to_ascii_lowercase();
     let ssh_target = |name: &MemberName| {
-        let route = cx.nodes.routes.get(name)?;
+        let route = cx.answers.nodes.routes.get(name)?;
         route.target.as_deref().or(route.host.as_deref()).map(str::to_ascii_lowercase)
     };
-    let members = nodes::members(&cx.nodes.form).ok()?;
+    let members = nodes::members(&cx.answers.nodes.form).ok()?;
     let is_match = |(name, address): &(MemberName, Address)| {
         address_seen == Some(address.ip())
             || host.parse() == Ok(address.ip())
@@ -153,7 +153,7 @@ fn strip_port(host: &str) -> &str {
 }
 
 pub fn unconfirmed_count(cx: &Context) -> usize {
-    cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
+    cx.answers.access.keys.values().filter(|key| key.is_unconfirmed()).count()
 }
 
 /// Compares the new host keys with the pasted ones, and accepts every match. Without a match, a
@@ -168,9 +168,10 @@ pub(super) fn match_pasted_keys(cx: &mut Context) {
         pasted.words.iter().any(|word| word == name || word == strip_port(&presented.host))
     };
     // A line that names a machine counts only for that machine; other lines count for all.
-    let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted_keys.iter().partition(|pasted| {
-        presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
-    });
+    let (per_host, general): (Vec<_>, Vec<_>) =
+        cx.answers.access.pasted_keys.iter().partition(|pasted| {
+            presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
+        });
     let is_shown = |pasted: &PastedKey| {
         presented_keys.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
     };
@@ -188,7 +189,7 @@ pub(super) fn match_pasted_keys(cx: &mut Context) {
         verdicts.push((presented.host.clone(), verdict));
     }
     for (host, verdict) in verdicts {
-        if let Some(key) = cx.access.keys.get_mut(&host) {
+        if let Some(key) = cx.answers.access.keys.get_mut(&host) {
             key.matches_paste = verdict;
             key.accepted |= key.is_unconfirmed() && verdict == Some(true);
         }
@@ -197,7 +198,7 @@ pub(super) fn match_pasted_keys(cx: &mut Context) {
 
 /// Confirms the pending prompts of all accepted keys.
 pub(super) fn reply_to_accepted(cx: &mut Context) -> Vec<Effect> {
-    let accepted = cx.access.keys.values_mut().filter(|key| key.accepted);
+    let accepted = cx.answers.access.keys.values_mut().filter(|key| key.accepted);
     let ids = accepted.flat_map(|key| std::mem::take(&mut key.prompt_ids));
     ids.map(|id| Effect::Reply { id, reply: Reply::Yes }).collect()
 }

@@ -14,9 +14,9 @@ use crate::{
 
 /// Sets the SSH user for all machines, and starts every login again.
 fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
-    cx.access.form.set(0, user);
+    cx.answers.access.form.set(0, user);
     let mut effects = vec![Effect::CancelLogins];
-    let access = &mut cx.access;
+    let access = &mut cx.answers.access;
     // An unlocked key works for any user, so passphrase prompts stay.
     let passphrase = |prompt: &Prompt| matches!(prompt, Prompt::Passphrase { .. });
     let mut ids: Vec<_> =
@@ -25,14 +25,14 @@ fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
     access.secrets.retain(|secret| passphrase(&secret.prompt));
     access.answered.retain(passphrase);
     effects.extend(ids.into_iter().map(|id| Effect::Reply { id, reply: Reply::No }));
-    cx.nodes.logins.clear();
+    cx.answers.nodes.logins.clear();
     // Unfinished lookups of SSH routes were stopped, too: forget them, so that they run again.
-    cx.nodes.routes.retain(|_, route| route.target.is_some());
+    cx.answers.nodes.routes.retain(|_, route| route.target.is_some());
     if cx.page != PageId::Access {
         effects.extend(nodes::start_logins(cx));
         return effects;
     }
-    cx.access.focus_moved = false;
+    cx.answers.access.focus_moved = false;
     effects.extend(super::retry_failed(cx));
     auto_focus(cx);
     effects
@@ -42,7 +42,7 @@ fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
 /// Returns `None` if the SSH user stays the same.
 pub(crate) fn adopt_user(cx: &mut Context, users: &BTreeSet<String>) -> Option<Vec<Effect>> {
     let first = users.first()?;
-    let current = cx.access.user();
+    let current = cx.answers.access.user();
     if users.len() == 1 && first == current {
         return None;
     }
@@ -56,9 +56,9 @@ pub(crate) fn adopt_user(cx: &mut Context, users: &BTreeSet<String>) -> Option<V
 
 /// Handles an edited user name. An invalid one stays in the field to be corrected.
 pub(crate) fn on_user_edited(cx: &mut Context, before: &str) -> Vec<Effect> {
-    let user = cx.access.form.text(0).to_owned();
+    let user = cx.answers.access.form.text(0).to_owned();
     if let Err(error) = Login::of(&user) {
-        cx.access.form.original = Some(before.to_owned());
+        cx.answers.access.form.original = Some(before.to_owned());
         cx.notice = Some(format!("The user {error}."));
         return Vec::new();
     }
@@ -67,7 +67,7 @@ pub(crate) fn on_user_edited(cx: &mut Context, before: &str) -> Vec<Effect> {
 
 /// Whether the prompt is for an SSH user that has been changed since.
 pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
-    let expected = cx.access.user();
+    let expected = cx.answers.access.user();
     match prompt {
         Prompt::Password { user, is_jump_host: false, .. } | Prompt::SudoPassword { user, .. } => {
             !expected.is_empty() && user != expected
@@ -78,8 +78,8 @@ pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
 
 /// Whether a machine has refused the login, and no other login is still running.
 pub fn is_refused(cx: &Context) -> bool {
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let logins = || members.iter().filter_map(|(_, address)| cx.nodes.logins.get(address));
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
+    let logins = || members.iter().filter_map(|(_, address)| cx.answers.nodes.logins.get(address));
     let is_refusal = |logins: &LoginResult| {
         matches!(logins, LoginResult::Failed { stage: LoginStage::Login, .. })
     };
@@ -147,22 +147,22 @@ mod tests {
     #[test]
     fn after_a_refused_login_another_user_is_tried_on_all_machines() {
         let mut model = with_refused_logins();
-        assert_eq!(model.access.focus, Focus::Login);
+        assert_eq!(model.answers.access.focus, Focus::Login);
         let effects = type_in(&mut model, "debian");
         assert!(matches!(effects.first(), Some(Effect::CancelLogins)), "before anything is tried");
         assert_eq!(login_users(&effects), [Some("debian"), Some("debian")]);
-        assert_eq!(model.access.user(), "debian");
+        assert_eq!(model.answers.access.user(), "debian");
         let cluster = etcd::cluster(&model).unwrap();
         assert_eq!(cluster.login.user.as_deref(), Some("debian"));
         // The user is saved with the answers.
         let mut restored = Model::default();
         Draft::from_context(&model).unwrap().restore(&mut restored);
-        assert_eq!(restored.access.user(), "debian");
+        assert_eq!(restored.answers.access.user(), "debian");
         // An empty field falls back to ssh's default user.
-        model.access.focus = Focus::Login;
+        model.answers.access.focus = Focus::Login;
         press(&mut model, KeyCode::Enter);
         (0..6).for_each(|_| drop(press(&mut model, KeyCode::Backspace)));
-        assert_eq!(model.access.user(), "debian", "what is being typed does not count yet");
+        assert_eq!(model.answers.access.user(), "debian", "what is being typed does not count yet");
         assert_eq!(login_users(&press(&mut model, KeyCode::Enter)), [None, None]);
     }
 
@@ -171,14 +171,14 @@ mod tests {
         let mut model = with_refused_logins();
         assert!(type_in(&mut model, "de bian").is_empty());
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("contains ' '")));
-        assert!(model.typing() && model.access.user().is_empty());
+        assert!(model.typing() && model.answers.access.user().is_empty());
         press(&mut model, KeyCode::Esc);
-        assert!(!model.typing() && model.access.form.text(0).is_empty());
+        assert!(!model.typing() && model.answers.access.form.text(0).is_empty());
         assert_eq!(model.page, PageId::Access);
         // Tab moves on, even while the field is being edited.
         press(&mut model, KeyCode::Enter);
         press(&mut model, KeyCode::Tab);
-        assert_eq!((&model.access.focus, model.typing()), (&Focus::Continue, false));
+        assert_eq!((&model.answers.access.focus, model.typing()), (&Focus::Continue, false));
     }
 
     #[test]
@@ -190,17 +190,20 @@ mod tests {
         };
         update(&mut model, Msg::Prompt { id: 3, prompt: prompt("root") });
         press(&mut model, KeyCode::Up);
-        assert_eq!(model.access.focus, Focus::Login);
+        assert_eq!(model.answers.access.focus, Focus::Login);
         let declines = |effects: &[Effect], expected| {
             let declines =
                 |e: &Effect| matches!(e, Effect::Reply { id, reply: Reply::No } if *id == expected);
             effects.iter().any(declines)
         };
         assert!(declines(&type_in(&mut model, "debian"), 3));
-        assert!(model.access.secrets.is_empty());
+        assert!(model.answers.access.secrets.is_empty());
         assert!(declines(&update(&mut model, Msg::Prompt { id: 4, prompt: prompt("root") }), 4));
         update(&mut model, Msg::Prompt { id: 5, prompt: prompt("debian") });
-        assert_eq!((model.access.secrets.len(), &model.access.focus), (1, &Focus::Secret));
+        assert_eq!(
+            (model.answers.access.secrets.len(), &model.answers.access.focus),
+            (1, &Focus::Secret)
+        );
     }
 
     #[test]
@@ -221,7 +224,7 @@ mod tests {
     fn a_user_typed_before_an_address_becomes_the_ssh_user() {
         let (mut model, _) = paste_nodes("10.0.0.1 10.0.0.2");
         let typed = |model: &mut Model, index, text: &str| {
-            model.nodes.form.focus = index;
+            model.answers.nodes.form.focus = index;
             press(model, KeyCode::Enter);
             (0..20).for_each(|_| drop(press(model, KeyCode::Backspace)));
             let users: Vec<_> = login_users(&type_in(model, text))
@@ -232,12 +235,18 @@ mod tests {
         };
         let both = |user: &str| vec![Some(user.to_owned()); 2];
         assert_eq!(typed(&mut model, 1, "debian@10.0.0.1"), both("debian"));
-        assert_eq!((model.nodes.form.text(1), model.access.user()), ("10.0.0.1", "debian"));
+        assert_eq!(
+            (model.answers.nodes.form.text(1), model.answers.access.user()),
+            ("10.0.0.1", "debian")
+        );
         assert_eq!((typed(&mut model, 2, "debian@n2").len(), model.notice.clone()), (1, None));
         assert_eq!(typed(&mut model, 3, "admin@10.0.0.2"), both("admin"));
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
         // An invalid user stays in the field, and its row shows the error.
         typed(&mut model, 3, "-x@10.0.0.2");
-        assert_eq!((model.nodes.form.text(3), model.access.user()), ("-x@10.0.0.2", "admin"));
+        assert_eq!(
+            (model.answers.nodes.form.text(3), model.answers.access.user()),
+            ("-x@10.0.0.2", "admin")
+        );
     }
 }

@@ -74,19 +74,21 @@ fn parse_fingerprint(word: &str) -> Option<String> {
 pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     let pasted = parse_keys(text);
     if pasted.is_empty() {
-        if cx.dialogs.is_empty() && (cx.access.form.editing() || super::is_typing_secret(cx)) {
+        if cx.dialogs.is_empty()
+            && (cx.answers.access.form.editing() || super::is_typing_secret(cx))
+        {
             return None;
         }
         let message = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
         cx.notice = Some(message.to_owned());
         return Some(Vec::new());
     }
-    cx.access.pasted_keys.extend(pasted);
+    cx.answers.access.pasted_keys.extend(pasted);
     let before = unconfirmed_count(cx);
     keys::match_pasted_keys(cx);
     let effects = keys::reply_to_accepted(cx);
     let newly_accepted = before.saturating_sub(unconfirmed_count(cx));
-    let mismatches = cx.access.keys.values().filter(|key| key.differs()).count();
+    let mismatches = cx.answers.access.keys.values().filter(|key| key.differs()).count();
     cx.notice = Some(match (newly_accepted, mismatches) {
         (0, 0) => "None of the new keys is in what you pasted.".to_owned(),
         (n, 0) => format!("{} what you pasted. Accepted.", describe_matches(n)),
@@ -97,10 +99,12 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     });
     // Close comparison dialogs for keys that are now accepted.
     cx.dialogs.retain(|dialog| match dialog.presented_key() {
-        Some(presented) => cx.access.keys.get(&presented.host).is_some_and(|key| !key.accepted),
+        Some(presented) => {
+            cx.answers.access.keys.get(&presented.host).is_some_and(|key| !key.accepted)
+        }
         None => true,
     });
-    cx.access.focus_moved = false;
+    cx.answers.access.focus_moved = false;
     auto_focus(cx);
     Some(effects)
 }

@@ -15,12 +15,14 @@ use crate::{
 
 /// Whether letter keys type into the password field.
 pub fn is_typing_secret(cx: &Context) -> bool {
-    cx.access.focus == Focus::Secret && !cx.access.secrets.is_empty() && cx.overlay.is_none()
+    cx.answers.access.focus == Focus::Secret
+        && !cx.answers.access.secrets.is_empty()
+        && cx.overlay.is_none()
 }
 
 /// Applies a key press to the password field.
 pub(crate) fn edit(cx: &mut Context, request: InputRequest) {
-    if let Some(secret) = cx.access.secrets.front_mut() {
+    if let Some(secret) = cx.answers.access.secrets.front_mut() {
         secret.input.0.handle(request);
     }
 }
@@ -30,36 +32,36 @@ pub(crate) fn clear(cx: &mut Context) -> bool {
     if !is_typing_secret(cx) {
         return false;
     }
-    let secret = cx.access.secrets.front_mut();
+    let secret = cx.answers.access.secrets.front_mut();
     secret.is_some_and(|secret| !Secret::from(secret.input.0.value_and_reset()).reveal().is_empty())
 }
 
 /// Sends the typed secret to the login that requested it, or shows why it has to wait.
 pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
-    let Some(front) = cx.access.secrets.front() else { return Vec::new() };
+    let Some(front) = cx.answers.access.secrets.front() else { return Vec::new() };
     if let Some(message) = wait_reason(cx, &front.prompt) {
         cx.notice = Some(message);
         let can_send = |secret: &PendingPrompt| wait_reason(cx, &secret.prompt).is_none();
-        if let Some(index) = cx.access.secrets.iter().position(can_send)
-            && let Some(first) = cx.access.secrets.remove(index)
+        if let Some(index) = cx.answers.access.secrets.iter().position(can_send)
+            && let Some(first) = cx.answers.access.secrets.remove(index)
         {
-            cx.access.secrets.push_front(first);
+            cx.answers.access.secrets.push_front(first);
             let message = "This one first: other machines can only be reached through it.";
             cx.notice = Some(message.to_owned());
         }
         return Vec::new();
     }
-    let Some(mut secret) = cx.access.secrets.pop_front() else { return Vec::new() };
+    let Some(mut secret) = cx.answers.access.secrets.pop_front() else { return Vec::new() };
     let is_passphrase = matches!(secret.prompt, Prompt::Passphrase { .. });
     let typed = Secret::from(secret.input.0.value_and_reset());
     if typed.reveal().is_empty() && !is_passphrase {
         cx.notice = Some("Type it first, or press Esc to go back.".to_owned());
-        cx.access.secrets.push_front(secret);
+        cx.answers.access.secrets.push_front(secret);
         return Vec::new();
     }
     let reply = if typed.reveal().is_empty() { Reply::No } else { Reply::Secret(typed) };
-    cx.access.answered.push(secret.prompt);
-    cx.access.focus_moved = false;
+    cx.answers.access.answered.push(secret.prompt);
+    cx.answers.access.focus_moved = false;
     auto_focus(cx);
     vec![Effect::Reply { id: secret.id, reply }]
 }
@@ -88,7 +90,8 @@ fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
         rows.iter().any(|row| !row.is_member && row.key.is_some_and(is_skipped));
     let pending = rows.iter().find(|row| {
         let behind_jump_host = || {
-            cx.nodes
+            cx.answers
+                .nodes
                 .routes
                 .iter()
                 .any(|(name, route)| name.as_str() == row.name && !route.via.is_empty())

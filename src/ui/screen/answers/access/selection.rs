@@ -17,17 +17,17 @@ pub enum Focus {
 
 /// Focuses the next item that needs input, unless the user has moved the focus.
 pub(super) fn auto_focus(cx: &mut Context) {
-    let access = &cx.access;
+    let access = &cx.answers.access;
     if access.focus == Focus::Secret && access.secrets.is_empty() {
-        cx.access.focus_moved = false;
+        cx.answers.access.focus_moved = false;
     }
-    if cx.access.focus_moved || cx.access.form.editing() {
+    if cx.answers.access.focus_moved || cx.answers.access.form.editing() {
         return;
     }
     let waiting = rows(cx).into_iter().find(|row| row.key.is_some_and(HostKeyState::blocks_login));
-    cx.access.focus = match waiting {
+    cx.answers.access.focus = match waiting {
         Some(row) => Focus::Row(row.name),
-        None if !cx.access.secrets.is_empty() => Focus::Secret,
+        None if !cx.answers.access.secrets.is_empty() => Focus::Secret,
         None if login::is_refused(cx) => Focus::Login,
         None => Focus::Continue,
     };

@@ -36,7 +36,7 @@ fn open_page() -> (Model, Vec<Effect>) {
         let login = LoginResult::Failed { stage: LoginStage::NewKey, reason };
         update(&mut model, Msg::Done(JobResult::LoginFinished { address: address(n), login }));
     }
-    model.nodes.form.focus = model.nodes.form.fields.len();
+    model.answers.nodes.form.focus = model.answers.nodes.form.fields.len();
     let effects = press(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Access);
     (model, effects)
@@ -124,7 +124,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     // Login times are discarded, because they include the user's typing.
     let is_untimed =
         |login: &LoginResult| matches!(login, LoginResult::LoggedIn { took_ms: None, .. });
-    assert!(model.nodes.logins.values().all(is_untimed));
+    assert!(model.answers.nodes.logins.values().all(is_untimed));
     let effects = press(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     assert!(disables_prompts(&effects));
@@ -140,14 +140,14 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
 fn enter_opens_the_key_comparison_with_cancel_selected() {
     let mut model = with_pending_keys();
     assert_eq!(unconfirmed_count(&model), 3);
-    assert_eq!(model.access.focus, Focus::Row("n1".to_owned()));
+    assert_eq!(model.answers.access.focus, Focus::Row("n1".to_owned()));
     press(&mut model, KeyCode::Enter);
     assert!(
         model.dialogs.front().is_some_and(|d| d.presented_key().is_some() && d.selected() == 0)
     );
     assert_eq!(accepted_ids(&press(&mut model, KeyCode::Enter)), Vec::<u64>::new());
     assert_eq!(unconfirmed_count(&model), 3);
-    assert_eq!(model.access.focus, Focus::Row("n2".to_owned()), "the next one");
+    assert_eq!(model.answers.access.focus, Focus::Row("n2".to_owned()), "the next one");
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
     assert_eq!(accepted_ids(&press(&mut model, KeyCode::Enter)), [2]);
@@ -207,7 +207,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
         let mut model = with_pending_keys();
         let effects = update(&mut model, Msg::Paste(text.clone()));
         assert_eq!(accepted_ids(&effects), accepted, "{text}");
-        let keys = model.access.keys.values().filter(|key| key.differs());
+        let keys = model.answers.access.keys.values().filter(|key| key.differs());
         let hosts: Vec<_> = keys.map(|key| key.presented.host.as_str()).collect();
         assert_eq!(hosts, differ, "{text}");
         assert_eq!(unconfirmed_count(&model), 3 - accepted.len());
@@ -247,12 +247,12 @@ fn promise_a_changed_key_is_never_accepted() {
     for _ in 0..3 {
         press(&mut model, KeyCode::Up);
     }
-    assert_eq!(model.access.focus, Focus::Row("n2".to_owned()));
+    assert_eq!(model.answers.access.focus, Focus::Row("n2".to_owned()));
     press(&mut model, KeyCode::Enter);
     let dialog = model.dialogs.front().unwrap();
     assert_eq!(dialog.choices(), [Choice::Cancel]);
     assert!(accepted_ids(&press(&mut model, KeyCode::Enter)).is_empty());
-    assert!(!model.access.keys.values().any(|key| key.accepted));
+    assert!(!model.answers.access.keys.values().any(|key| key.accepted));
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn no_password_is_sent_before_the_keys_are_settled() {
     for _ in 0..4 {
         press(&mut model, KeyCode::Down);
     }
-    assert_eq!(model.access.focus, Focus::Secret);
+    assert_eq!(model.answers.access.focus, Focus::Secret);
     // Shortcut letters type text in the password field.
     type_in(&mut model, "qwhr");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
@@ -292,9 +292,9 @@ fn no_password_is_sent_before_the_keys_are_settled() {
             fake_fingerprint('c')
         )),
     );
-    assert_eq!(model.access.focus, Focus::Secret, "only the password is left");
+    assert_eq!(model.answers.access.focus, Focus::Secret, "only the password is left");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(4, b"qwhr".to_vec())]);
-    assert_eq!(model.access.focus, Focus::Continue);
+    assert_eq!(model.answers.access.focus, Focus::Continue);
     // A wrong password is asked for again. A pasted one may end in a line break.
     update(&mut model, Msg::Prompt { id: 5, prompt: password(true) });
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty(), "nothing typed");
@@ -313,7 +313,7 @@ fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
     let effects = press(&mut model, KeyCode::Esc);
     assert!(disables_prompts(&effects));
     assert_eq!(model.page, PageId::Nodes);
-    assert!(model.access.secrets.is_empty());
+    assert!(model.answers.access.secrets.is_empty());
     // A prompt sent just before the page closed opens no dialog.
     let effects = update(&mut model, Msg::Prompt { id: 5, prompt: password(false) });
     assert!(disables_prompts(&effects) && model.dialogs.is_empty());
@@ -326,7 +326,7 @@ fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
 #[test]
 fn a_login_that_failed_before_the_page_opened_is_retried_once() {
     let (mut model, _) = open_page();
-    model.access.attempted.remove(&address(1));
+    model.answers.access.attempted.remove(&address(1));
     let refused =
         || LoginResult::Failed { stage: LoginStage::Login, reason: "not let in".to_owned() };
     let effects = update(
@@ -343,7 +343,7 @@ fn a_login_that_failed_before_the_page_opened_is_retried_once() {
     );
     let row = rows(&model).into_iter().find(|row| row.name == "n1").unwrap();
     assert_eq!(row_status(&row, &model), "Cannot log in to n1; its row shows why. r tries again.");
-    model.access.focus = Focus::Continue;
+    model.answers.access.focus = Focus::Continue;
     let retry = press(&mut model, KeyCode::Char('r'));
     assert!(matches!(retry.as_slice(), [Effect::Job(Job::TryLogin(_))]), "r tries it again");
 }
@@ -404,6 +404,7 @@ fn a_jump_host_gets_its_password_before_the_machines_behind_it_show_their_keys()
     let (mut model, _) = open_page();
     let name = "n3".parse().unwrap();
     model
+        .answers
         .nodes
         .routes
         .insert(name, nodes::SshRoute { via: vec!["bastion".to_owned()], ..<_>::default() });
@@ -455,7 +456,7 @@ fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
     for _ in 0..4 {
         press(&mut model, KeyCode::Down);
     }
-    assert_eq!((&model.access.focus, model.redraw_after()), (&Focus::Continue, None));
+    assert_eq!((&model.answers.access.focus, model.redraw_after()), (&Focus::Continue, None));
 }
 
 #[test]

@@ -40,10 +40,10 @@ pub enum SurveyState<'a> {
 
 /// One entry per valid row, in row order.
 pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
     let members: Vec<_> = members.collect();
-    let login = |address: Address| cx.nodes.logins.get(&address);
+    let login = |address: Address| cx.answers.nodes.logins.get(&address);
     let mut clocks: Vec<_> = members
         .iter()
         .filter_map(|(_, address)| facts(login(*address)?))
@@ -75,9 +75,9 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
 
 /// Why some machine cannot install the distribution's etcd package, as the start of a sentence.
 pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     let mut surveys =
-        members.iter().filter_map(|(_, address)| facts(cx.nodes.logins.get(address)?));
+        members.iter().filter_map(|(_, address)| facts(cx.answers.nodes.logins.get(address)?));
     surveys.find_map(|facts| {
         if facts.obstacles.lacks_apt {
             return Some("Without apt".to_owned());
@@ -90,8 +90,8 @@ pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
 
 /// Whether every machine was surveyed, and passes the `test`.
 pub(super) fn all_surveyed(cx: &Context, test: fn(&Facts) -> bool) -> bool {
-    let passes = |address| cx.nodes.logins.get(address).and_then(facts).is_some_and(test);
-    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let passes = |address| cx.answers.nodes.logins.get(address).and_then(facts).is_some_and(test);
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     members.iter().all(|(_, address)| passes(address))
 }
 
@@ -153,19 +153,19 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     let mut notes = Vec::new();
     let Ok(cluster) = cluster(cx) else { return notes };
     let surveys = cluster.members.iter().filter_map(|member| {
-        let facts = facts(cx.nodes.logins.get(&member.address)?)?;
+        let facts = facts(cx.answers.nodes.logins.get(&member.address)?)?;
         Some((member.name.clone(), facts.clone()))
     });
     let surveys: BTreeMap<_, _> = surveys.collect();
     let total = cluster.members.len();
-    let release = version::current(&cx.etcd).ok().and_then(VersionChoice::version);
+    let release = version::current(&cx.answers.etcd).ok().and_then(VersionChoice::version);
     let version = release.or_else(|| {
         let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
         let all_agree = surveys.len() == total && versions.len() == 1;
         if all_agree { versions.first().copied().flatten() } else { None }
     });
     if let Some(version) = version {
-        let is_for_kubeadm = purpose::current(&cx.etcd) == Some(Application::Kubernetes);
+        let is_for_kubeadm = purpose::current(&cx.answers.etcd) == Some(Application::Kubernetes);
         let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
             (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
             (true, false) => {

@@ -26,7 +26,7 @@ pub fn current(state: &State) -> Option<Application> {
 }
 
 pub(crate) fn is_choosing(cx: &Context) -> bool {
-    cx.page == PageId::Etcd && cx.etcd.form.focus == PURPOSE_FIELD
+    cx.page == PageId::Etcd && cx.answers.etcd.form.focus == PURPOSE_FIELD
 }
 
 /// Handles Left and Right on the purpose row; returns whether the command was used. The version

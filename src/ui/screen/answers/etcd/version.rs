@@ -85,7 +85,9 @@ fn source(state: &State) -> Result<Source, String> {
 
 /// Whether the version row is selected and no version is being typed.
 pub(crate) fn is_choosing(cx: &Context) -> bool {
-    cx.page == PageId::Etcd && cx.etcd.form.focus == VERSION_FIELD && !cx.etcd.form.editing()
+    cx.page == PageId::Etcd
+        && cx.answers.etcd.form.focus == VERSION_FIELD
+        && !cx.answers.etcd.form.editing()
 }
 
 /// Handles Left, Right and Enter on the version row; returns whether the command was used.
@@ -107,10 +109,10 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
 /// Replaces the package with the recommended release if a machine cannot install it. Returns
 /// whether it did.
 pub(crate) fn avoid_package(cx: &mut Context) -> bool {
-    let is_replaced =
-        cx.etcd.form.text(VERSION_FIELD) == PACKAGE && machines::package_obstacle(cx).is_some();
+    let is_replaced = cx.answers.etcd.form.text(VERSION_FIELD) == PACKAGE
+        && machines::package_obstacle(cx).is_some();
     if is_replaced {
-        cx.etcd.form.set(VERSION_FIELD, RECOMMENDED);
+        cx.answers.etcd.form.set(VERSION_FIELD, RECOMMENDED);
     }
     is_replaced
 }

@@ -69,8 +69,8 @@ pub enum LoginStage {
 
 /// The cluster so far: the valid rows, and the answers from the other pages.
 fn draft_cluster(cx: &Context) -> Option<Cluster> {
-    let form = &cx.nodes.form;
-    let data = cx.etcd.data_dir();
+    let form = &cx.answers.nodes.form;
+    let data = cx.answers.etcd.data_dir();
     let member = |row| {
         let (name, address) = member(form, row).ok()?;
         Some(Member { name, address, login: Login::default(), ssh_host: None })
@@ -78,7 +78,7 @@ fn draft_cluster(cx: &Context) -> Option<Cluster> {
     Some(Cluster {
         name: "sketch".parse().ok()?,
         token: "sketch".parse().ok()?,
-        login: Login::of(cx.access.user()).unwrap_or_default(),
+        login: Login::of(cx.answers.access.user()).unwrap_or_default(),
         tls: TlsPaths { ca: "".into(), cert: "".into(), key: "".into() },
         data_dir: if data.starts_with('/') { data } else { DATA_DIR }.into(),
         members: (0..rows(form)).filter_map(member).collect(),
@@ -87,8 +87,8 @@ fn draft_cluster(cx: &Context) -> Option<Cluster> {
 
 /// Repeats every login and survey that is not still running.
 pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
-    cx.nodes.logins.retain(|_, logins| *logins == LoginResult::Pending);
-    cx.nodes.routes.clear();
+    cx.answers.nodes.logins.retain(|_, logins| *logins == LoginResult::Pending);
+    cx.answers.nodes.routes.clear();
     start_logins(cx)
 }
 
@@ -96,7 +96,7 @@ pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
 /// configuration.
 pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
     let Some(cluster) = draft_cluster(cx) else { return Vec::new() };
-    let State { form, logins, routes, aliases, .. } = &mut cx.nodes;
+    let State { form, logins, routes, aliases, .. } = &mut cx.answers.nodes;
     let mut effects = Vec::new();
     for row in 0..rows(form) {
         let (name, address) = match member(form, row) {
@@ -128,7 +128,7 @@ pub(crate) fn on_route_resolved(
     name: MemberName,
     route: SshRoute,
 ) -> Vec<Effect> {
-    let form = &mut cx.nodes.form;
+    let form = &mut cx.answers.nodes.form;
     let row = (0..rows(form)).find(|row| form.text(row * COLUMNS) == name.as_str());
     if let (Some(row), Some(address)) = (row, route.address) {
         let index = row * COLUMNS + 1;
@@ -138,9 +138,9 @@ pub(crate) fn on_route_resolved(
             && let Some(field) = form.fields.get_mut(index)
         {
             *field = Field::new("address", &address.to_string());
-            cx.nodes.logins.entry(address).or_insert(LoginResult::Pending);
+            cx.answers.nodes.logins.entry(address).or_insert(LoginResult::Pending);
         }
     }
-    cx.nodes.routes.insert(name, route);
+    cx.answers.nodes.routes.insert(name, route);
     Vec::new()
 }

@@ -6,7 +6,7 @@
 use super::{Attempt, ExerciseJob, Phase, end_with, record, record_mistake};
 use crate::{
     logic::{record::exercise::ExerciseAction, training::exercise::Progress},
-    ui::screen::{Context, Effect, Job},
+    ui::screen::{Context, Effect, Job, JobError},
 };
 
 /// What the user can do about an exam.
@@ -81,7 +81,7 @@ pub(super) fn is_bringing_back(cx: &Context) -> bool {
     cx.live.exam().is_some_and(|attempt| attempt.phase == Phase::BringingBack)
 }
 
-pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, String>) -> Vec<Effect> {
+pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, JobError>) -> Vec<Effect> {
     let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
     (attempt.phase, attempt.grade) = (Phase::Running, result.as_ref().ok().cloned());
     let total = attempt.exercise.steps.len();
@@ -98,7 +98,7 @@ pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, String>) -> V
     }
 }
 
-pub(super) fn on_brought_back(cx: &mut Context, result: Result<(), String>) -> Vec<Effect> {
+pub(super) fn on_brought_back(cx: &mut Context, result: Result<(), JobError>) -> Vec<Effect> {
     let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
     attempt.phase = Phase::Running;
     if let Err(error) = result {

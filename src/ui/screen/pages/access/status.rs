@@ -15,7 +15,7 @@ use crate::{
 };
 
 pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
-    let Focus::Row(name) = &cx.access.focus else { return None };
+    let Focus::Row(name) = &cx.answers.access.focus else { return None };
     rows(cx).into_iter().find(|row| row.name == *name)
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
 
 /// The status line for the SSH user field.
 pub(super) fn login_status(cx: &Context) -> String {
-    if cx.access.form.editing() {
+    if cx.answers.access.form.editing() {
         "Enter tries it on all machines; Esc undoes it.".to_owned()
     } else if is_refused(cx) {
         "Login refused? Type another user, for all machines.".to_owned()

@@ -45,7 +45,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     {
         writer.wrapped(indent, indent, text, style);
     }
-    let panel = Panel::new("Host keys").active(matches!(cx.access.focus, Focus::Row(_)));
+    let panel = Panel::new("Host keys").active(matches!(cx.answers.access.focus, Focus::Row(_)));
     let below = ROWS_BELOW.min(writer.rows_left() / 2);
     draw_keys(
         cx,
@@ -54,14 +54,15 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         theme,
         &mut panel.fill(theme, &mut writer, below),
     );
-    let panel = Panel::new("Login").active(matches!(cx.access.focus, Focus::Login | Focus::Secret));
+    let panel =
+        Panel::new("Login").active(matches!(cx.answers.access.focus, Focus::Login | Focus::Secret));
     login::draw(cx, &machines, theme, &mut panel.fill(theme, &mut writer, 1));
     let label = match unconfirmed {
         0 => "Continue".to_owned(),
         1 => "Continue (1 key left)".to_owned(),
         n => format!("Continue ({n} keys left)"),
     };
-    buttons(cx, &mut writer, theme, cx.access.focus == Focus::Continue, &label);
+    buttons(cx, &mut writer, theme, cx.answers.access.focus == Focus::Continue, &label);
 }
 
 fn draw_keys(
@@ -74,7 +75,8 @@ fn draw_keys(
     let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
     let header = format!("  {:<name_width$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
     writer.line(theme.muted(header));
-    let current = machines.iter().position(|row| cx.access.focus == Focus::Row(row.name.clone()));
+    let current =
+        machines.iter().position(|row| cx.answers.access.focus == Focus::Row(row.name.clone()));
     let visible = writer.visible(machines.len(), current.unwrap_or(0), 0);
     let shown: Vec<_> =
         machines.iter().enumerate().skip(visible.start).take(visible.len()).collect();

@@ -96,10 +96,13 @@ fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
         .map(|row| Line::from(theme.muted(row)))
         .collect::<Vec<_>>();
     lines.extend(page.job.as_ref().map(|job| job_line(job, theme)));
-    if let Some(result @ (Ok(message) | Err(message))) = &page.result {
-        let symbol = if result.is_ok() { theme.ok() } else { theme.error() };
+    if let Some(result) = &page.result {
+        let (symbol, message) = match result {
+            Ok(summary) => (theme.ok(), summary.clone()),
+            Err(error) => (theme.error(), error.to_sentence()),
+        };
         let leads = std::iter::once(symbol).chain(std::iter::repeat(" ".into()));
-        let rows = leads.zip(text::wrap(message, width.saturating_sub(2), "", ""));
+        let rows = leads.zip(text::wrap(&message, width.saturating_sub(2), "", ""));
         lines.extend(rows.map(|(lead, row)| Line::from(vec![lead, format!(" {row}").into()])));
     }
     lines

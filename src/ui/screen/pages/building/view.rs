@@ -28,7 +28,7 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     if let Some(Err(error)) = &page.ended {
         let panel = Panel::new("The machines could not be built").symbol(theme.error());
         let mut writer = panel.emphasis(Emphasis::Failed).fill(theme, &mut writer, 0);
-        return error.lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
+        return error.as_str().lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
     }
     let title =
         format!("{} the machines", if page.machines_exist { "Starting" } else { "Building" });

@@ -15,30 +15,30 @@ use crate::{
 pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     let line = text.lines().map(str::trim).find(|line| !line.is_empty()).unwrap_or_default();
     let line: String = line.chars().filter(|c| !c.is_control()).collect();
-    cx.certificates.form.set(0, &line);
+    cx.answers.certificates.form.set(0, &line);
     read(cx)
 }
 
 pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
     match focused {
-        Focus::Folder => cx.certificates.form.begin(),
+        Focus::Folder => cx.answers.certificates.form.begin(),
         // Only the CA team can fix a failed check, so move the focus to the choice that writes a
         // request for them.
         Focus::Row(_) => {
             let request = Focus::Choice(Choice::Request);
             let item = focus_order(cx).iter().position(|item| *item == request);
-            cx.certificates.focus_index = item.unwrap_or_default();
+            cx.answers.certificates.focus_index = item.unwrap_or_default();
         }
         Focus::Choice(Choice::Request) => return request(cx),
         Focus::Choice(Choice::Reload) => return read(cx),
         Focus::Choice(Choice::OtherFolder) => {
-            (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
-            cx.certificates.form.begin();
+            (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) = (0, 0);
+            cx.answers.certificates.form.begin();
         }
         Focus::Choice(Choice::Generate) => {
-            cx.certificates.form.set(0, "");
+            cx.answers.certificates.form.set(0, "");
             let effects = read(cx);
-            (cx.certificates.focus_index, cx.certificates.form.focus) =
+            (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) =
                 (focus_order(cx).len() - 1, 1);
             return effects;
         }
@@ -64,7 +64,7 @@ fn request(cx: &mut Context) -> Vec<Effect> {
     let problems = problems.collect();
     match etcd::cluster(cx) {
         Ok(cluster) => {
-            let folder = cx.etcd.folder().to_owned();
+            let folder = cx.answers.etcd.folder().to_owned();
             vec![Effect::Job(Job::WriteCsrs {
                 cluster: Box::new(cluster),
                 folder,

@@ -91,10 +91,10 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if folder_contents(cx).is_none() || writer.rows_left() > CHECKS.len() + 5 {
         writer.blank();
     }
-    match &cx.certificates.folder {
+    match &cx.answers.certificates.folder {
         Folder::Unset => draw_new_files(theme, writer),
         Folder::Reading(_) => writer.message(theme.running(), "reading every file"),
-        Folder::Failed(_, message) => writer.message(theme.error(), message),
+        Folder::Failed(_, error) => writer.message(theme.error(), error.as_str()),
         Folder::Read(_, contents) => {
             table(cx, contents, theme, writer);
             writer.blank();
@@ -129,7 +129,7 @@ fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 
 fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     cx.add_target(writer.next_row(), Target::Entry(entry(cx, Focus::Folder)));
-    let form = &cx.certificates.form;
+    let form = &cx.answers.certificates.form;
     let (pointer, _) = theme.pointer(current_focus(cx) == Focus::Folder);
     let mut line = Line::from(vec![pointer, theme.muted(text::pad_to_width("Folder", 8))]);
     if form.editing() {
@@ -142,7 +142,7 @@ fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         .max(FIELD_WIDTH)
         .min(writer.width().saturating_sub(line.width()));
     line.extend(field::spans(form, 0, available, theme));
-    let message = match (&cx.certificates.folder, folder_contents(cx)) {
+    let message = match (&cx.answers.certificates.folder, folder_contents(cx)) {
         (_, Some(contents)) => describe_counts(contents),
         (Folder::Unset, _) => "for your own; if empty, quorate creates them".to_owned(),
         _ => String::new(),
@@ -194,12 +194,12 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         let selected = current_focus(cx) == Focus::Row(row);
         let (pointer, _) = theme.pointer(selected);
         let entry = entry(cx, Focus::Row(row));
-        let current = cx.certificates.column;
+        let current = cx.answers.certificates.column;
         cx.add_target(writer.next_row(), Target::Entry(entry));
         writer.put(0, pointer);
         writer.put(2, check.title());
         for (index, column) in contents.columns.iter().enumerate() {
-            let focused = selected && index == cx.certificates.column;
+            let focused = selected && index == cx.answers.certificates.column;
             let x = cells(TABLE_COLUMN + index * column_width);
             cx.add_target(
                 writer.next_cells(x.into(), column_width),
@@ -301,7 +301,7 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
         lines.push(format!("  expires {}", facts.to));
         lines.extend(facts.files.iter().map(|file| format!("  in {file}")));
     }
-    let need = match &cx.certificates.folder {
+    let need = match &cx.answers.certificates.folder {
         Folder::Read(request, _) => request.needs.iter().map(|(need, _)| need),
         _ => return lines,
     }

@@ -22,7 +22,7 @@ use crate::{
 const LABEL_WIDTH: usize = 16;
 
 pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let form = &cx.clients.form;
+    let form = &cx.answers.clients.form;
     let question = format!("Which machines run {}?", clients::application(cx));
     let rows = Panel::measure(&mut writer, |writer| draw_question(cx, theme, writer));
     let panel = Panel::new(question).active(!form.on_button());
@@ -32,7 +32,7 @@ pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let form = &cx.clients.form;
+    let form = &cx.answers.clients.form;
     let labeled = |index: usize| {
         let label = form.fields.get(index).map(|field| field.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
@@ -50,7 +50,7 @@ fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if own_addresses.is_empty() {
         line.push_span(theme.muted("its address is not known; type it above"));
     } else {
-        let admits = cx.clients.admits_this_computer;
+        let admits = cx.answers.clients.admits_this_computer;
         let is_selected = form.focus == THIS_COMPUTER_FIELD;
         let values = [("No", !admits), ("Yes", admits)].map(|(title, is_current)| {
             inline_choice(title.to_owned(), is_current, is_selected, theme)
@@ -76,7 +76,7 @@ fn draw_rules(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             let clients = addresses::join(&policy.clients);
             writer.message(theme.ok(), &format!("{clients} may connect to port {CLIENT_PORT}."));
         }
-        if cx.clients.form.text(ADDRESSES_FIELD).is_empty() {
+        if cx.answers.clients.form.text(ADDRESSES_FIELD).is_empty() {
             let application = clients::application(cx);
             let warning = format!("On any other machine, {application} needs a rule of your own.");
             writer.message(theme.warning(), &warning);

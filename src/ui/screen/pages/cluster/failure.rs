@@ -14,7 +14,7 @@ use crate::{
         steps::{Operation, Request},
     },
     ui::screen::{
-        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
+        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, PageId,
         ReplaySource, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         live,
@@ -350,7 +350,7 @@ fn retry(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// Shows the support bundle's path, or the error.
-pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, String>) {
+pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, JobError>) {
     cx.notice = Some(match result {
         Ok(path) => format!("Support bundle saved: {path}"),
         Err(error) => format!("The support bundle was not saved: {error}."),

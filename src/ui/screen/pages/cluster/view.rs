@@ -9,7 +9,9 @@ use super::{
     choices, problem,
 };
 use crate::{
-    logic::{connect::Client, run_view::cluster::ClusterHealth, spec::Application},
+    logic::{
+        connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
+    },
     ui::screen::{
         Context, applications, backups,
         live::{self, journal::MIN_ROWS_FOR_PANEL},
@@ -38,13 +40,13 @@ const MIN_WIDTH_FOR_SIDE_COLUMN: u16 = 170;
 const MAX_WARNING_ROWS: usize = 12;
 /// Findings that are hidden on practice machines. These share one computer, so slowness only means
 /// that it is busy.
-const SPEED_FINDINGS: [&str; 6] = [
-    "slow-disk",
-    "disk-stalls",
-    "starved-cpu",
-    "slow-machine",
-    "slow-network",
-    facts::NOT_COMPARED,
+const SPEED_FINDINGS: [FindingId; 6] = [
+    FindingId::SlowDisk,
+    FindingId::DiskStalls,
+    FindingId::StarvedCpu,
+    FindingId::SlowMachine,
+    FindingId::SlowNetwork,
+    FindingId::DataNotCompared,
 ];
 
 struct Dashboard<'a> {
@@ -243,7 +245,7 @@ fn current_warnings(cx: &Context) -> Vec<String> {
     let problems = problems.map(|problem| format!("{} {}", problem.says, problem.remedy));
     let others = applications::other_findings(cx)
         .into_iter()
-        .filter(|finding| !cx.practice() || !SPEED_FINDINGS.contains(&finding.id.as_str()))
+        .filter(|finding| !cx.practice() || !SPEED_FINDINGS.iter().any(|id| finding.id == *id))
         .map(|finding| finding.says);
     let mut warnings: Vec<_> = problems.chain(others).collect();
     // A check reports failed backups too, so skip the backup's warning if it is already listed.

@@ -97,6 +97,7 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
     let lines = match result {
         Ok(outcome) => outcome_lines(outcome, offer, cx, theme, width),
         Err(error) => {
+            let error = error.as_str();
             let (headline, details) = error.split_once('\n').unwrap_or((error, ""));
             let mut lines = marked(theme.error(), &format!("{}.", capitalize(headline)), width);
             lines.extend(prose(details, width));

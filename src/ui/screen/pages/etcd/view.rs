@@ -46,7 +46,7 @@ const DESCRIPTIONS: [&str; 8] = [
 ];
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let form = &cx.etcd.form;
+    let form = &cx.answers.etcd.form;
     let is_tight = writer.rows_left() < 22;
     let panel = Panel::new("Settings").active(!form.on_button());
     draw_fields(cx, theme, &mut panel.around(theme, &mut writer, DESCRIPTIONS.len()));
@@ -66,7 +66,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let form = &cx.etcd.form;
+    let form = &cx.answers.etcd.form;
     for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
@@ -81,8 +81,8 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         }
         let available = FIELD_WIDTH + writer.width().saturating_sub(76) / 2;
         line.extend(field::spans(form, index, available, theme));
-        let package =
-            index == SOURCE_FIELD && version::current(&cx.etcd) == Ok(VersionChoice::Package);
+        let package = index == SOURCE_FIELD
+            && version::current(&cx.answers.etcd) == Ok(VersionChoice::Package);
         line.push_span(theme.muted(if package {
             "not needed for the package"
         } else {
@@ -93,8 +93,8 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn purposes(cx: &Context, theme: &Theme) -> Values {
-    let chosen = purpose::current(&cx.etcd);
-    let is_selected = cx.etcd.form.focus == PURPOSE_FIELD;
+    let chosen = purpose::current(&cx.answers.etcd);
+    let is_selected = cx.answers.etcd.form.focus == PURPOSE_FIELD;
     let spans = purpose::choices().into_iter().map(|choice| {
         let title =
             choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
@@ -107,9 +107,9 @@ fn purposes(cx: &Context, theme: &Theme) -> Values {
 }
 
 fn versions(cx: &Context, theme: &Theme) -> Values {
-    let form = &cx.etcd.form;
+    let form = &cx.answers.etcd.form;
     let selected = form.focus == VERSION_FIELD;
-    let chosen = version::current(&cx.etcd);
+    let chosen = version::current(&cx.answers.etcd);
     let mut values = Vec::new();
     let mut current = 0;
     for choice in VersionChoice::ALL {
@@ -156,7 +156,7 @@ fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWrit
         );
     }
     if predict_ids(cx).is_none() {
-        let message = nodes::members(&cx.nodes.form).err();
+        let message = nodes::members(&cx.answers.nodes.form).err();
         if let Some(message) = message {
             writer.paragraph(&message);
         }
@@ -229,12 +229,12 @@ fn machine_line(
 
 /// Whether the selected field is about the release rather than the cluster.
 pub(super) fn is_release_field(cx: &Context) -> bool {
-    matches!(cx.etcd.form.focus, PURPOSE_FIELD | VERSION_FIELD | SOURCE_FIELD)
+    matches!(cx.answers.etcd.form.focus, PURPOSE_FIELD | VERSION_FIELD | SOURCE_FIELD)
 }
 
 /// Sidebar text on which etcd suits the application, and where to get it.
 pub(super) fn release_help(cx: &Context) -> Vec<String> {
-    let purpose = purpose::current(&cx.etcd);
+    let purpose = purpose::current(&cx.answers.etcd);
     let for_kubeadm = [
         format!(
             "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older one, \

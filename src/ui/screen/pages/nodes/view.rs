@@ -32,7 +32,7 @@ const ROWS_BELOW: usize = 6;
 const MAX_NOTE_LINES: usize = 3;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let total = rows(form);
     let error = long_problem(cx);
     let below = if writer.rows_left() >= 18 { ROWS_BELOW } else { 1 };
@@ -54,16 +54,17 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
     writer.line(theme.muted(format!(
         "  #  {:<name_width$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
         "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
     )));
     let total = rows(form);
-    let notes = note_lines(&cx.nodes.paste_notes, writer.width());
+    let notes = note_lines(&cx.answers.nodes.paste_notes, writer.width());
     let has_typo = matches!(member(form, form.row()), Err(RowError::Typo(..)));
-    let result_rows = usize::from(cx.nodes.paste_summary.is_some()) + 2 * usize::from(has_typo);
+    let result_rows =
+        usize::from(cx.answers.nodes.paste_summary.is_some()) + 2 * usize::from(has_typo);
     let error_rows = error.map(|error| text::wrap(error, writer.width(), "  ", "  ").len());
     let result_rows = result_rows + error_rows.unwrap_or_default();
     let shown = writer.visible(total, form.row(), 1 + result_rows + notes.len());
@@ -118,8 +119,8 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
 }
 
 fn draw_network(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let total = rows(&cx.nodes.form);
-    let login_note = match cx.access.user() {
+    let total = rows(&cx.answers.nodes.form);
+    let login_note = match cx.answers.access.user() {
         "" => String::new(),
         user => format!("; quorate logs in as {user}"),
     };
@@ -134,7 +135,7 @@ fn draw_network(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 
 /// The jump hosts from the user's SSH configuration, if there are any.
 fn describe_route(cx: &Context) -> String {
-    let mut via: Vec<_> = cx.nodes.routes.values().flat_map(|route| &route.via).collect();
+    let mut via: Vec<_> = cx.answers.nodes.routes.values().flat_map(|route| &route.via).collect();
     via.sort_unstable();
     via.dedup();
     let hosts: Vec<_> = via.into_iter().map(String::as_str).collect();
@@ -147,7 +148,7 @@ fn describe_route(cx: &Context) -> String {
 
 /// The row's status: the mistake in it, or how far the login got.
 fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Span<'static>> {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     // Selecting the row shows the whole message.
     let failure = |message: &str, summary: &str| {
         let shown = if text::width(message) + 2 <= available { message } else { summary };
@@ -156,7 +157,8 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
     let address = match member(form, row) {
         Err(RowError::Empty) => {
             let looked_up = form.text(row * COLUMNS).parse().ok();
-            let looked_up = looked_up.is_some_and(|name| cx.nodes.routes.contains_key(&name));
+            let looked_up =
+                looked_up.is_some_and(|name| cx.answers.nodes.routes.contains_key(&name));
             return if looked_up && form.text(row * COLUMNS + 1).is_empty() {
                 vec!["· your SSH config has no address for it".into()]
             } else {
@@ -177,7 +179,7 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
         vec![symbol, format!(" {}", text::pad_to_width(text, width.saturating_sub(2))).into()]
     };
     let pending = |width: usize| vec![Span::raw(text::pad_to_width("·", width))];
-    match cx.nodes.logins.get(&address) {
+    match cx.answers.nodes.logins.get(&address) {
         None => vec!["·".into()],
         Some(LoginResult::Pending) => [
             cell(theme.running(), "trying", REACHED_WIDTH),
@@ -270,9 +272,9 @@ fn note_lines(notes: &[String], width: usize) -> Vec<String> {
 
 /// Sums up the pasted text, and points at the typo in the selected row.
 fn draw_paste_result(cx: &Context, notes: Vec<String>, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let typos = (0..rows(form)).filter(|row| matches!(member(form, *row), Err(RowError::Typo(..))));
-    if let Some(pasted) = &cx.nodes.paste_summary {
+    if let Some(pasted) = &cx.answers.nodes.paste_summary {
         let typos = match typos.count() {
             0 => String::new(),
             1 => ", 1 typo".to_owned(),
@@ -298,7 +300,7 @@ fn draw_paste_result(cx: &Context, notes: Vec<String>, theme: &Theme, writer: &m
 
 /// The sidebar: what is known about the selected row, and how to test it by hand.
 pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
-    let form = &cx.nodes.form;
+    let form = &cx.answers.nodes.form;
     let mut lines = Vec::new();
     match member(form, form.row()) {
         _ if form.on_button() => lines.push(
@@ -322,7 +324,7 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
             format!("Press Enter to change it to {corrected}."),
         ]),
         Ok((name, address)) => {
-            match cx.nodes.logins.get(&address) {
+            match cx.answers.nodes.logins.get(&address) {
                 Some(LoginResult::Failed { stage: LoginStage::NewKey, .. }) => lines.extend([
                     format!("{name} has a host key that is new to this computer. Nothing secret was sent."),
                     String::new(),
@@ -337,7 +339,7 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
                 }
                 Some(LoginResult::Pending) | None => lines.push(format!("Connecting to {name}.")),
             }
-            let route = cx.nodes.routes.get(&name);
+            let route = cx.answers.nodes.routes.get(&name);
             let host = route.and_then(|route| route.host.clone()).unwrap_or_else(|| address.to_string());
             lines.extend([
                 String::new(),
@@ -352,9 +354,9 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
             });
         }
     }
-    if !cx.nodes.paste_notes.is_empty() {
+    if !cx.answers.nodes.paste_notes.is_empty() {
         lines.extend([String::new(), "From the pasted text:".to_owned()]);
-        lines.extend_from_slice(&cx.nodes.paste_notes);
+        lines.extend_from_slice(&cx.answers.nodes.paste_notes);
     }
     lines
 }

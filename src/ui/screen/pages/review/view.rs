@@ -7,6 +7,7 @@ use crate::{
     cluster::{MemberName, backup::BackupPolicy, kubeadm},
     event::{Intent, Step, words::number},
     logic::{
+        findings::{FindingId, placeholder},
         record::change::{Cost, Subject},
         script::layout,
         steps::OperationKind,
@@ -245,8 +246,8 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Start", start),
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
-    let rules = cx.run.diagnoses().into_iter().find(|found| found.id() == "firewall-rules");
-    if let Some(tool) = rules.as_ref().and_then(|found| found.value("tool")) {
+    let rules = cx.run.diagnoses().into_iter().find(|found| found.id() == FindingId::FirewallRules);
+    if let Some(tool) = rules.as_ref().and_then(|found| found.value(placeholder::tool)) {
         changes.insert(3, ("Firewall", format!("opens etcd's ports in {tool}")));
     }
     changes.extend(backups::policy(cx).map(|policy| {
@@ -275,7 +276,7 @@ fn describe_disks(us: u64, slowest: &MemberName) -> String {
 
 /// The nodes where apt's package cache has to make room for etcd.
 fn nodes_to_clean(cx: &Context) -> Vec<&str> {
-    let findings = cx.run.findings.iter().filter(|finding| finding.id == "apt-cache-full");
+    let findings = cx.run.findings.iter().filter(|finding| finding.id == FindingId::AptCacheFull);
     findings.filter_map(|finding| finding.node.as_ref()).map(MemberName::as_str).collect()
 }
 

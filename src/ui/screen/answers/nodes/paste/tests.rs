@@ -239,7 +239,7 @@ fn the_user_chooses_between_several_lists() {
             for code in std::iter::repeat_n(KeyCode::Down, downs).chain([KeyCode::Enter]) {
                 update(&mut model, Msg::Key(code.into()));
             }
-            let form = &model.nodes.form;
+            let form = &model.answers.nodes.form;
             assert_eq!((form.text(1), form.fields.len() / 2), (first, count), "{text}");
         }
         assert!(screen_after_paste(text).contains("etcd_private_ips: 192.0.2.1 and 2 more"));

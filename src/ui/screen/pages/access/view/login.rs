@@ -56,7 +56,7 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
             format!("{value}{text}{others}"),
         ));
     }
-    let pending = cx.access.secrets.front();
+    let pending = cx.answers.access.secrets.front();
     for answered in answered_prompts(cx, pending) {
         // Leave room for the prompt: it matters more than earlier answers.
         if writer.rows_left() > pending.map_or(0, |_| 2) {
@@ -75,8 +75,8 @@ fn user_line(
     common_user: Option<(&(String, UserSource), String)>,
     theme: &Theme,
 ) -> Line<'static> {
-    let form = &cx.access.form;
-    let (pointer, style) = theme.pointer(cx.access.focus == Focus::Login);
+    let form = &cx.answers.access.form;
+    let (pointer, style) = theme.pointer(cx.answers.access.focus == Focus::Login);
     let mut line =
         Line::from(vec![pointer, theme.muted(text::pad_to_width("Log in as", LABEL_WIDTH))]);
     if form.editing() {
@@ -85,7 +85,7 @@ fn user_line(
         return line;
     }
     let typed = "as you typed".to_owned();
-    let (value, text) = match (cx.access.user(), common_user) {
+    let (value, text) = match (cx.answers.access.user(), common_user) {
         ("", None) => ("…", "as ssh does".to_owned()),
         ("", Some(((user, origin), others))) => {
             let text = match origin {
@@ -146,7 +146,7 @@ fn labeled_line(
 /// Earlier answers: the latest of each kind, except the kind being asked for now.
 fn answered_prompts<'a>(cx: &'a Context, pending: Option<&PendingPrompt>) -> Vec<&'a Prompt> {
     let mut answered: Vec<&Prompt> = Vec::new();
-    for prompt in cx.access.answered.iter().rev() {
+    for prompt in cx.answers.access.answered.iter().rev() {
         let same = |other: &Prompt| label(other) == label(prompt);
         if !answered.iter().any(|other| same(other))
             && !pending.is_some_and(|pending| same(&pending.prompt))
@@ -173,13 +173,13 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
         Prompt::EtcdLogin { .. } => (String::new(), ""),
     };
     // A prompt for the sudo password means that the login password worked.
-    let pending = cx.access.secrets.front().map(|pending| &pending.prompt);
+    let pending = cx.answers.access.secrets.front().map(|pending| &pending.prompt);
     let is_sudo_prompt = |prompt: &Prompt| match prompt {
         Prompt::SudoPassword { host: sudo_host, .. } => display_name(cx, sudo_host) == host,
         _ => false,
     };
     let logged_in = matches!(prompt, Prompt::Password { .. })
-        && cx.access.answered.iter().chain(pending).any(is_sudo_prompt);
+        && cx.answers.access.answered.iter().chain(pending).any(is_sudo_prompt);
     let row = rows.iter().find(|row| row.name == host).and_then(|row| row.login);
     match row {
         login if logged_in || matches!(login, Some(LoginResult::LoggedIn { .. })) => labeled_line(
@@ -211,7 +211,7 @@ const SECRET_MASK: &str = "••••••••";
 
 /// Draws the prompt with its masked input.
 fn draw_prompt(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let selected = cx.access.focus == Focus::Secret;
+    let selected = cx.answers.access.focus == Focus::Secret;
     let (pointer, _) = theme.pointer(selected);
     let cursor_style = if selected && is_typing_secret(cx) { theme.selected } else { theme.strong };
     let shown = field::masked_input(pending);

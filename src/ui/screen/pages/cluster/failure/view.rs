@@ -6,7 +6,10 @@ use ratatui::text::Line;
 use super::{FailureAction, FailurePanel, move_aside_nodes};
 use crate::{
     event::Step,
-    logic::{findings::Fix, steps::Operation},
+    logic::{
+        findings::{FindingId, Fix},
+        steps::Operation,
+    },
     ui::screen::{
         Context,
         input::mouse::Target,
@@ -131,7 +134,7 @@ fn describe_problem(
     let changed = labeled("Changed", &describe_changes(cx));
     let safe_to_leave = if cx.run.is_restore() && cx.run.went {
         "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
-    } else if cx.run.diagnoses().iter().any(|diagnosis| diagnosis.id() == "tls-switch-unfinished") {
+    } else if cx.run.diagnoses().iter().any(|found| found.id() == FindingId::TlsSwitchUnfinished) {
         "Safe to leave? The cluster may be down until you run `enable-tls` again.".to_owned()
     } else {
         format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))

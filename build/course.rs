@@ -1,18 +1,21 @@
 //! Embeds the files in `assets/course`, so that a new exercise needs no entry in a list.
 
-use std::{env, error::Error, fmt::Write, fs, path::Path};
+use std::{fmt::Write, fs, io, path::Path};
+
+use crate::Result;
 
 const COURSE: &str = "assets/course";
 
-fn main() -> Result<(), Box<dyn Error>> {
+/// Returns an expression with the name and the text of each file.
+pub(crate) fn generate() -> Result<String> {
     println!("cargo::rerun-if-changed={COURSE}");
     let mut code = String::new();
     embed(Path::new(COURSE), &mut code)?;
-    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("course.rs"), format!("&[{code}]"))?)
+    Ok(format!("&[{code}]"))
 }
 
-fn embed(folder: &Path, code: &mut String) -> Result<(), Box<dyn Error>> {
-    let mut entries = fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
+fn embed(folder: &Path, code: &mut String) -> Result<()> {
+    let mut entries = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
     entries.retain(|entry| !entry.file_name().to_string_lossy().starts_with(['.', '#']));
     entries.sort_by_key(fs::DirEntry::file_name);
     for path in entries.iter().map(fs::DirEntry::path) {

@@ -1,0 +1,102 @@
+//! The output of `quorate status` for people.
+
+use super::Summary;
+use crate::{
+    app::status::StatusReport,
+    cluster::ClusterName,
+    event::observation::MemberSeen,
+    logic::{
+        connect::Client,
+        status::{Health, MemberStatus, Status},
+        steps::backup::status::BackupStatus,
+    },
+    ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
+};
+
+/// The first line, which is all that `--quiet` prints.
+pub(super) fn verdict(
+    name: &ClusterName,
+    health: Health,
+    summary: &Summary,
+    paint: Paint,
+) -> String {
+    let mark = match health {
+        Health::Healthy => paint.green("✓"),
+        Health::Degraded => paint.yellow("!"),
+        Health::NoWrites | Health::Unknown => paint.red("✗"),
+    };
+    format!("{mark} {name}: {}\n", summary.headline)
+}
+
+/// The lines below the verdict.
+pub(super) fn details(report: &StatusReport, summary: &Summary, paint: Paint) -> String {
+    let mark = paint.yellow("!");
+    let mut parts = vec![table(&report.status), application_line(&report.applications)];
+    parts.extend(summary.warnings.iter().map(|warning| format!("\n{mark} {warning}\n")));
+    parts.push(backup_lines(&report.backups, report.now_unix, paint));
+    parts.extend(report.notes.iter().map(|note| format!("\n{note}\n")));
+    parts.extend(
+        report.certificate_warning.iter().map(|clause| format!("\n{mark} The {clause}.\n")),
+    );
+    parts.concat()
+}
+
+/// Formats one row per member: aligned columns, or the error if the member did not respond.
+fn table(status: &Status) -> String {
+    let rows = status.members.iter().map(|member| match &member.response {
+        Ok(report) => (member.name.as_str(), Ok(cells(report, member))),
+        Err(error) => {
+            let cause = member.cause.as_ref().map(|cause| format!(": {}", cause.message));
+            (member.name.as_str(), Err(format!("{error}{}", cause.unwrap_or_default())))
+        }
+    });
+    let rows: Vec<_> = rows.collect();
+    let widest = |cells: &mut dyn Iterator<Item = &str>| {
+        cells.map(|cell| cell.chars().count()).max().unwrap_or_default()
+    };
+    let name = widest(&mut rows.iter().map(|(name, _)| *name));
+    let answers = || rows.iter().filter_map(|(_, cells)| cells.as_ref().ok());
+    let widths = [0, 1, 2, 3].map(|column| {
+        widest(&mut answers().filter_map(|cells| cells.get(column)).map(String::as_str))
+    });
+    let line = |(member, cells): &(&str, Result<[String; 4], String>)| {
+        let cells = match cells {
+            Ok(cells) => {
+                let cells = cells.iter().zip(widths);
+                cells.map(|(cell, width)| format!("{cell:width$}")).collect::<Vec<_>>().join("   ")
+            }
+            Err(error) => error.clone(),
+        };
+        format!("  {member:name$}   {}\n", cells.trim_end())
+    };
+    format!("\n{}", rows.iter().map(line).collect::<String>())
+}
+
+fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
+    let role = match report.leader {
+        Some(leader) if leader == report.id => "leader",
+        None => "no leader",
+        Some(_) if member.is_learner() => "learner",
+        Some(_) if !report.reads => "no quorum",
+        Some(_) => "",
+    };
+    let latency = format!("{} ms", report.took_us.div_ceil(1000));
+    [
+        format!("etcd {}", report.version),
+        bytes_of(report.db_bytes, member.quota_bytes),
+        latency,
+        role.to_owned(),
+    ]
+}
+
+fn application_line(applications: &[(Client, &str)]) -> String {
+    let all = applications.iter().map(|(client, state)| format!("{client}: {state}"));
+    let all = all.collect::<Vec<_>>().join("; ");
+    if all.is_empty() { all } else { format!("\nApplications: {all}.\n") }
+}
+
+fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
+    let warnings =
+        backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.finding().says));
+    format!("\n{}\n{}", backups.headline(now_unix), warnings.collect::<String>())
+}
