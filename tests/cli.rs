@@ -2,8 +2,8 @@
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 // rustfmt needs the path.
-#[path = "support"]
-mod support {
+#[path = "shared"]
+mod shared {
     pub(crate) mod quickest;
 }
 
@@ -17,7 +17,7 @@ use std::{
 use assert_cmd::assert::OutputAssertExt;
 use openssl::{asn1::Asn1Time, x509::X509};
 use quorate::pki::{Authority, Subject, describe};
-use support::quickest::quickest;
+use shared::quickest::quickest;
 use tempfile::TempDir;
 
 /// A folder with a cluster file, a CA and one shared certificate.

@@ -6,13 +6,12 @@
 )]
 
 // rustfmt needs the path.
-#[path = "support"]
-mod support {
+#[path = "shared"]
+mod shared {
     pub(crate) mod commands;
 }
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
     fs,
     path::Path,
     process::{Command, Stdio},
@@ -21,12 +20,13 @@ use std::{
 use clap::Parser;
 use quorate::{
     cli::Cli,
-    cluster::file,
+    cluster::{Release, file},
     logic::training::course::Course,
     runtime::{history::narration::Narration, practice},
 };
-use support::commands::{Needs, blocks, documents, lines, references, root, text};
+use shared::commands::{Needs, blocks, documents, lines, references, root, text};
 use tempfile::TempDir;
+use walkdir::WalkDir;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 
@@ -252,6 +252,13 @@ fn defaults_and_exit_codes_are_those_of_the_program() {
     {
         assert!(machines.contains(default), "{default}");
     }
+    // The script checks the computer before there is a program to ask.
+    let in_script = format!(
+        "release={} machines={} subnet={subnet} ",
+        Release::default(),
+        practice::DEFAULT_MACHINES
+    );
+    assert!(text("scripts/try").contains(&in_script), "{in_script}");
     let help = run(&scratch(false), "quorate --help");
     let page = text("docs/commands.md");
     let codes = page.split("## Exit codes").nth(1).unwrap().split("##").next().unwrap();
@@ -261,392 +268,6 @@ fn defaults_and_exit_codes_are_those_of_the_program() {
     let told = help.split("Exit codes").nth(1).unwrap();
     let told: Vec<_> = told.split(|c: char| !c.is_alphanumeric()).collect();
     assert!(codes.iter().all(|code| told.contains(code)), "{told:?}");
-}
-
-/// A fresh clone installs them before there is a program that could.
-#[test]
-fn practice_machines_need_the_same_packages_everywhere() {
-    let packages = text("scripts/packages");
-    let list = |name: &str| -> BTreeSet<_> {
-        let (_, list) = packages.split_once(&format!("\n{name}=(")).unwrap();
-        list.split(')').next().unwrap().split_whitespace().collect()
-    };
-    let needed = |mode| practice::required_tools(mode).map(|package| package.name).collect();
-    assert_eq!(list("practice"), needed(practice::Mode::Root));
-    assert_eq!(list("rootless"), needed(practice::Mode::Rootless));
-}
-
-/// A stand-in for `scripts/test-install`, which is too slow for the gate.
-#[test]
-fn the_crate_has_every_file_that_the_build_embeds() {
-    let args = ["package", "--list", "--allow-dirty", "--offline"];
-    let listed = Command::new(env!("CARGO")).args(args).current_dir(root()).output().unwrap();
-    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    let listed = String::from_utf8(listed.stdout).unwrap();
-    let packaged: BTreeSet<_> =
-        listed.lines().filter_map(|name| root().join(name).canonicalize().ok()).collect();
-    let mut needed = vec![root().join("build.rs")];
-    for (path, code) in product_files(&root().join("src")) {
-        let path = root().join(path);
-        let calls = ["include_str!(\"", "include_bytes!(\""].map(|call| code.split(call).skip(1));
-        let names = calls.into_iter().flatten().map(|rest| rest.split('"').next().unwrap());
-        needed.extend(names.map(|name| path.with_file_name(name)));
-        needed.push(path);
-    }
-    for exercise in fs::read_dir(root().join("assets/course/exercises")).unwrap().flatten() {
-        needed.extend(
-            fs::read_dir(exercise.path()).into_iter().flatten().flatten().map(|file| file.path()),
-        );
-    }
-    assert!(needed.len() > 500, "only {} files were found", needed.len());
-    needed.retain(|path| !packaged.contains(&path.canonicalize().unwrap()));
-    assert!(needed.is_empty(), "{needed:?}");
-}
-
-/// A path of somebody's computer helps nobody else.
-#[test]
-fn no_file_names_the_place_where_it_was_written() {
-    // The tests may run as root in somebody's clone.
-    let args = ["-c", "safe.directory=*", "ls-files", "-z"];
-    let listed = Command::new("git").args(args).current_dir(root()).output().unwrap();
-    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    let listed = String::from_utf8(listed.stdout).unwrap();
-    let places = [root().to_str().unwrap(), concat!("/wo", "rk/")];
-    let mut looked_at = 0;
-    for name in listed.split_terminator('\0') {
-        // A file that was just deleted is listed still; one that is no text names nothing.
-        let Ok(text) = fs::read_to_string(root().join(name)) else { continue };
-        for (number, line) in text.lines().enumerate() {
-            // The middle of a longer path is another place.
-            let named = places.iter().any(|place| {
-                line.match_indices(place).any(|(at, _)| {
-                    line.get(..at).is_none_or(|b| !b.ends_with(|c: char| c.is_alphanumeric()))
-                })
-            });
-            assert!(!named, "{name}:{}: {line}", number + 1);
-        }
-        looked_at += 1;
-    }
-    assert!(looked_at > 50, "only {looked_at} files were found");
-}
-
-/// The folders of `src` that only group modules. `app` and `cli` count as one module each.
-const GROUPS: [&str; 4] = ["base", "logic", "runtime", "ui"];
-
-/// The names of the Rust files directly in `folder`, without their extension.
-fn module_names(folder: &Path) -> BTreeSet<String> {
-    let files = fs::read_dir(folder).unwrap().flatten();
-    let names = files.filter_map(|f| Some(f.file_name().to_str()?.strip_suffix(".rs")?.to_owned()));
-    names.filter(|name| !matches!(name.as_str(), "lib" | "main")).collect()
-}
-
-/// Each module's path, such as `logic::plan`, and the text of all its files without comments.
-fn modules() -> Vec<(String, String)> {
-    let src = root().join("src");
-    let paths = module_names(&src).into_iter().flat_map(|name| {
-        if GROUPS.contains(&name.as_str()) {
-            module_names(&src.join(&name)).iter().map(|inner| format!("{name}::{inner}")).collect()
-        } else {
-            vec![name]
-        }
-    });
-    let with_code = |path: String| {
-        let folder = src.join(path.replace("::", "/"));
-        (path, code(&folder.with_extension("rs"), &folder))
-    };
-    paths.map(with_code).collect()
-}
-
-fn code(file: &Path, folder: &Path) -> String {
-    let mut all = fs::read_to_string(file).unwrap_or_default();
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-        let path = entry.path();
-        if path.is_dir() {
-            all += &code(Path::new(""), &path);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            all += &fs::read_to_string(&path).unwrap();
-        }
-    }
-    all.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
-}
-
-/// The path and the text of each Rust file in `folder`, without its tests.
-fn product_files(folder: &Path) -> Vec<(String, String)> {
-    let mut files = Vec::new();
-    for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
-        if path.file_stem().unwrap() == "tests" {
-            continue;
-        }
-        if path.is_dir() {
-            files.extend(product_files(&path));
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            let text = fs::read_to_string(&path).unwrap();
-            let name = path.strip_prefix(root()).unwrap().display().to_string();
-            files.push((name, text.split("mod tests {").next().unwrap().to_owned()));
-        }
-    }
-    files
-}
-
-/// Every path in `code` that follows `prefix`. A `use` tree gives one path for each of its leaves.
-fn paths_after(code: &str, prefix: &str) -> BTreeSet<String> {
-    let mut paths = BTreeSet::new();
-    for (at, _) in code.match_indices(prefix) {
-        let (mut parents, mut path) = (Vec::<String>::new(), String::new());
-        for c in code[at + prefix.len()..].chars() {
-            match c {
-                '{' if path.is_empty() || path.ends_with("::") => parents.push(path.clone()),
-                _ if c.is_alphanumeric() || matches!(c, '_' | ':') => path.push(c),
-                _ if parents.is_empty() => break,
-                ',' | '}' => {
-                    let parent = if c == '}' { parents.pop() } else { parents.last().cloned() };
-                    if Some(&path) != parent.as_ref() {
-                        paths.insert(path);
-                    }
-                    path = parents.last().cloned().unwrap_or_default();
-                }
-                // Keeps `a as b` from reading as one name.
-                ' ' if !path.is_empty() && !path.ends_with("::") => path.push_str("::"),
-                _ => {}
-            }
-        }
-        paths.extend((!path.is_empty()).then_some(path));
-    }
-    paths
-}
-
-/// The first name of each path that follows `prefix`.
-fn names_after(code: &str, prefix: &str) -> BTreeSet<String> {
-    let paths = paths_after(code, prefix);
-    paths.iter().map(|path| path.split("::").next().unwrap().to_owned()).collect()
-}
-
-#[test]
-fn a_use_tree_is_read_to_its_leaves() {
-    let code = "use crate::{a::{b, c::D},\n    e,\n};\nfn f() -> crate::g::H { crate::i() }";
-    assert_eq!(Vec::from_iter(paths_after(code, "crate::")), ["a::b", "a::c::D", "e", "g::H", "i"]);
-}
-
-/// The entries of the tree that ARCHITECTURE.md opens with, from the lowest layer to the highest.
-fn layers() -> Vec<String> {
-    let map = text("ARCHITECTURE.md");
-    let tree = map.split("```text\nsrc/\n").nth(1).unwrap().split("```").next().unwrap();
-    let names = tree.lines().flat_map(|line| line.trim().split("   ").next().unwrap().split(' '));
-    names.map(|name| name.replace('/', "")).collect()
-}
-
-#[test]
-fn the_tree_in_the_architecture_shows_all_of_src() {
-    assert_eq!(BTreeSet::from_iter(layers()), module_names(&root().join("src")));
-}
-
-#[test]
-fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
-    let (map, layers, modules) = (text("ARCHITECTURE.md"), layers(), modules());
-    let short_name = |path: &str| path.rsplit("::").next().unwrap().to_owned();
-    let layer = |path: &str| layers.iter().position(|name| path.split("::").next() == Some(name));
-    let table = map.split("\n## Layers\n").nth(1).unwrap().split("\n## ").next().unwrap();
-    let mut rows = BTreeMap::new();
-    let mut previous_layer = None;
-    for line in table.lines().filter(|line| line.starts_with("| `")) {
-        let cells: Vec<_> = line.split('|').map(str::trim).collect();
-        let module = cells[1].trim_matches('`');
-        assert!(modules.iter().any(|(path, _)| path == module), "src has no module {module}");
-        assert!(layer(module) >= previous_layer, "the row of {module} is not in its layer");
-        previous_layer = layer(module);
-        let allowed: BTreeSet<_> = match cells[2] {
-            "all above" => rows.keys().cloned().collect(),
-            names => names.split('`').skip(1).step_by(2).map(str::to_owned).collect(),
-        };
-        // This rules out cycles, and imports from a higher layer.
-        let below: Vec<_> = allowed.iter().filter(|other| !rows.contains_key(*other)).collect();
-        assert!(below.is_empty(), "{module} may use {below:?}, which are below it");
-        assert!(rows.insert(short_name(module), allowed).is_none(), "two are named {module}");
-    }
-    assert!(modules.len() > 30);
-    for (module, code) in &modules {
-        let allowed = rows.get(&short_name(module));
-        let allowed = allowed.unwrap_or_else(|| panic!("{module} has no row in the table"));
-        for path in paths_after(code, "crate::") {
-            let is_used = |(other, _): &&(String, String)| {
-                format!("{path}::").starts_with(&format!("{other}::"))
-            };
-            let (used, _) = modules.iter().find(is_used).unwrap_or_else(|| panic!("{path}"));
-            assert!(used == module || allowed.contains(&short_name(used)), "{module} uses {used}");
-        }
-    }
-}
-
-/// `super::` in a module's first file would reach its neighbors, past the test above.
-#[test]
-fn a_module_names_its_neighbors_from_the_crate_root() {
-    for (module, _) in modules() {
-        let file = text(&format!("src/{}.rs", module.replace("::", "/")));
-        assert!(!file.contains("\nuse super::"), "{module}");
-    }
-}
-
-/// The compiler then finds every place that depends on a task's name.
-#[test]
-fn tasks_are_named_by_constants() {
-    let mut constructors = 0;
-    for (path, code) in product_files(&root().join("src")) {
-        let new_names =
-            code.split("Task::new(").skip(1).map(|rest| rest.split(',').nth(1).unwrap());
-        let new_names: Vec<_> = new_names.collect();
-        constructors += new_names.len();
-        assert!(!new_names.iter().any(|name| name.contains('"')), "{path}");
-        for literal in ["id.name == \"", "id.name != \"", "task.name == \""] {
-            assert!(!code.contains(literal), "{path}");
-        }
-        let mut patterns = code.split("(Step::").skip(1);
-        let is_literal =
-            |rest: &str| rest.trim_start_matches(char::is_alphabetic).starts_with(", \"");
-        assert!(!patterns.any(is_literal), "{path}");
-    }
-    assert!(constructors > 50, "only {constructors} tasks were found");
-}
-
-/// The screen calls `app` too, and owns the terminal meanwhile.
-#[test]
-fn the_app_prints_nothing_and_its_errors_have_types() {
-    let files = product_files(&root().join("src/app"));
-    assert!(files.len() > 20);
-    for (path, code) in files {
-        for forbidden in ["stdout", "stderr()", "eyre", "clap", "indicatif"] {
-            assert!(!code.contains(forbidden), "{path} has {forbidden}");
-        }
-    }
-}
-
-#[test]
-fn only_units_formats_a_time() {
-    let files = product_files(&root().join("src"));
-    let found = files.iter().filter(|(_, code)| code.contains("strftime"));
-    assert_eq!(found.map(|(path, _)| path).collect::<Vec<_>>(), ["src/base/units.rs"]);
-}
-
-/// The parts of rustix that quorate uses, and that macOS has too. Add a name only after
-/// `scripts/release` has compiled it.
-const PORTABLE_RUSTIX: &str = "
-    AGAIN Access AddressFamily CLOEXEC EXIST Errno FdFlags FlockOperation IN INPROGRESS INTR KILL
-    LOOP LocalModes Mode NOENT NONBLOCK OFlags OUT OptionalActions PEEK Pid PollFd PollFlags RDONLY
-    RecvAncillaryBuffer RecvAncillaryMessage RecvFlags STOP SendAncillaryBuffer SendAncillaryMessage
-    SendFlags Shutdown Signal SocketType TERM Termios Timespec WOULDBLOCK WRITE_OK access cmsg_space
-    connect empty event fcntl_setfd flock from_raw_mode fs geteuid getpid getuid io ioctl_fionbio
-    ioctl_fionread kill_process net open poll process recv recvmsg retry_on_intr send sendmsg
-    set_socket_keepalive set_socket_recv_buffer_size set_socket_send_buffer_size set_tcp_keepcnt
-    set_tcp_keepidle set_tcp_keepintvl set_tcp_nodelay shutdown socket sockopt statvfs stdin stdio
-    system tcgetattr tcsetattr termios umask uname";
-
-/// The words in each path or `use` tree of rustix, and the names of the flags that are used.
-fn rustix_names(code: &str) -> BTreeSet<&str> {
-    let is_word = |c: char| c.is_alphanumeric() || c == '_';
-    let parents = "rustix sockopt Errno Signal FdFlags OFlags PollFlags RecvFlags SendFlags";
-    let mut paths = Vec::new();
-    for parent in parents.split(' ').map(|parent| format!("{parent}::")) {
-        for rest in code.split(&parent).skip(1) {
-            let end = rest.find(|c| !is_word(c) && c != ':').unwrap();
-            let is_tree = rest[end..].starts_with('{');
-            paths.push(&rest[..if is_tree { rest.find(';').unwrap() } else { end }]);
-        }
-    }
-    paths
-        .into_iter()
-        .flat_map(|path| path.split(|c| !is_word(c)))
-        .filter(|word| !word.is_empty())
-        .collect()
-}
-
-/// This stands in for a build for macOS, which would need another standard library and a C compiler.
-#[test]
-fn only_the_platform_module_uses_what_macos_lacks() {
-    let portable: BTreeSet<_> = PORTABLE_RUSTIX.split_whitespace().collect();
-    let posix = ("platform::posix".to_owned(), text("src/base/platform/posix.rs"));
-    let others = modules().into_iter().filter(|(name, _)| name != "base::platform");
-    let mut used = BTreeSet::new();
-    for (module, code) in others.chain([posix]) {
-        for linux_only in ["target_os", "os::linux", "libc::"] {
-            assert!(!code.contains(linux_only), "{module} has {linux_only}");
-        }
-        used.extend(rustix_names(&code).into_iter().map(|name| (name.to_owned(), module.clone())));
-    }
-    assert!(used.len() > 50, "only {} names were found", used.len());
-    used.retain(|(name, _)| !portable.contains(name.as_str()));
-    assert!(used.is_empty(), "move these into `platform`, unless macOS has them: {used:?}");
-}
-
-/// A page opens another one by returning an effect, and knows only what all pages share.
-#[test]
-fn no_page_knows_another() {
-    let folder = root().join("src/ui/screen/pages");
-    let names = module_names(&folder);
-    assert!(names.len() > 10);
-    for name in &names {
-        let code = code(&folder.join(name).with_extension("rs"), &folder.join(name));
-        let all: BTreeSet<_> =
-            ["super::", "pages::"].iter().flat_map(|after| names_after(&code, after)).collect();
-        let others: Vec<_> = all.intersection(&names).filter(|other| *other != name).collect();
-        assert!(others.is_empty(), "{name} uses {others:?}");
-    }
-}
-
-/// Shared code reaches the current page through the trait `Page`, so a page can be read alone.
-#[test]
-fn only_the_screens_model_update_and_view_know_a_page() {
-    let pages = module_names(&root().join("src/ui/screen/pages"));
-    let (mut shared, mut page_uses) = (0, 0);
-    for (path, code) in product_files(&root().join("src/ui/screen")) {
-        let part = path.trim_start_matches("src/ui/screen/").split(['/', '.']).next().unwrap();
-        let mut used = names_after(&code, "pages::");
-        used.extend(names_after(&code, ".pages."));
-        used.retain(|name| pages.contains(name));
-        if matches!(part, "pages" | "model" | "update" | "view") {
-            page_uses += used.len();
-        } else {
-            assert!(used.is_empty(), "{path} is shared, but uses {used:?}");
-            shared += 1;
-        }
-    }
-    assert!(shared > 50 && page_uses > 10, "{shared} {page_uses}");
-}
-
-#[test]
-fn no_page_chooses_its_own_colors_or_borders() {
-    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/ui/screen/pages")];
-    let forbidden = [
-        "Color",
-        "Modifier::",
-        "Stylize",
-        ".fg(",
-        ".bg(",
-        "widgets::Block",
-        "Borders",
-        "bordered",
-        ".rule(",
-        "─",
-        "━",
-        "╭",
-        "╮",
-        "╰",
-        "╯",
-        "┌",
-        "┐",
-        "└",
-        "┘",
-    ];
-    let mut files = 0;
-    while let Some(path) = paths.pop() {
-        if let Ok(entries) = fs::read_dir(&path) {
-            paths.extend(entries.map(|entry| entry.expect("a file").path()));
-            continue;
-        }
-        let source = fs::read_to_string(&path).expect("a source file");
-        let found = forbidden.iter().find(|name| source.contains(**name));
-        assert_eq!(found, None, "{}: use a role of Theme, or a Panel", path.display());
-        files += 1;
-    }
-    assert!(files > 20, "{files}");
 }
 
 /// A path in backticks that begins at a folder of the repository.
@@ -677,8 +298,10 @@ fn every_promise_has_a_test_named_after_it() {
         .filter_map(|line| line.split_once(". **").map(|(number, _)| number))
         .collect();
     assert!(numbers.len() >= 10, "{numbers:?}");
-    let tests =
-        code(Path::new(""), &root().join("tests")) + &code(Path::new(""), &root().join("src"));
+    let entries = ["src", "tests"].into_iter().flat_map(|folder| WalkDir::new(root().join(folder)));
+    let paths = entries.map(|entry| entry.unwrap().into_path());
+    let sources = paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    let tests: String = sources.map(|path| fs::read_to_string(path).unwrap()).collect();
     for number in numbers {
         let shown = tests.contains(&format!("fn promise_{number}_"));
         assert!(shown, "no test is named after promise {number}");

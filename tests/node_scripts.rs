@@ -286,7 +286,8 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     let lock = NodeLock { run, user, host, cluster: cluster.name.clone() };
     scripts.add("lock", [lock.acquire(), lock.release()]);
     scripts.add_tasks([drill::stop(), drill::start(), schedule::remove(Step::Reset)]);
-    let members: Vec<_> = cluster.members.iter().map(|own| (&own.name, own.address)).collect();
+    let members: Vec<_> =
+        cluster.members.iter().map(|member| (&member.name, member.address)).collect();
     let placeholders = Placeholders::new(&member.name, &members, None);
     for exercise in &Course::built_in().exercises {
         let (name, expired) = (exercise.name, || Ok::<_, ()>("a\n".into()));

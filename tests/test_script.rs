@@ -12,8 +12,8 @@ use std::{
 
 use tempfile::TempDir;
 
-const COMMIT: &str = "1932aa7a646fdccb7b5bd6c73f52c3764658bb49";
-const FOLDER: &str = "target/baseline/1932aa7a";
+const COMMIT: &str = "bfdaa255a68c9c54ed0bb7ca62856de7d21dc137";
+const FOLDER: &str = "target/baseline/bfdaa255";
 const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.
@@ -38,11 +38,11 @@ impl Checkout {
         for (link, original) in [
             ("scripts/test", "scripts/test"),
             ("scripts/baseline", "scripts/baseline"),
-            ("scripts/packages", "tests/support/build_stand_in.sh"),
-            ("scripts/etcd-releases", "tests/support/build_stand_in.sh"),
-            ("bin/cargo", "tests/support/build_stand_in.sh"),
-            ("bin/rustc", "tests/support/build_stand_in.sh"),
-            ("bin/sudo", "tests/support/build_stand_in.sh"),
+            ("scripts/packages", "tests/shared/build_stand_in.sh"),
+            ("scripts/etcd-releases", "tests/shared/build_stand_in.sh"),
+            ("bin/cargo", "tests/shared/build_stand_in.sh"),
+            ("bin/rustc", "tests/shared/build_stand_in.sh"),
+            ("bin/sudo", "tests/shared/build_stand_in.sh"),
         ] {
             let link = root.join(link);
             fs::create_dir_all(link.parent().unwrap()).unwrap();

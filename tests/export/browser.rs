@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 
 use quorate::ui::export::frames::{RenderOptions, render_frames};
 
-use super::{HEALTHY, chapters, demo_frames, events, exported, last_screen, read, rows};
+use super::{HEALTHY, chapters, events, exported, last_screen, read, rows};
+use crate::shared::demo_frames;
 
 /// The limit for a wait, generous enough for a busy computer.
 const TIMEOUT: Duration = Duration::from_mins(1);

@@ -20,8 +20,8 @@ fn export(log: &str, name: &str, more: &[&str]) -> String {
 /// The seconds and the text of a cast's events of one kind.
 fn cast_events(cast: &str, kind: &str) -> Vec<(f64, String)> {
     let events = cast.lines().skip(1).map(|line| serde_json::from_str(line).expect("an event"));
-    let own = events.filter(|(_, own, _): &(f64, String, String)| own == kind);
-    own.map(|(seconds, _, text)| (seconds, text)).collect()
+    let of_kind = events.filter(|(_, code, _): &(f64, String, String)| code == kind);
+    of_kind.map(|(seconds, _, text)| (seconds, text)).collect()
 }
 
 fn titles(cast: &str) -> Vec<String> {
@@ -124,9 +124,9 @@ fn a_poster_comes_first_and_a_hold_adds_its_seconds() {
 #[test]
 fn captions_of_an_older_version_keep_their_chapters() {
     let file = read(&super::root().join(EARLIER_DEMO).with_extension("toml"));
-    let own = file.lines().filter_map(|line| line.strip_prefix("title = "));
-    let own: Vec<_> = own.map(|title| title.trim_matches('"')).collect();
-    assert_eq!(titles(&export(EARLIER_DEMO, "a.cast", &[])), own);
+    let expected = file.lines().filter_map(|line| line.strip_prefix("title = "));
+    let expected: Vec<_> = expected.map(|title| title.trim_matches('"')).collect();
+    assert_eq!(titles(&export(EARLIER_DEMO, "a.cast", &[])), expected);
 }
 
 #[test]

@@ -12,7 +12,8 @@ use std::{
 use assert_cmd::cargo::cargo_bin;
 use ratatui::buffer::Buffer;
 
-use super::{HEALTHY, exported, quickest::quickest, quorate, read, root, session::Session};
+use super::{HEALTHY, exported, quorate, read, root};
+use crate::shared::{quickest::quickest, session::Session};
 
 /// Red, green and blue of each pixel.
 fn png_pixels(path: &Path) -> Vec<u8> {
@@ -97,9 +98,14 @@ fn a_gifs_changes_add_up_to_the_png_of_its_end() {
 #[test]
 fn the_font_has_every_symbol_of_the_screen() {
     let folders = ["src/ui/screen/widgets", "src/ui/screen/pages", "assets", "tests/snapshots"];
-    let files = folders.into_iter().flat_map(|folder| walkdir::WalkDir::new(root().join(folder)));
+    let entries = folders.into_iter().flat_map(|folder| walkdir::WalkDir::new(root().join(folder)));
+    let entries = entries.map(|entry| entry.expect("an entry"));
+    // The snapshots of this program are not screens.
+    let files = entries.filter(|entry| {
+        entry.file_type().is_file() && !entry.file_name().to_string_lossy().starts_with("export__")
+    });
     let mut symbols = BTreeSet::new();
-    for file in files.map(|file| file.expect("an entry")).filter(|own| own.file_type().is_file()) {
+    for file in files {
         let text = read(file.path());
         let product = text.split("#[cfg(test)]").next().unwrap_or_default();
         symbols.extend(product.chars().filter(|symbol| !symbol.is_ascii()));

@@ -12,7 +12,8 @@ use assert_cmd::cargo::cargo_bin;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::{quickest::quickest, quorate, read, root, verify::report_of};
+use super::{quorate, read, root, verify::report_of};
+use crate::shared::{quickest::quickest, snapshots::assert_snapshot};
 
 const ADA: &str = "Ada Lovelace";
 
@@ -61,7 +62,7 @@ impl Class {
 
 /// A report without a student, from a cluster with the default token, and with `name` typed in.
 fn submitted_by(name: &str) -> String {
-    let report = read(&root().join("tests/export/report-with-checksums.md"));
+    let report = read(&root().join("tests/fixtures/reports/report-with-checksums.md"));
     report.replace("| submitted by |  |", &format!("| submitted by | {name} |"))
 }
 
@@ -83,7 +84,7 @@ fn a_platforms_download_gives_one_row_for_each_student() {
     // The second argument is in the first one.
     let (code, table) = class.verify(&["class", "class/li"]);
     assert_eq!(code, Some(0), "{table}");
-    insta::assert_snapshot!("marks", table.split("Course: ").next().expect("a table"));
+    assert_snapshot!("marks", table.split("Course: ").next().expect("a table"));
 
     let rows = class.rows();
     let ada = &rows["Ada Lovelace_11_assignsubmission_file/report.md"];
@@ -133,7 +134,7 @@ fn a_bad_file_gets_its_row_and_stops_no_other() {
     ];
     for (file, problem) in problems {
         let row = &rows[file];
-        assert!(row["problems"][0].as_str().is_some_and(|own| own.contains(problem)), "{row}");
+        assert!(row["problems"][0].as_str().is_some_and(|text| text.contains(problem)), "{row}");
         assert!(row["verified"] == false && row["totals"].is_null(), "{row}");
     }
     assert!(rows.len() == problems.len() + 1 && rows["good.md"]["verified"] == true, "{rows:?}");

@@ -4,7 +4,8 @@ use std::{path::Path, time::Duration};
 
 use quorate::ui::export::frames::{RenderOptions, render_frames};
 
-use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows, session::Session};
+use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows};
+use crate::shared::session::Session;
 
 fn lines(screen: &avt::Terminal) -> Vec<String> {
     let lines = screen.screen().visible_lines();

@@ -26,7 +26,7 @@ fn report(flags: &[&str]) -> String {
 
 pub(super) fn report_of(name: &str, flags: &[&str]) -> String {
     let student: Student = name.parse().expect("a name");
-    let log = read(&root().join("tests/screens/by-hand.ndjson"));
+    let log = read(&root().join("tests/fixtures/screens/by-hand.ndjson"));
     let (first, rest) = log.split_once('\n').expect("a run");
     let mut first: Record = serde_json::from_str(first).expect("a record");
     let RunEvent::RunStarted(started) = &mut first.event else { unreachable!("a log's start") };
@@ -114,7 +114,7 @@ fn the_demos_report_is_recognized() {
 fn stored_reports_still_verify() {
     for (file, sentence) in [
         ("tests/fixtures/0.3-dev/report.md", "? Not checked: who did what"),
-        ("tests/export/report-with-checksums.md", "✓ The sections"),
+        ("tests/fixtures/reports/report-with-checksums.md", "✓ The sections"),
     ] {
         let (code, verdict) = quorate(&["report", "--verify", file]);
         assert!(code == Some(0) && verdict.contains(sentence), "{verdict}");

@@ -3,7 +3,7 @@
 use libtest_mimic::Trial;
 
 use super::suite;
-use crate::support::commands::text;
+use crate::shared::commands::text;
 
 /// Needs no machines, so plain `cargo test` runs it.
 pub(crate) fn coverage_test() -> Trial {

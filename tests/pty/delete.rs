@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use tempfile::TempDir;
 
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 

@@ -58,7 +58,7 @@ fn cluster(folder: &Path) {
 fn somebody_elses_run_log_cannot_reach_the_terminal() {
     let dir = TempDir::new().expect("a folder");
     let log = dir.path().join("run.ndjson");
-    let text = include_str!("../screens/healthy.ndjson");
+    let text = include_str!("../fixtures/screens/healthy.ndjson");
     let (first, rest) = text.split_once('\n').expect("lines");
     let finding = format!(
         r#"{{"ms":1,"event":{{"is":"found","finding":{{"id":"{ESCAPED}","severity":"stop","node":null,"says":"{ESCAPED}","cause":"{ESCAPED}","evidence":["{ESCAPED}"],"remedy":"{ESCAPED}"}}}}}}"#

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 const F5: &str = "\x1b[15~";
 
 fn replay(environment: &[(&str, &str)]) -> Session {
-    let log = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/screens/healthy.ndjson");
+    let log = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/screens/healthy.ndjson");
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let mut session =
         Session::start_with_env(program, &["replay", log, "--speed", "16"], (80, 24), environment);

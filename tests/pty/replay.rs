@@ -2,9 +2,9 @@
 
 use std::{fs, io::Write, path::Path};
 
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
-const HEALTHY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/screens/healthy.ndjson");
+const HEALTHY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/screens/healthy.ndjson");
 
 fn quorate(arguments: &[&str]) -> Session {
     Session::start(Path::new(env!("CARGO_BIN_EXE_quorate")), arguments, (80, 24))

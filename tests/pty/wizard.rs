@@ -22,7 +22,7 @@ use openssl::{
 use quorate::pki::{Authority, Pair, Subject};
 use tempfile::TempDir;
 
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 /// The description of *Continue* on the etcd page.
@@ -214,8 +214,8 @@ fn issue_certificate(ca: &Authority, name: &str, last: u8, right: bool) -> Pair 
     let full = format!("{name}.icc.example");
     let loopback = Ipv4Addr::LOCALHOST;
     let (dns, ips) = if right {
-        let own = Ipv4Addr::new(127, 0, 9, last);
-        (vec![name.to_owned(), "localhost".to_owned()], vec![own.into(), loopback.into()])
+        let node_ip = Ipv4Addr::new(127, 0, 9, last);
+        (vec![name.to_owned(), "localhost".to_owned()], vec![node_ip.into(), loopback.into()])
     } else {
         (vec![full.clone()], Vec::new())
     };

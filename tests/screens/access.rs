@@ -81,7 +81,7 @@ pub(super) fn access() -> Model {
     saw(&mut model, 34, FINGERPRINTS[4], HostKeyStatus::Known(known_hosts(12)));
     tried(&mut model, 35, new_key());
     tried(&mut model, 36, new_key());
-    model.nodes.form.focus = model.nodes.form.fields.len();
+    model.answers.nodes.form.focus = model.answers.nodes.form.fields.len();
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Access);
     for (id, (last, fingerprint)) in (0..).zip([33, 35, 36].into_iter().zip(FINGERPRINTS)) {

@@ -11,12 +11,12 @@ fn editing() -> Model {
     for code in [KeyCode::Down, KeyCode::Enter, KeyCode::Right, KeyCode::Enter] {
         key(&mut model, code);
     }
-    assert!(model.typing() && model.nodes.form.focus == 1);
+    assert!(model.typing() && model.answers.nodes.form.focus == 1);
     model
 }
 
 fn rows(model: &Model) -> String {
-    let members = nodes::members(&model.nodes.form).expect("valid rows");
+    let members = nodes::members(&model.answers.nodes.form).expect("valid rows");
     members.iter().map(|(name, ip)| format!("{name} {ip}")).collect::<Vec<_>>().join(", ")
 }
 
@@ -27,13 +27,16 @@ fn a_list_in_an_address_field_fills_the_rows_and_keeps_their_names() {
     {
         let (mut pasted, mut typed) = (editing(), editing());
         for model in [&mut pasted, &mut typed] {
-            model.nodes.form.set(0, "db");
+            model.answers.nodes.form.set(0, "db");
         }
         update(&mut pasted, Msg::Paste(list.to_owned()));
         type_text(&mut typed, &(list.replace('\r', " ") + "\n"));
         for model in [pasted, typed] {
             assert_eq!(rows(&model), expected, "{list}");
-            assert!(model.nodes.form.on_button() && model.nodes.logins.len() == 3, "{list}");
+            assert!(
+                model.answers.nodes.form.on_button() && model.answers.nodes.logins.len() == 3,
+                "{list}"
+            );
         }
     }
 }
@@ -41,7 +44,7 @@ fn a_list_in_an_address_field_fills_the_rows_and_keeps_their_names() {
 #[test]
 fn a_list_overwrites_no_other_address_and_adds_rows_up_to_the_limit() {
     let mut model = editing();
-    model.nodes.form.set(3, "10.0.0.99");
+    model.answers.nodes.form.set(3, "10.0.0.99");
     type_text(&mut model, "10.0.0.1-15\n");
     assert!(ui_text(&model).contains("15 addresses are too many"), "{}", ui_text(&model));
     type_text(&mut model, "10.0.0.1-6\n");
@@ -54,7 +57,7 @@ fn a_list_overwrites_no_other_address_and_adds_rows_up_to_the_limit() {
 fn named_lists_and_ranges_can_be_pasted_anywhere_and_one_address_at_the_cursor() {
     let mut model = editing();
     update(&mut model, Msg::Paste("10.0.0.1\n".to_owned()));
-    assert_eq!((model.typing(), model.nodes.form.text(1)), (true, "10.0.0.1"));
+    assert_eq!((model.typing(), model.answers.nodes.form.text(1)), (true, "10.0.0.1"));
     update(&mut model, Msg::Paste("n1 10.0.0.1\nn2 10.0.0.2\n".to_owned()));
     assert_eq!(rows(&model), "n1 10.0.0.1, n2 10.0.0.2");
     update(&mut model, Msg::Paste("10.0.0.7-8".to_owned()));
@@ -71,10 +74,10 @@ pub(super) fn long_error() -> Model {
 fn an_error_is_never_cut_off() {
     snapshot("nodes-long-error", long_error());
     let mut model = long_error();
-    let error = nodes::members(&model.nodes.form).expect_err("a bad address");
+    let error = nodes::members(&model.answers.nodes.form).expect_err("a bad address");
     for (width, height) in [(60, 16), (80, 24), (120, 40), (200, 50)] {
-        for focus in [1, model.nodes.form.fields.len()] {
-            model.nodes.form.focus = focus;
+        for focus in [1, model.answers.nodes.form.fields.len()] {
+            model.answers.nodes.form.focus = focus;
             update(&mut model, Msg::Resized(width, height));
             let screen = draw(&model, width, height).backend().to_string();
             assert!(words(&screen).contains(&words(&error)), "{screen}");

@@ -17,7 +17,7 @@ use quorate::{
         survey::records::TimerState,
     },
     ui::screen::{
-        Effect, Exit, Job, JobProgress, JobResult, Model, Msg, PageId, RunCommand,
+        Effect, Exit, Job, JobError, JobProgress, JobResult, Model, Msg, PageId, RunCommand,
         backups::{BackupJob, BackupReport},
         pages::cluster::{ClusterAction, choices},
         update,
@@ -109,7 +109,7 @@ fn enter_saves_or_rehearses_and_shows_progress() {
     );
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Rehearsing  ━━━━━───────────────  53 MB of 212 MB"), "{screen}");
-    report(&mut model, BackupReport::Finished(Err("No space.".to_owned())));
+    report(&mut model, BackupReport::Finished(Err(JobError::new("no space"))));
     assert!(draw(&model, 80, 24).backend().to_string().contains("✗ No space."));
     key(&mut model, KeyCode::Up);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Take))]));
@@ -126,6 +126,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
 
     let mut model = model_at(HEALTHY, 500);
     model.request = Arc::new(Operation::Restore(verified()).into());
+    model.run.operation = Some(model.request.operation.kind());
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     for _ in 0..2 {
         assert!(enter(&mut model).is_empty());
@@ -137,6 +138,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
 
     let mut model = model_at(HEALTHY, 500);
     model.request = Arc::new(Operation::Restore(verified()).into());
+    model.run.operation = Some(model.request.operation.kind());
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     key(&mut model, KeyCode::Left);
     assert!(enter(&mut model).is_empty());

@@ -16,6 +16,7 @@ use quorate::{
 };
 
 use super::{HEALTHY, draw, key, play, snapshot, ui_text};
+use crate::shared::snapshots::assert_snapshot;
 
 /// Covers finished and open tasks, a diagnosed mistake, and the shell.
 #[test]
@@ -119,7 +120,7 @@ fn a_step_in_the_persons_own_hands() {
     key(&mut model, KeyCode::F(2));
     let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
-    insta::assert_snapshot!("by-hand-hint", draw(&model, 80, 24).backend());
+    assert_snapshot!("by-hand-hint", draw(&model, 80, 24).backend());
     let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
     let [Effect::Send(RunCommand::RecordHint { .. }), Effect::Send(RunCommand::RunUntil { .. })] =
         effects.as_slice()
@@ -166,7 +167,7 @@ fn hand_snapshot(name: &str, model: &mut Model) {
     ] {
         model.appearance = look;
         update(model, Msg::Resized(width, height));
-        insta::assert_snapshot!(format!("{name}-{size}"), draw(model, width, height).backend());
+        assert_snapshot!(format!("{name}-{size}"), draw(model, width, height).backend());
     }
 }
 
@@ -227,7 +228,7 @@ should be: ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.
 [command] nano /etc/default/etcd
 [mistake]";
     let model = configuring(output, false);
-    insta::assert_snapshot!("by-hand-wrong-lines", draw(&model, 80, 24).backend());
+    assert_snapshot!("by-hand-wrong-lines", draw(&model, 80, 24).backend());
 }
 
 #[test]
@@ -235,7 +236,7 @@ fn a_hidden_command_appears_after_the_hint_and_asking_is_logged() {
     let mut model = configuring("/etc/default/etcd is not written yet", true);
     let node = "icc-etcd-1".parse().expect("a name");
     let seen = |model: &Model| model.run.by_hand.commands_seen(&node, Step::Configure);
-    insta::assert_snapshot!("by-hand-hidden", draw(&model, 80, 24).backend());
+    assert_snapshot!("by-hand-hidden", draw(&model, 80, 24).backend());
     press(&mut model, KeyCode::F(3));
     let screen = ui_text(&model);
     assert!(screen.contains("Hint: ") && !screen.contains("mv etcd.default"), "{screen}");

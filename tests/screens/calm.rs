@@ -9,7 +9,6 @@ use quorate::{
 
 use super::{
     HEALTHY,
-    calm_frames::flaws,
     drill::{DRILL, drill},
     key,
     legibility::{frame, overlay_text, states, text, with_long_names},
@@ -20,10 +19,11 @@ use super::{
     sizes::{all_pages, page_states},
     ui_text, words,
 };
+use crate::shared::calm_frames::flaws;
 
 const SIZES: [(u16, u16); 2] = [(80, 24), (120, 40)];
 const DEMO: &str = include_str!("../../assets/demo/run.ndjson");
-const EARLIER_DEMO: &str = include_str!("earlier-demo.ndjson");
+const EARLIER_DEMO: &str = include_str!("../fixtures/screens/earlier-demo.ndjson");
 
 fn records(log: &str) -> impl Iterator<Item = Record> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event"))
@@ -200,8 +200,8 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
     for mut model in states.filter(|model| model.live.exercise.is_none() && model.replay.is_none())
     {
         (model.mode, model.used_for) = (RunMode::Live, Some(Application::Patroni));
-        model.etcd.form.set(PURPOSE_FIELD, "patroni");
-        model.etcd.form.focus = PURPOSE_FIELD;
+        model.answers.etcd.form.set(PURPOSE_FIELD, "patroni");
+        model.answers.etcd.form.focus = PURPOSE_FIELD;
         if let Some(started) = &mut model.run.state.started {
             started.cluster = "pg".parse().expect("a name");
         }

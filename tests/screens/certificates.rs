@@ -13,7 +13,7 @@ use quorate::{
         sort::{File, Sorted},
     },
     ui::screen::{
-        Effect, Job, JobResult, Model, Msg, PageId,
+        Effect, Job, JobError, JobResult, Model, Msg, PageId,
         answers::certificates::{CHECKS, Folder, source},
         update,
     },
@@ -87,8 +87,8 @@ fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
     FolderContents::new(&wanted, &sorted, &serves, "/certs".as_ref(), NOW)
 }
 
-fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderContents, String>) {
-    let how = how.map(Box::new);
+fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderContents, &str>) {
+    let how = how.map(Box::new).map_err(JobError::new);
     update(model, Msg::Done(JobResult::FolderRead { request: Box::new(wanted), result: how }));
 }
 
@@ -174,16 +174,16 @@ fn a_path_is_completed_while_it_is_typed() {
         &mut model,
         Msg::Done(JobResult::PathCompleted { prefix: so_far.clone(), completion: how.clone() }),
     );
-    assert_eq!(model.certificates.form.text(0), "~/icc-certsx", "typed on meanwhile");
+    assert_eq!(model.answers.certificates.form.text(0), "~/icc-certsx", "typed on meanwhile");
     key(&mut model, KeyCode::Backspace);
     let so_far = tab(&mut model);
     update(&mut model, Msg::Done(JobResult::PathCompleted { prefix: so_far, completion: how }));
-    assert_eq!(model.certificates.form.text(0), "~/icc-certs-");
+    assert_eq!(model.answers.certificates.form.text(0), "~/icc-certs-");
     assert!(ui_text(&model).contains("2025, 2026."), "{}", ui_text(&model));
     assert!(model.typing(), "Tab does not leave it");
     key(&mut model, KeyCode::Esc);
-    assert_eq!(model.certificates.form.text(0), "~/icc-certs");
-    assert!(matches!(model.certificates.folder, Folder::Read(..)), "nothing is read again");
+    assert_eq!(model.answers.certificates.form.text(0), "~/icc-certs");
+    assert!(matches!(model.answers.certificates.folder, Folder::Read(..)), "nothing is read again");
 
     // In a name field, Tab moves to the next field.
     key(&mut model, KeyCode::Tab);
@@ -245,7 +245,7 @@ fn what_is_wrong_keeps_one_here() {
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Etcd);
     key(&mut model, KeyCode::Esc);
-    assert!(matches!(model.certificates.folder, Folder::Read(..)), "Back loses nothing");
+    assert!(matches!(model.answers.certificates.folder, Folder::Read(..)), "Back loses nothing");
 }
 
 /// CSRs are written only for members without a usable certificate, and give the reason.
@@ -277,13 +277,9 @@ fn what_cannot_be_read_is_told() {
     let mut model = page();
     let old = name(&mut model, "/old");
     let new = name(&mut model, "/new");
-    deliver_result(&mut model, old, Err("The folder /old cannot be read: gone.".to_owned()));
-    assert!(matches!(model.certificates.folder, Folder::Reading(_)));
-    deliver_result(
-        &mut model,
-        new,
-        Err("The folder /new cannot be read: permission denied.".to_owned()),
-    );
+    deliver_result(&mut model, old, Err("The folder /old cannot be read: gone."));
+    assert!(matches!(model.answers.certificates.folder, Folder::Reading(_)));
+    deliver_result(&mut model, new, Err("The folder /new cannot be read: permission denied."));
     assert!(ui_text(&model).contains("/new cannot be read"), "{}", ui_text(&model));
     assert!(source(&model).is_err());
     while !ui_text(&model).contains("Enter create them") {

@@ -10,7 +10,7 @@ use quorate::{
         survey::{firewall::Firewall, firewall_survey::FirewallSurvey},
     },
     ui::screen::{
-        Effect, Job, JobResult, MenuItem, Model, Msg, PageId,
+        Effect, Job, JobError, JobResult, MenuItem, Model, Msg, PageId,
         answers::{
             clients,
             draft::Draft,
@@ -42,14 +42,14 @@ fn assert_shows(model: &Model, text: &str) {
 /// The etcd page of a cluster for Patroni. One node has ufw, and one has firewalld.
 pub(super) fn machines() -> Model {
     let mut model = etcd();
-    model.etcd.form.set(PURPOSE_FIELD, "patroni");
-    for (login, tool) in model.nodes.logins.values_mut().zip(["ufw", "firewalld"]) {
+    model.answers.etcd.form.set(PURPOSE_FIELD, "patroni");
+    for (login, tool) in model.answers.nodes.logins.values_mut().zip(["ufw", "firewalld"]) {
         if let LoginResult::LoggedIn { facts: Some(facts), caller, .. } = login {
             facts.firewall = Firewall::parse(&format!("firewall tool {tool}"));
             *caller = "198.18.30.1".parse().ok();
         }
     }
-    model.etcd.form.focus = model.etcd.form.fields.len();
+    model.answers.etcd.form.focus = model.answers.etcd.form.fields.len();
     model
 }
 
@@ -111,7 +111,7 @@ fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
     assert_shows(&model, "or 10.0.6.0/24 for its subnet.");
 
     let mut model = machines();
-    model.etcd.form.set(FOLDER_FIELD, "");
+    model.answers.etcd.form.set(FOLDER_FIELD, "");
     enter(&mut model);
     assert_eq!(model.page, PageId::Etcd);
 
@@ -119,14 +119,14 @@ fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
     let exists = SaveError::Exists { file: "cluster.toml".to_owned() };
     update(&mut model, Msg::Done(JobResult::Saved(Err(exists))));
     enter(&mut model);
-    assert_eq!((model.page, model.etcd.form.focus), (PageId::Etcd, FOLDER_FIELD));
+    assert_eq!((model.page, model.answers.etcd.form.focus), (PageId::Etcd, FOLDER_FIELD));
 }
 
 #[test]
 fn a_jump_host_is_not_offered_as_this_computer() {
     let mut model = answered();
     for name in ["icc-etcd-1", "icc-etcd-2"] {
-        let route = model.nodes.routes.entry(name.parse().expect("a name")).or_default();
+        let route = model.answers.nodes.routes.entry(name.parse().expect("a name")).or_default();
         route.via.push("gate".to_owned());
     }
     assert_shows(&model, "its address is not known");
@@ -143,7 +143,7 @@ fn the_draft_keeps_the_answer() {
     assert_shows(&model, "4 of 5 pages answered");
     enter(&mut model);
     assert_eq!(model.page, PageId::Etcd);
-    model.nodes.logins = first.nodes.logins.clone();
+    model.answers.nodes.logins = first.answers.nodes.logins.clone();
     assert_eq!(clients::policy(&model), clients::policy(&first));
 }
 
@@ -152,7 +152,7 @@ fn spec(text: &str) -> Spec {
 }
 
 fn read_firewalls(model: &mut Model, answer: Result<&str, &str>) {
-    let answer = answer.map(FirewallSurvey::parse).map_err(str::to_owned);
+    let answer = answer.map(FirewallSurvey::parse).map_err(JobError::new);
     update(model, Msg::Done(JobResult::FirewallsRead(vec![answer])));
 }
 

@@ -15,7 +15,7 @@ use quorate::{
         },
         spec::Application,
     },
-    ui::screen::{Effect, Job, JobResult, Model, Msg, PageId, update},
+    ui::screen::{Effect, Job, JobError, JobResult, Model, Msg, PageId, update},
 };
 
 use super::{AGREES, key, model_at, snapshot, ui_text, words};
@@ -166,7 +166,7 @@ fn a_refusal_is_shown_in_full_and_connects_nothing() {
     submit(&mut model);
     let error =
         "nothing was written: 1 of 5 members did not serve Patroni\n  icc-etcd-2: timed out";
-    update(&mut model, Msg::Done(JobResult::Connected(Err(error.to_owned()))));
+    update(&mut model, Msg::Done(JobResult::Connected(Err(JobError::new(error)))));
     for part in
         ["Nothing was written: 1 of 5 members", "icc-etcd-2: timed out", "quorate connect patroni"]
     {

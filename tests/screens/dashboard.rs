@@ -1,10 +1,7 @@
 //! The Cluster page as a dashboard: true in every state, at every size.
 
-#[path = "dashboard/details.rs"]
 mod details;
-#[path = "dashboard/menu.rs"]
 mod menu;
-#[path = "dashboard/scene.rs"]
 mod scene;
 
 use crossterm::event::KeyCode;

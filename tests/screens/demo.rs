@@ -17,10 +17,8 @@ use quorate::{
 };
 use ratatui::buffer::{Buffer, Cell};
 
-use super::{
-    demo_frames::{assert_presentable, narration},
-    draw,
-};
+use super::draw;
+use crate::shared::demo_frames::{assert_presentable, narration};
 
 fn demo() -> RunLogReader {
     RunLogReader::from_bytes(include_bytes!("../../assets/demo/run.ndjson")).expect("a run log")

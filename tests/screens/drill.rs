@@ -7,8 +7,8 @@ use quorate::{
     event::{Ended, RunEvent, Step, drill::Drilled},
     logic::record::Record,
     ui::screen::{
-        Dialog, DrillStep, Effect, Exit, Job, JobResult, Model, Msg, PageId, ReplaySource,
-        RunCommand, RunMode,
+        Dialog, DrillStep, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
+        ReplaySource, RunCommand, RunMode,
         pages::{
             cluster,
             drill::{DrillAction, choices},
@@ -21,7 +21,7 @@ use quorate::{
 
 use super::{NO_PACKAGES, draw, key, model_at, snapshot};
 
-pub(crate) const DRILL: &str = include_str!("drill.ndjson");
+pub(crate) const DRILL: &str = include_str!("../fixtures/screens/drill.ndjson");
 
 /// The result page when it first appears.
 fn result() -> Model {
@@ -207,7 +207,7 @@ fn the_run_once_more_and_back() {
     let effects = update(&mut model, Msg::Terminate);
     assert!(matches!(effects.as_slice(), [Effect::Send(_), Effect::Exit(Exit::Terminated)]));
     assert!(model.succeeded(), "how the run ended, not the one that was shown");
-    update(&mut model, Msg::ReplayLoaded(Err("Cannot show it: no log.".to_owned())));
+    update(&mut model, Msg::ReplayLoaded(Err(JobError::new("no log"))));
     assert_eq!(model.notice.as_deref(), Some("Cannot show it: no log."));
 }
 

@@ -6,10 +6,14 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::edits::{ClusterFile, EditJob, EditReport},
     event::{Finding, Severity},
-    logic::{findings::found, spec::Spec, steps::Operation},
+    logic::{
+        findings::{Key, found, values},
+        spec::Spec,
+        steps::Operation,
+    },
     ui::screen::{
-        Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
-        edits::EditKind, update,
+        Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
+        RunCommand, edits::EditKind, update,
     },
 };
 
@@ -39,7 +43,7 @@ pub(super) fn type_text(model: &mut Model, text: &str) {
 pub(super) fn read_file(model: &mut Model, text: &str) {
     let spec = Spec::parse(text, Path::new("/lab"), None).expect("a cluster file");
     let file = ClusterFile { text: text.to_owned(), spec };
-    update(model, Msg::Done(JobResult::Edit(EditReport::Read(Box::new(file)))));
+    update(model, Msg::Done(JobResult::Edit(Ok(EditReport::Read(Box::new(file))))));
 }
 
 fn menu() -> Model {
@@ -64,7 +68,10 @@ fn answered(kind: EditKind, answers: &str) -> Model {
 fn an_older_copy_of_the_cluster_file_is_not_edited() {
     for position in 0..EditKind::ALL.len() {
         let mut model = menu();
-        super::operations::emit(&mut model, found("older-file", None, &[("name", &"icc-etcd")]));
+        super::operations::emit(
+            &mut model,
+            found(Key::OLDER_FILE, None, values!(name = "icc-etcd")),
+        );
         (0..position).for_each(|_| key(&mut model, KeyCode::Down));
         assert!(enter(&mut model).is_empty() && enter(&mut model).is_empty(), "no job");
         assert!(ui_text(&model).contains("This cluster file is older"), "{}", ui_text(&model));
@@ -115,7 +122,7 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         assert_eq!((before.as_str(), after.contains(&line[2..])), (SAMPLE, line.starts_with('+')));
         assert_eq!(new_member.is_some(), kind == EditKind::AddMember);
         assert!(enter(&mut model).is_empty(), "one job at a time");
-        let effects = update(&mut model, Msg::Done(JobResult::Edit(EditReport::Done)));
+        let effects = update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
         assert_eq!(
             model.request.consents.remove,
@@ -152,10 +159,8 @@ fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
 fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
     let mut model = adding();
     enter(&mut model);
-    let effects = update(
-        &mut model,
-        Msg::Done(JobResult::Edit(EditReport::Failed("It was changed.".to_owned()))),
-    );
+    let effects =
+        update(&mut model, Msg::Done(JobResult::Edit(Err(JobError::new("it was changed")))));
     assert!(matches!(effects[..], [Effect::Job(Job::Edit(EditJob::Read))]));
     read_file(&mut model, &format!("# newer\n{SAMPLE}"));
     assert!(ui_text(&model).contains("✗ It was changed."));
@@ -187,14 +192,14 @@ fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
     assert!(
         matches!(&effects[..], [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] if after == text)
     );
-    update(&mut model, Msg::Done(JobResult::Edit(EditReport::Done)));
+    update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
     assert_eq!(model.request.consents.remove, ["icc-etcd-5"]);
 }
 
 #[test]
 fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
     let mut model = Model::default();
-    for line in include_str!("rolled-back.ndjson").lines() {
+    for line in include_str!("../fixtures/screens/rolled-back.ndjson").lines() {
         if model.page != PageId::Review {
             update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
         }
@@ -233,12 +238,12 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
 #[test]
 fn a_new_ca_and_the_move_to_tls_need_the_name_of_the_cluster() {
     let plans = [
-        ("clients-need-new-ca", "Clients will be locked out"),
-        ("tls-outage", "Move the cluster to TLS?"),
+        (Key::CLIENTS_NEED_NEW_CA, "Clients will be locked out"),
+        (Key::TLS_OUTAGE, "Move the cluster to TLS?"),
     ];
     for (cost, warning) in plans {
         let mut model = model_at(NO_PACKAGES, 500);
-        model.run.state.findings.push(found(cost, None, &[("name", &"icc-etcd")]).finding());
+        model.run.state.findings.push(found(cost, None, values!(name = "icc-etcd")).finding());
         key(&mut model, KeyCode::Right);
         assert!(enter(&mut model).is_empty() && model.page == PageId::Review, "Guided asks, too");
         key(&mut model, KeyCode::Esc);
@@ -291,7 +296,7 @@ fn a_change_that_failed_leads_back_to_the_cluster_but_a_setup_does_not() {
     for (back, goes_back) in
         [(OpenedFrom::Cluster { in_wizard: false }, true), (OpenedFrom::Pages, false)]
     {
-        let mut model = model_at(include_str!("rolled-back.ndjson"), u64::MAX);
+        let mut model = model_at(include_str!("../fixtures/screens/rolled-back.ndjson"), u64::MAX);
         model.capabilities.back = Some(back);
         let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
         assert_eq!(matches!(effects[..], [Effect::Exit(Exit::Back)]), goes_back);
@@ -321,16 +326,16 @@ fn two_members_are_added_with_one_plan_or_not_at_all() {
     let report = |model: &mut Model, report| update(model, Msg::Done(JobResult::Edit(report)));
     for has_failed in [false, true] {
         let mut model = answered(EditKind::AddMember, "\n141.22.30.37, 141.22.30.38");
-        let (first, second) = (enter(&mut model), report(&mut model, EditReport::Done));
+        let (first, second) = (enter(&mut model), report(&mut model, Ok(EditReport::Done)));
         let (first, second) = (written(&first), written(&second));
         assert_eq!((first.0, first.2), (SAMPLE, Some("icc-etcd-6")));
         assert_eq!((second.0, second.2), (first.1, Some("icc-etcd-7")));
         assert!(second.1.contains("141.22.30.38"));
         if has_failed {
-            let undo = report(&mut model, EditReport::Failed("No certificate.".to_owned()));
+            let undo = report(&mut model, Err(JobError::new("no certificate")));
             assert_eq!(written(&undo), (first.1, SAMPLE, None));
         }
-        let effects = report(&mut model, EditReport::Done);
+        let effects = report(&mut model, Ok(EditReport::Done));
         assert_eq!(matches!(effects[..], [Effect::Exit(Exit::Requested)]), !has_failed);
     }
 }
@@ -357,11 +362,15 @@ fn an_upgrade_does_not_propose_the_folder_of_the_old_release() {
 #[test]
 fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
     let (mut model, node) = (Model::default(), "icc-etcd-3".parse().expect("a name"));
-    for line in include_str!("repair.ndjson").lines() {
+    for line in include_str!("../fixtures/screens/repair.ndjson").lines() {
         let record: quorate::logic::record::Record = serde_json::from_str(line).expect("an event");
         let is_ready = record.event == quorate::event::RunEvent::Ready;
         if is_ready {
-            model.run.state.findings.push(found("not-a-member", Some(&node), &[]).look().finding());
+            model
+                .run
+                .state
+                .findings
+                .push(found(Key::NOT_A_MEMBER, Some(&node), values!()).look().finding());
         }
         update(&mut model, Msg::Run(Box::new(record)));
         if is_ready {

@@ -1,6 +1,5 @@
 //! Exercises: their page, the help, the shell's checklist, the repair, and what the log keeps of them.
 
-#[path = "course.rs"]
 mod course;
 
 use std::{collections::BTreeSet, time::Duration};
@@ -42,6 +41,7 @@ use quorate::{
 };
 
 use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, ui_text, words};
+use crate::shared::snapshots::assert_snapshot;
 
 /// More than the list has.
 const MAX_ROWS: usize = 30;
@@ -529,7 +529,7 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
     lab.choose(ClusterAction::Help);
     lab.assert_shows(&["Answer: etcd was stopped", cause, "▸ Repair", "Start etcd on both"], &[]);
     lab.assert_export_matches();
-    insta::assert_snapshot!("exercise-answer", lab.text());
+    assert_snapshot!("exercise-answer", lab.text());
 }
 
 #[test]
@@ -579,7 +579,7 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     lab.poll(&[4]);
     lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("systemctl restart"), "{}", lab.typed);
-    insta::assert_snapshot!("exercise-shell", lab.text());
+    assert_snapshot!("exercise-shell", lab.text());
     lab.poll(&[]);
     lab.assert_shows(&["HEALTHY", "All done.", "Repaired by hand after 0:09"], &["✗"]);
     lab.press(&[F(2), Enter]);
@@ -724,7 +724,7 @@ fn a_checks_finding_is_shown_while_it_is_true_and_logged_once() {
     lab.finding = Some("You stored mine/a, but the key has to begin with /mine/.");
     lab.pass(0);
     lab.pass(0);
-    insta::assert_snapshot!("exercise-finding", lab.text());
+    assert_snapshot!("exercise-finding", lab.text());
     lab.finding = None;
     lab.pass(1);
     lab.assert_shows(&["▸ Watch it"], &["You stored"]);

@@ -6,8 +6,8 @@ use quorate::{
     event::{Remedy, RunEvent, Step},
     logic::{record::Record, steps::Operation},
     ui::screen::{
-        Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, StepStatus,
-        pages::cluster::failure::FailureAction, problems, update,
+        Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand,
+        StepStatus, pages::cluster::failure::FailureAction, problems, update,
     },
 };
 
@@ -200,7 +200,7 @@ fn a_bundle_is_written_and_said_where() {
         Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
     );
     assert!(text(&model).contains("/home/ops/quorate-help-icc-etcd"), "{}", text(&model));
-    let how = Err("/home/ops: no space left".to_owned());
+    let how = Err(JobError::new("/home/ops: no space left"));
     update(
         &mut model,
         Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
@@ -265,7 +265,8 @@ fn what_preflight_refuses_is_wrong_in_preflight() {
 
 #[test]
 fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
-    let mut model = super::model_at(include_str!("lost-disks.ndjson"), u64::MAX);
+    let mut model =
+        super::model_at(include_str!("../fixtures/screens/lost-disks.ndjson"), u64::MAX);
     model.capabilities.rerun = true;
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));

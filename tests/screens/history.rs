@@ -23,7 +23,7 @@ use super::{
     save_pictures,
 };
 
-const DEMO: &str = include_str!("earlier-demo.ndjson");
+const DEMO: &str = include_str!("../fixtures/screens/earlier-demo.ndjson");
 
 #[test]
 fn the_history_of_a_drill_has_the_stop_the_election_and_the_return() {

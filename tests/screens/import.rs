@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::importing::{FoundCluster, SavedCluster},
     ui::screen::{
-        Effect, Exit, Job, JobResult, MenuItem, Model, Msg, PageId,
+        Effect, Exit, Job, JobError, JobResult, MenuItem, Model, Msg, PageId,
         importing::{ImportJob, ImportReport},
         update,
     },
@@ -69,7 +69,9 @@ fn a_failure_keeps_the_answers() {
     job(&mut model);
     update(
         &mut model,
-        Msg::Done(JobResult::Import(ImportReport::Failed("No etcd is running on n1.".to_owned()))),
+        Msg::Done(JobResult::Import(ImportReport::Failed(JobError::new(
+            "no etcd is running on n1",
+        )))),
     );
     assert!(ui_text(&model).contains("✗ No etcd is running on n1."));
     assert_eq!(

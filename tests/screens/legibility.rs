@@ -214,7 +214,7 @@ fn no_color_and_ascii_lose_no_information() {
             let lost: Vec<_> = words(&full).difference(&words(&ascii)).cloned().collect();
             assert!(ascii.is_ascii() && lost.is_empty(), "{name} lost {lost:?}\n{full}{ascii}");
             // A symbol without a replacement becomes a question mark.
-            let is_unmapped = |(own, shown): (char, char)| shown == '?' && own > '\u{7f}';
+            let is_unmapped = |(original, shown): (char, char)| shown == '?' && original > '\u{7f}';
             let has_picture = full.contains("╭ Cluster ");
             assert!(
                 has_picture || !full.chars().zip(ascii.chars()).any(is_unmapped),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     logic::{
-        findings::found,
+        findings::{Key, found, values},
         record::Record,
         status::{DownCause, MemberStatus, Reach, Readings, Status},
         training::course::Course,
@@ -231,8 +231,8 @@ fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
     (model.capabilities.refresh, model.capabilities.rerun) = (true, true);
     assert!(!model.succeeded());
     let node = model.run.nodes[3].plan.name.clone();
-    let down = found("no-answer/failed", Some(&node), &[("reason", &"refused")]);
-    model.run.apply(&Record::new(0, down.with_remedy_of("no-answer/repairable")));
+    let down = found(Key::NO_ANSWER_FAILED, Some(&node), values!(reason = "refused", ago = ""));
+    model.run.apply(&Record::new(0, down.with_remedy_of(Key::NO_ANSWER_REPAIRABLE)));
     report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("icc-etcd-4 is down. Writes still work"), "{screen}");

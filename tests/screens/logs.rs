@@ -13,6 +13,7 @@ use quorate::{
 };
 
 use super::draw;
+use crate::shared::snapshots::assert_snapshot;
 
 /// Renders a log's notes, its last page and its member table.
 fn render_end(path: &Path) -> String {
@@ -37,7 +38,7 @@ fn logs_of_every_version_stay_playable_to_their_end() {
     let mut names = Vec::new();
     for path in files {
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
-        insta::assert_snapshot!(format!("log-{name}"), render_end(&path));
+        assert_snapshot!(format!("log-{name}"), render_end(&path));
         names.push(name);
     }
     for kind in ["healthy", "failure", "by-hand", "drill", "cut-off", "details", "later-version"] {

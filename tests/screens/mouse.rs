@@ -96,7 +96,7 @@ fn a_click_keeps_what_was_typed_chooses_a_value_and_presses_the_button() {
     "10.0.5.7".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     click(&mut model, "Yes");
     find(&mut model, "10.0.5.7");
-    assert!(model.clients.admits_this_computer && !model.typing());
+    assert!(model.answers.clients.admits_this_computer && !model.typing());
     assert!(matches!(click(&mut model, "Continue")[..], [Effect::Job(_)]));
 }
 

@@ -6,7 +6,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{Ended, Observation, RunEvent},
     logic::{
-        findings::{Fix, found},
+        findings::{FindingId, Fix, Key, found, values},
         record::{Detail, Entry, Record},
         steps::{Consents, Operation, OperationKind, Request},
     },
@@ -90,9 +90,9 @@ fn a_finished_restore_names_its_revision_and_warns_no_longer() {
     for line in RESTORE.lines() {
         let record: Record = serde_json::from_str(line).expect("a record");
         match &record.event {
-            RunEvent::Found { finding } if finding.id == "restore-loses-writes" => {
+            RunEvent::Found { finding } if finding.id == FindingId::RestoreLosesWrites => {
                 model.run.operation = Some(OperationKind::Restore);
-                emit(&mut model, found(&finding.id, None, &[("revision", &5817)]));
+                emit(&mut model, found(Key::RESTORE_LOSES_WRITES, None, values!(revision = 5817)));
             }
             _ => drop(update(&mut model, Msg::Run(Box::new(record)))),
         }
@@ -126,8 +126,8 @@ fn going_on_without_a_machine_is_offered_but_never_first() {
     let mut model = model_at(FOREIGN_DATA, 0);
     model.capabilities.rerun = true;
     let gone = vec!["icc-etcd-3".to_owned()];
-    let values = ["missing", "count", "all", "quorum", "name"].map(|name| (name, &1 as _));
-    let refusal = found("members-unread", None, &values);
+    let values = values!(missing = 1, count = 1, all = 1, quorum = 1, name = 1);
+    let refusal = found(Key::MEMBERS_UNREAD, None, values);
     emit(&mut model, refusal.with_fix(Fix::RecoverWithout { gone: gone.clone() }));
     emit(&mut model, RunEvent::Judged { ended: Ended::Refused });
     assert!(ui_text(&model).contains("  Continue without icc-etcd-3"), "{}", ui_text(&model));

@@ -10,13 +10,15 @@ use quorate::{
             report,
         },
         screen::{
-            Context, Effect, Job, JobResult, Model, Msg, PageId, RunCommand, RunMode, update,
+            Context, Effect, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, RunMode,
+            update,
         },
     },
 };
 use ratatui::buffer::Cell;
 
 use super::{HEALTHY, draw, drill::DRILL, snapshot, ui_text};
+use crate::shared::snapshots::assert_snapshot;
 
 /// A screen with the engine's part: what the screen records goes into the log, and comes back.
 struct Lab {
@@ -99,7 +101,7 @@ impl Lab {
 
     fn answer_script(&mut self, output: Result<&str, &str>) {
         assert!(self.scripts.pop().is_some(), "no script has run");
-        self.send(Msg::Done(JobResult::Observed(output.map(Into::into).map_err(Into::into))));
+        self.send(Msg::Done(JobResult::Observed(output.map(Into::into).map_err(JobError::new))));
     }
 
     #[track_caller]
@@ -204,7 +206,7 @@ fn the_drills_client_answers_each_stop() {
 #[test]
 fn the_page_does_not_answer_an_open_question() {
     let mut setup = Lab::guided(RunMode::Practice);
-    insta::assert_snapshot!("predict-open", ui_text(&setup.model));
+    assert_snapshot!("predict-open", ui_text(&setup.model));
     let mut drill = drill_until("The leader stops.");
     for (lab, answer) in
         [(&mut setup, "only root reads the key"), (&mut drill, "you stop one: safe")]

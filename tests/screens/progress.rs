@@ -15,7 +15,7 @@ use quorate::{
 use super::{HEALTHY, model_at, replay::replayed, snapshot, ui_text, words};
 
 /// icc-etcd-3 has lost its data, and a setting has changed: remove, add, promote, two restarts.
-pub(super) const REPAIR: &str = include_str!("repair.ndjson");
+pub(super) const REPAIR: &str = include_str!("../fixtures/screens/repair.ndjson");
 /// Written before the engine reported its progress.
 const OLD_REPAIR: &str = include_str!("../fixtures/0.2-dev/repair.ndjson");
 
@@ -151,7 +151,7 @@ fn the_install_lesson_follows_the_method() {
 
 #[test]
 fn an_operator_reads_nothing_about_the_lab() {
-    let own = HEALTHY.replace("\"practice\":true", "\"practice\":false");
+    let production = HEALTHY.replace("\"practice\":true", "\"practice\":false");
     assert!(lesson(HEALTHY).contains("The lab"));
-    assert!(!lesson(&own).contains(" lab"), "{}", lesson(&own));
+    assert!(!lesson(&production).contains(" lab"), "{}", lesson(&production));
 }

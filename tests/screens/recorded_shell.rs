@@ -94,8 +94,7 @@ fn a_bookmark_can_be_set_on_every_page_of_a_run_but_not_while_typing_in_its_shel
         key(&mut model, KeyCode::Char('m'));
         key(&mut model, KeyCode::Char('m'));
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-        let is_mark =
-            |own: &Effect| matches!(own, Effect::Send(RunCommand::Bookmark(name)) if name == "m");
+        let is_mark = |effect: &Effect| matches!(effect, Effect::Send(RunCommand::Bookmark(name)) if name == "m");
         assert!(effects.iter().any(is_mark), "{page:?}");
     }
     model.pages.by_hand.in_shell = true;

@@ -7,19 +7,20 @@ use quorate::{
     cluster::{Cluster, Release, file},
     event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
-        findings::found,
+        findings::{Key, found, values},
         record::Record,
         render::plan_text::{Basis, PlanText},
         steps::{NodeFiles, Operation},
         survey::Facts,
     },
     ui::screen::{
-        Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, update,
+        Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, update,
         widgets::exit_summary,
     },
 };
 
 use super::{HEALTHY, NO_PACKAGES, draw, key, snapshot, ui_text};
+use crate::shared::snapshots::assert_snapshot;
 
 /// The cluster of the recorded runs.
 fn cluster() -> Cluster {
@@ -119,10 +120,10 @@ fn saved_for_the_ticket() {
         panic!("it is saved");
     };
     assert!(text.contains(&format!("quorate up icc-etcd --plan {number}")), "{text}");
-    insta::assert_snapshot!("ticket", text.replace(number, "7f3a-19c2"));
+    assert_snapshot!("ticket", text.replace(number, "7f3a-19c2"));
     let keep = Artifact::Plan { number: number.clone(), text: text.clone() };
     // If saving fails, the page stays open and shows the error.
-    let how = Err("there is another".to_owned());
+    let how = Err(JobError::new("there is another"));
     assert!(
         update(
             &mut model,
@@ -210,11 +211,8 @@ fn what_changes_in_an_existing_cluster_comes_first() {
 fn cleaning_a_full_disk_is_in_the_review() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let node = "icc-etcd-3".parse().expect("a name");
-    let finding = quorate::logic::findings::found(
-        "apt-cache-full",
-        Some(&node),
-        &[("space", &"no space"), ("cache_mb", &900)],
-    );
+    let finding =
+        found(Key::APT_CACHE_FULL, Some(&node), values!(space = "no space", cache_mb = 900));
     let ms = model.run.ms;
     let event = RunEvent::Found { finding: finding.finding() };
     update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
@@ -227,7 +225,7 @@ fn cleaning_a_full_disk_is_in_the_review() {
 fn the_review_of_a_setup_has_a_row_for_the_firewalls() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let tools = "firewalld (zone public) on db2, and in ufw on db1";
-    let (ms, finding) = (model.run.ms, found("firewall-rules", None, &[("tool", &tools)]));
+    let (ms, finding) = (model.run.ms, found(Key::FIREWALL_RULES, None, values!(tool = tools)));
     update(&mut model, Msg::Run(Box::new(Record::new(ms, finding))));
     let screen = draw(&model, 80, 24).backend().to_string();
     let row = "Firewall      opens etcd's ports in firewalld (zone public) on db2";
@@ -248,10 +246,9 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
 fn the_costs_of_a_change_are_in_the_review_in_full() {
     let mut model = review(HEALTHY, numbered(|_| ()));
     let changes = vec!["Restart icc-etcd-1".to_owned(); 9];
-    let cost =
-        |id| RunEvent::Found { finding: quorate::logic::findings::found(id, None, &[]).finding() };
+    let cost = |key| RunEvent::Found { finding: found(key, None, values!()).finding() };
     let listed = RunEvent::Seen { what: Observation::Changes { changes } };
-    for event in [listed, cost("writes-pause"), cost("clients-need-new-ca")] {
+    for event in [listed, cost(Key::WRITES_PAUSE), cost(Key::CLIENTS_NEED_NEW_CA)] {
         let ms = model.run.ms;
         update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     }
@@ -269,12 +266,12 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
     while model.page != PageId::Review {
         let mut record: Record =
             serde_json::from_str(lines.next().expect("a review")).expect("an event");
-        if let RunEvent::StepEnded { node: own, outcome, .. } = &mut record.event
-            && *own == node
+        if let RunEvent::StepEnded { node: ended_on, outcome, .. } = &mut record.event
+            && *ended_on == node
         {
             *outcome = StepOutcome::Failed;
             let reason = "the host key has changed";
-            let finding = found("host-key-changed", Some(&node), &[("reason", &reason)]);
+            let finding = found(Key::HOST_KEY_CHANGED, Some(&node), values!(reason = reason));
             update(&mut model, Msg::Run(Box::new(Record::new(record.ms, finding))));
         }
         update(&mut model, Msg::Run(Box::new(record)));

@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::{
         known_clusters::ClusterSummary,
-        new_cluster::{self, Answers, SaveError},
+        new_cluster::{self, NewCluster, SaveError},
     },
     base::platform,
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
@@ -14,8 +14,8 @@ use quorate::{
         ssh::connect::{AuthMethod, RootAccess},
     },
     ui::screen::{
-        Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, MenuItem, Model, Msg,
-        OpenedFrom, PageId,
+        Context, Effect, Exit, Job, JobError, JobProgress, JobResult, LoginRequest, MenuItem,
+        Model, Msg, OpenedFrom, PageId,
         answers::{
             draft::Draft,
             etcd::{BACKUPS_FIELD, PURPOSE_FIELD, VERSION_FIELD, purpose, version::PACKAGE},
@@ -26,6 +26,7 @@ use quorate::{
 };
 
 use super::{FOREIGN_DATA, NO_PACKAGES, draw, key, model_at, snapshot, ui_text};
+use crate::shared::snapshots::assert_snapshot;
 
 /// The lab's own line, with its missing colon.
 const PASTED: &str = "ETCD_INITIAL_CLUSTER=\"icc-etcd-1=https://198.18.30.32:2380,\
@@ -35,7 +36,7 @@ icc-etcd-4=https://198.18.30.352380,icc-etcd-5=https://198.18.30.36:2380\"";
 /// The Welcome page, with the checks of this computer finished.
 pub(super) fn welcome() -> Model {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    model.etcd.propose_token(Some(2026));
+    model.answers.etcd.propose_token(Some(2026));
     // The user has moved the selection, and returned to the first choice.
     model.pages.welcome.has_user_selection = true;
     let checks = [
@@ -151,9 +152,9 @@ pub(super) fn etcd() -> Model {
 #[test]
 fn a_machine_without_apt_makes_the_wizard_choose_a_release() {
     let mut model = etcd();
-    let release = |model: &Model| model.etcd.etcd().expect("valid answers").version;
+    let release = |model: &Model| model.answers.etcd.etcd().expect("valid answers").version;
     let recommended = release(&model).expect("a release");
-    model.cx.etcd.form.set(VERSION_FIELD, PACKAGE);
+    model.cx.answers.etcd.form.set(VERSION_FIELD, PACKAGE);
     assert_eq!(release(&model), None);
 
     let mut rocky = facts(0);
@@ -170,28 +171,28 @@ fn a_machine_without_apt_makes_the_wizard_choose_a_release() {
 fn a_read_only_usr_makes_the_wizard_choose_a_release() {
     use quorate::logic::survey::restrictions::PackageRestriction;
     let mut model = etcd();
-    model.cx.etcd.form.set(VERSION_FIELD, PACKAGE);
+    model.cx.answers.etcd.form.set(VERSION_FIELD, PACKAGE);
     let mut immutable = facts(0);
     immutable.obstacles.restrictions.packages = Some(PackageRestriction::ReadOnlyUsr);
     let (address, login) =
         ("198.18.30.33".parse().expect("one"), logged_in(RootAccess::Sudo, 9, Some(immutable)));
     update(&mut model, Msg::Done(JobResult::LoginFinished { address, login }));
-    assert_ne!(model.etcd.form.text(VERSION_FIELD), PACKAGE);
+    assert_ne!(model.answers.etcd.form.text(VERSION_FIELD), PACKAGE);
 }
 
 #[test]
 fn without_apt_no_key_chooses_the_package() {
     let mut model = etcd();
-    for login in model.cx.nodes.logins.values_mut() {
+    for login in model.cx.answers.nodes.logins.values_mut() {
         if let LoginResult::LoggedIn { facts: Some(facts), .. } = login {
             facts.obstacles.lacks_apt = true;
         }
     }
     for row in [PURPOSE_FIELD, VERSION_FIELD] {
-        model.cx.etcd.form.focus = row;
+        model.cx.answers.etcd.form.focus = row;
         for _ in 0..5 {
             key(&mut model, KeyCode::Right);
-            assert_ne!(model.etcd.form.text(VERSION_FIELD), PACKAGE);
+            assert_ne!(model.answers.etcd.form.text(VERSION_FIELD), PACKAGE);
         }
     }
     assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
@@ -274,9 +275,9 @@ pub(super) fn building() -> [Model; 2] {
     let mut failed = Model::from(Context { page: PageId::Building, ..Context::default() });
     update(
         &mut failed,
-        Msg::Done(JobResult::BuildFinished(Err(
-            "E: Unable to locate package\nis the network up?".into()
-        ))),
+        Msg::Done(JobResult::BuildFinished(Err(JobError::new(
+            "E: Unable to locate package\nis the network up?",
+        )))),
     );
     [model, failed]
 }
@@ -422,17 +423,17 @@ fn the_wizard_ends_in_a_cluster_file() {
     key(&mut model, KeyCode::Home);
     "my-".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     key(&mut model, KeyCode::Enter);
-    assert_eq!(model.etcd.form.text(1), "./my-icc-etcd", "the folder follows the name");
+    assert_eq!(model.answers.etcd.form.text(1), "./my-icc-etcd", "the folder follows the name");
     let fields = |model: &Model| -> Vec<String> {
-        model.etcd.form.fields.iter().map(|field| field.text().to_owned()).collect()
+        model.answers.etcd.form.fields.iter().map(|field| field.text().to_owned()).collect()
     };
     let answered = fields(&model);
     (0..2).for_each(|_| key(&mut model, KeyCode::Down));
     key(&mut model, KeyCode::Enter);
     key(&mut model, KeyCode::Char('q'));
-    assert_eq!(model.etcd.form.text(2), "my-icc-etcd-2026q", "letters are text in a field");
+    assert_eq!(model.answers.etcd.form.text(2), "my-icc-etcd-2026q", "letters are text in a field");
     key(&mut model, KeyCode::Esc);
-    assert_eq!(model.etcd.form.text(2), "my-icc-etcd-2026", "the token follows the name");
+    assert_eq!(model.answers.etcd.form.text(2), "my-icc-etcd-2026", "the token follows the name");
     for page in [PageId::Certificates, PageId::Nodes, PageId::Welcome] {
         key(&mut model, KeyCode::Esc);
         assert_eq!(model.page, page);
@@ -444,7 +445,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     let [Effect::Job(Job::Save { answers: made, move_aside: false })] = effects.as_slice() else {
         panic!("not saved")
     };
-    let Answers { cluster, source, .. } = made.as_ref();
+    let NewCluster { cluster, source, .. } = made.as_ref();
     assert!(cluster.members.iter().any(|m| m.address.to_string() == "198.18.30.35"));
     assert!(
         *source == new_cluster::Source::Generated && cluster.token.as_str() == "my-icc-etcd-2026"
@@ -452,9 +453,13 @@ fn the_wizard_ends_in_a_cluster_file() {
     // The file exists. The dialog defaults to keeping it, and opens again on the next attempt.
     let exists = || SaveError::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
     update(&mut model, Msg::Done(JobResult::Saved(Err(exists()))));
-    insta::assert_snapshot!("etcd-aside", draw(&model, 80, 24).backend());
+    assert_snapshot!("etcd-aside", draw(&model, 80, 24).backend());
     key(&mut model, KeyCode::Enter);
-    assert_eq!((model.dialogs.len(), model.etcd.form.focus), (0, 1), "at the folder's field");
+    assert_eq!(
+        (model.dialogs.len(), model.answers.etcd.form.focus),
+        (0, 1),
+        "at the folder's field"
+    );
     update(&mut model, Msg::Done(JobResult::Saved(Err(exists()))));
     key(&mut model, KeyCode::Down);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
@@ -478,8 +483,8 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
         let [Effect::Job(Job::Save { answers: made, .. })] = effects.as_slice() else {
             panic!("{}", ui_text(model))
         };
-        assert_eq!(made.used_for, purpose::current(&model.etcd));
-        model.etcd.form.focus = PURPOSE_FIELD;
+        assert_eq!(made.used_for, purpose::current(&model.answers.etcd));
+        model.answers.etcd.form.focus = PURPOSE_FIELD;
         let mut etcd = made.etcd.clone();
         assert_eq!(etcd.backup.take(), Some(BackupPolicy::default()), "backups are proposed");
         assert_eq!(
@@ -558,7 +563,7 @@ fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     for (release, expected) in [(Release::Bullseye, false), (Release::Bookworm, true)] {
         let login = logged_in(RootAccess::Sudo, 9, Some(Box::new(Facts::assumed(release))));
-        model.nodes.logins.insert("198.18.30.36".parse().expect("an address"), login);
+        model.answers.nodes.logins.insert("198.18.30.36".parse().expect("an address"), login);
         assert_eq!(is_closed(&model), expected, "the package of {release}");
     }
 }
@@ -595,15 +600,15 @@ fn answers_outlive_the_wizard() {
 /// Release 0.1 stored answers under their on-screen labels.
 #[test]
 fn answers_kept_by_an_older_release_still_open() {
-    let kept = include_str!("wizard-0.1.json");
+    let kept = include_str!("../fixtures/screens/wizard-0.1.json");
     let mut model = welcome();
     model.pages.welcome.unfinished = serde_json::from_str(kept).expect("a draft");
     model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Etcd);
-    let fields = [0, 1, 2, 3].map(|at| model.etcd.form.text(at).to_owned());
+    let fields = [0, 1, 2, 3].map(|at| model.answers.etcd.form.text(at).to_owned());
     assert_eq!(fields, ["icc-etcdx", "./icc-etcdx", "etcd-cluster-07", "/var/lib/etcd2"]);
-    let rows = [0, 1, 4, 5].map(|at| model.nodes.form.text(at).to_owned());
+    let rows = [0, 1, 4, 5].map(|at| model.answers.nodes.form.text(at).to_owned());
     assert_eq!(rows, ["etcd-a", "127.0.9.1", "etcd-c", "127.0.9.3"]);
     let draft = Draft::from_context(&model).expect("answers");
     assert_eq!(draft.name(), "icc-etcdx");
@@ -651,12 +656,12 @@ fn host_aliases_get_the_addresses_they_stand_for() {
     snapshot("nodes-aliases", {
         let mut copy = welcome();
         copy.page = PageId::Nodes;
-        copy.nodes = model.nodes.clone();
+        copy.answers.nodes = model.answers.nodes.clone();
         copy
     });
-    assert_eq!(model.nodes.form.text(1), "192.0.2.1");
-    assert_eq!(model.nodes.form.text(3), "192.0.2.2");
-    assert_eq!(model.nodes.form.text(5), "");
+    assert_eq!(model.answers.nodes.form.text(1), "192.0.2.1");
+    assert_eq!(model.answers.nodes.form.text(3), "192.0.2.2");
+    assert_eq!(model.answers.nodes.form.text(5), "");
 }
 
 /// Each error in a row is explained, and Continue jumps to it.
@@ -674,7 +679,7 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
         ("n1 192.0.2.1\nn2 192.0.2.1", "repeats n1"),
     ] {
         update(&mut model, Msg::Paste(paste.to_owned()));
-        model.nodes.form.focus = model.nodes.form.fields.len();
+        model.answers.nodes.form.focus = model.answers.nodes.form.fields.len();
         assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
         assert_eq!(model.page, PageId::Nodes, "{paste}");
         assert!(ui_text(&model).contains(says), "{paste}: {}", ui_text(&model));
@@ -690,14 +695,14 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
         (3, "var/lib/etcd", "must start with /"),
         (3, "/", "must start with /"),
     ] {
-        let right = model.etcd.form.text(field).to_owned();
-        if let Some(field) = model.etcd.form.fields.get_mut(field) {
+        let right = model.answers.etcd.form.text(field).to_owned();
+        if let Some(field) = model.answers.etcd.form.fields.get_mut(field) {
             field.input = wrong.into();
         }
-        model.etcd.form.focus = 5;
+        model.answers.etcd.form.focus = 5;
         assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty(), "{wrong}");
         assert!(ui_text(&model).contains(says), "{wrong}: {}", ui_text(&model));
-        if let Some(field) = model.etcd.form.fields.get_mut(field) {
+        if let Some(field) = model.answers.etcd.form.fields.get_mut(field) {
             field.input = right.into();
         }
     }
@@ -737,7 +742,7 @@ fn machines_that_exist_are_started_not_built() {
 
 #[test]
 fn the_backup_schedule_is_checked_and_can_be_left_out() {
-    let mut state = etcd().cx.etcd;
+    let mut state = etcd().cx.answers.etcd;
     state.form.set(BACKUPS_FIELD, "0 3 * * *");
     assert!(state.etcd().is_err_and(|message| message.contains("not a systemd calendar event")));
     state.form.set(BACKUPS_FIELD, "");

@@ -51,7 +51,7 @@ fn assert_logs_in(server: &Server, lines: &str) {
     let (agent, folder) = (server.file("agent"), server.folder.path().display().to_string());
     let config = format!("IdentityAgent {}\nIdentitiesOnly yes\n{lines}\n", agent.display());
     let config = config.replace("FOLDER", &folder);
-    subprocess::with_config("ssh::agent::subprocess_with_an_agent", server, &config);
+    subprocess::with_config("agent::subprocess_with_an_agent", server, &config);
 }
 
 #[test]
@@ -115,10 +115,10 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     let locked = fs::read_to_string(server.file("locked.pub")).unwrap();
     fs::write(server.file("authorized"), locked).unwrap();
     let config = format!("Host *\nIdentityAgent {}\nIdentitiesOnly no\n", socket.display());
-    subprocess::with_config("ssh::agent::subprocess_with_an_agent", &server, &config);
+    subprocess::with_config("agent::subprocess_with_an_agent", &server, &config);
     let only = format!("{config}IdentityFile {}\n", server.file("locked").display());
     subprocess::with_config(
-        "ssh::agent::subprocess_with_an_agent",
+        "agent::subprocess_with_an_agent",
         &server,
         &only.replace("Only no", "Only yes"),
     );
@@ -127,7 +127,7 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     kill_process(pid, Signal::STOP).unwrap();
     let file = format!("{config}IdentityFile {}\n", plain.display());
     let started_at = Instant::now();
-    subprocess::with_config("ssh::agent::subprocess_with_an_agent", &server, &file);
+    subprocess::with_config("agent::subprocess_with_an_agent", &server, &file);
     assert!(started_at.elapsed() < TIMEOUT, "{:?}", started_at.elapsed());
 }
 

@@ -15,7 +15,7 @@ use quorate::runtime::ssh::{
 };
 
 use super::client::{FakePrompter, TIMEOUT};
-use crate::support::hostile::{Flood, Hostile};
+use crate::shared::hostile::{Flood, Hostile};
 
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 

@@ -22,7 +22,7 @@ fn jump_hosts_and_proxy_commands_are_followed() {
          cat <&3 & cat >&3; kill $!'\n",
     ] {
         subprocess::with_config(
-            "ssh::jump::subprocess_to_the_target",
+            "jump::subprocess_to_the_target",
             &server,
             &format!("{way}{common}"),
         );
@@ -58,7 +58,7 @@ fn a_changed_key_on_the_way_is_refused_whatever_holds_for_the_host_behind_it() {
         bastion.display(),
         key.display()
     );
-    subprocess::with_config("ssh::jump::subprocess_a_changed_hop", &server, &config);
+    subprocess::with_config("jump::subprocess_a_changed_hop", &server, &config);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn a_host_key_is_checked_on_every_hop() {
          HostKeyAlias stranger\nHost *\nPort {port}\nIdentityFile {}\n",
         key.display()
     );
-    subprocess::with_config("ssh::jump::subprocess_an_unknown_hop", &server, &config);
+    subprocess::with_config("jump::subprocess_an_unknown_hop", &server, &config);
 }
 
 #[test]

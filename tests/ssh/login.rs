@@ -119,7 +119,7 @@ fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
     }
     let files = keys.map(|key| format!("IdentityFile {}\n", key.display())).concat();
     let config = format!("Host *\nIdentityAgent none\n{files}");
-    subprocess::with_config("ssh::login::subprocess_with_keys_that_are_refused", &server, &config);
+    subprocess::with_config("login::subprocess_with_keys_that_are_refused", &server, &config);
 }
 
 #[test]
@@ -291,7 +291,7 @@ fn a_certificate_file_is_offered_only_with_its_own_key() {
     }
     let server =
         Server::with_config(&format!("TrustedUserCAKeys {}.pub\nMaxAuthTries 1", ca.display()));
-    subprocess::with_config("ssh::login::subprocess_with_a_certificate_file", &server, &config);
+    subprocess::with_config("login::subprocess_with_a_certificate_file", &server, &config);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use super::{
     proxy::{self, Link, ROUND_TRIP},
     server::Server,
 };
-use crate::support::quickest::quickest;
+use crate::shared::quickest::quickest;
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]

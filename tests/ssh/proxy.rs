@@ -8,7 +8,7 @@ use super::{
     client::{FakePrompter, connect},
     server::Server,
 };
-pub(crate) use crate::support::link::Link;
+pub(crate) use crate::shared::link::Link;
 
 /// Long enough that elapsed time counts round trips, even on an overloaded computer.
 pub(crate) const ROUND_TRIP: Duration = Duration::from_secs(3);
@@ -30,8 +30,8 @@ pub(crate) fn connect_with_latency(server: &Server) -> SshHost {
 fn spec_at(server: &Server, address: SocketAddr) -> HostSpec {
     let known = std::fs::read_to_string(server.file("known_hosts")).unwrap();
     let port = |port: u16| format!("[127.0.0.1]:{port} ");
-    let own = known.lines().next().unwrap();
-    let own = own.replace(&port(server.address.port()), &port(address.port()));
-    std::fs::write(server.file("known_hosts"), format!("{known}{own}\n")).unwrap();
+    let entry = known.lines().next().unwrap();
+    let entry = entry.replace(&port(server.address.port()), &port(address.port()));
+    std::fs::write(server.file("known_hosts"), format!("{known}{entry}\n")).unwrap();
     HostSpec { port: Some(address.port()), ..server.spec("root") }
 }

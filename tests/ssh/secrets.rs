@@ -10,7 +10,7 @@ use std::{
 use assert_cmd::cargo::cargo_bin;
 
 use super::server::{PASSWORD, Server};
-use crate::support::session::{Session, visible_text};
+use crate::shared::session::{Session, visible_text};
 
 pub(crate) const PASSPHRASE: &str = "open sesame";
 /// A wrong secret, which the tests type first.

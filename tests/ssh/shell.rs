@@ -15,7 +15,7 @@ use super::{
     proxy::{self, Link},
     server::{PASSWORD, Server},
 };
-use crate::support::quickest::quickest;
+use crate::shared::quickest::quickest;
 use quorate::runtime::ssh::connect::HostSpec;
 
 const SIZE: Size = Size { cols: 80, rows: 24 };

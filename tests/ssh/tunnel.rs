@@ -27,7 +27,7 @@ use super::{
     proxy::{ROUND_TRIP, connect_with_latency},
     server::Server,
 };
-use crate::support::quickest::quickest;
+use crate::shared::quickest::quickest;
 
 const LOOPBACK: [u8; 4] = [127, 0, 0, 1];
 

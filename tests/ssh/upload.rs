@@ -20,7 +20,7 @@ use super::{
     server::{PASSWORD, Server},
     subprocess,
 };
-use crate::support::quickest::quickest;
+use crate::shared::quickest::quickest;
 
 /// Larger than the 2 MiB channel window, and not a multiple of any buffer size.
 const BYTES: usize = 5_000_001;
@@ -87,7 +87,7 @@ fn a_file_goes_through_a_jump_host() {
          Host *\nPort {port}\nIdentityFile {}\nIdentitiesOnly yes\n",
         key.display()
     );
-    subprocess::with_config("ssh::upload::subprocess_to_the_target", &server, &config);
+    subprocess::with_config("upload::subprocess_to_the_target", &server, &config);
 }
 
 #[test]

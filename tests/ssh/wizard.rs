@@ -17,7 +17,7 @@ use super::{
     secrets::{MISTYPED, PASSPHRASE},
     server::{PASSWORD, Server},
 };
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 /// Creates a home directory with an encrypted key, an ssh alias per server, and `extra_config`.
 fn home(servers: &[Server], extra_config: &str) -> TempDir {

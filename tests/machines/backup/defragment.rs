@@ -1,6 +1,6 @@
 //! `quorate defrag`.
 
-use crate::machines::support::{
+use crate::support::{
     background::BackgroundRun,
     lab::Lab,
     scenario::{N1, Scenario},

@@ -5,7 +5,8 @@ use std::{fs, path::Path, process::Command, time::Duration};
 use quorate::runtime::ssh::https::Request;
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::shared::session::Session;
+use crate::support::{
     access::install_root_user_as_advised,
     background::BackgroundRun,
     backup::{Backup, assert_watch_is_compacted},
@@ -14,7 +15,6 @@ use crate::machines::support::{
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
 };
-use crate::support::session::Session;
 
 /// Prints a snapshot of a new cluster of one, which runs in a network of its own.
 const OTHER_SNAPSHOT: &str = r#"cd "$(mktemp -d)" && exec env -i PATH="$PATH" unshare --net sh -ec '

@@ -4,7 +4,7 @@ use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
 use serde_json::Value;
 
-use crate::machines::support::{
+use crate::support::{
     backup::Backup,
     lab::Lab,
     scenario::{N1, N2, N3, Scenario},

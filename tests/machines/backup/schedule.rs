@@ -5,11 +5,11 @@ use std::{fs, process::Command};
 use tempfile::TempDir;
 
 use crate::{
-    machines::support::{
+    shared::commands::blocks,
+    support::{
         lab::{Lab, wait_until},
         scenario::{N1, N2, Scenario},
     },
-    support::commands::blocks,
 };
 
 const DIR: &str = "/var/backups/etcd";

@@ -2,7 +2,7 @@
 
 use std::{fs, path::PathBuf};
 
-use crate::machines::support::{
+use crate::support::{
     access::{Folder, PAGE, SCOPE, commands, section, shell},
     etcd_clients::{EtcdClients, HTTP_PROGRAMS, PROGRAMS, Program},
     lab::Lab,
@@ -210,11 +210,11 @@ impl<'a> Trial<'a> {
         users.dedup();
         for user in users {
             // The page's step for Patroni, as it says to adapt it.
-            let own = steps.iter().filter(|step| step.contains("patroni")).map(|step| {
+            let adapted = steps.iter().filter(|step| step.contains("patroni")).map(|step| {
                 let step = step.replace("user add patroni", "user add patroni --no-password");
                 step.replace("patroni", user).replace("/service/SCOPE/", &format!("/{user}/"))
             });
-            self.folder.follow(&own.collect::<Vec<_>>());
+            self.folder.follow(&adapted.collect::<Vec<_>>());
         }
         for ([file, without, _, peer_port], holder) in each() {
             self.try_without_authentication(file, without, holder);

@@ -7,7 +7,7 @@ use std::{
 
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::support::{
     application::Files,
     firewall::Firewall,
     lab::{Lab, wait_until},

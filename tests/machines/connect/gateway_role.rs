@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::machines::support::{
+use crate::support::{
     access::{Folder, PAGE, advised_commands, commands, shell},
     etcd_clients::{EtcdClients, Program},
     lab::Lab,
@@ -64,7 +64,7 @@ pub(crate) fn it_is_found_and_the_advice_removes_it_without_a_restart(lab: &Lab)
     let general =
         |step: &String| step.replace("practice", "icc-etcd/").replace("kubernetes", "COMMON-NAME");
     assert_eq!(advice.iter().map(general).collect::<Vec<_>>(), commands(PAGE, REPAIR));
-    let changelog = crate::support::commands::text("CHANGELOG.md");
+    let changelog = crate::shared::commands::text("CHANGELOG.md");
     for step in advice.iter().map(general) {
         assert!(changelog.contains(&step.replace("icc-etcd/", "CLUSTER")), "{step}");
     }

@@ -4,7 +4,7 @@ use std::{thread, time::Duration};
 
 use serde_json::Value;
 
-use crate::machines::{
+use crate::{
     setup::ways_in::{move_and_follow_advice, set_up_at_other_addresses},
     support::{
         access::{Folder, PAGE, PASSWORD, advised_commands, commands, section},

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fs, process::Command};
 use quorate::logic::script::here_doc;
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::support::{
     application::{Files, SPARE, await_script, install_packages},
     lab::{Lab, program},
     scenario::{N2, Scenario},
@@ -72,13 +72,13 @@ pub(crate) fn it_scrapes_all_members_and_alerts_when_one_stops(lab: &Lab) {
     lab.try_run_on(N2, "touch /run/refuse; systemctl start quorate-backup.service\n");
     // Only a client with a certificate has an expiry.
     Files::new("etcdctl").connect(&cluster, &[]).assert_exit(0);
-    let own = cluster.run(&["status", "--prometheus"]);
+    let status = cluster.run(&["status", "--prometheus"]);
     for metric in metrics(&rules, "quorate_") {
-        own.assert_prints(&format!("\n{metric}{{cluster=\"practice\""));
+        status.assert_prints(&format!("\n{metric}{{cluster=\"practice\""));
     }
-    own.assert_prints("quorate_backup_failed{cluster=\"practice\",member=\"icc-etcd-1\"} 0");
-    own.assert_prints("quorate_backup_failed{cluster=\"practice\",member=\"icc-etcd-2\"} 1");
-    lab.run_on(SPARE, &format!("promtool check metrics {}\n", here_doc(&own.stdout)));
+    status.assert_prints("quorate_backup_failed{cluster=\"practice\",member=\"icc-etcd-1\"} 0");
+    status.assert_prints("quorate_backup_failed{cluster=\"practice\",member=\"icc-etcd-2\"} 1");
+    lab.run_on(SPARE, &format!("promtool check metrics {}\n", here_doc(&status.stdout)));
 
     await_query(&cluster, r#"absent(ALERTS{alertstate="firing"})"#);
     lab.run_on(N2, "systemctl stop etcd\n");

@@ -5,7 +5,7 @@ use std::{fs, process::Command};
 use serde_json::Value;
 
 use super::clients::with_etcdctl;
-use crate::machines::support::{
+use crate::support::{
     application::Files,
     lab::{Lab, wait_until},
     scenario::{N1, N2, N3, Scenario},

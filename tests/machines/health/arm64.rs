@@ -1,6 +1,6 @@
 //! Debian's etcd for arm64, under QEMU. It calls its platform unsupported at every start, and runs.
 
-use crate::machines::support::{
+use crate::support::{
     image,
     lab::Lab,
     packages,

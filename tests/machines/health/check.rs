@@ -8,7 +8,7 @@ use quorate::{
     runtime::ssh::https::{Request, TlsClient},
 };
 
-use crate::machines::support::{
+use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
     run::task_outcomes,

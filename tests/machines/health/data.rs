@@ -10,7 +10,7 @@ use std::{
 use quorate::runtime::ssh::https::Request;
 use serde_json::Value;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, wait_until},
     scenario::{N1, N2, N3, Scenario},
 };

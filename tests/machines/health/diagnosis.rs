@@ -8,7 +8,7 @@ use std::{
 
 use quorate::logic::diagnose::LAST_START_LOG;
 
-use crate::machines::support::{
+use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
     members::Members,
@@ -244,10 +244,10 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
 
     // Behind NAT, the address in the file reaches a machine that does not have it.
     let file = Members::first(lab, 3);
-    let (own, public) = (lab.address(N3), lab.address(N3).replace(".34", ".99"));
+    let (private, public) = (lab.address(N3), lab.address(N3).replace(".34", ".99"));
     let text = fs::read_to_string(file.file()).expect("the file");
-    let behind_nat = format!("\"{public}\"\nssh_host = \"{own}\"");
-    fs::write(file.file(), text.replace(&format!("\"{own}\""), &behind_nat)).expect("a file");
+    let behind_nat = format!("\"{public}\"\nssh_host = \"{private}\"");
+    fs::write(file.file(), text.replace(&format!("\"{private}\""), &behind_nat)).expect("a file");
     file.up(lab, &[]).assert_exit(3).assert_prints("A public address behind NAT goes in ssh_host");
 
     lab.run_on(N1, &format!("{ADD_BRIDGE}ip route add {} dev docker0\n", lab.address(N2)));

@@ -3,8 +3,8 @@
 use std::{fs, net::SocketAddr, time::Duration};
 
 use crate::{
-    machines::support::lab::{Lab, NODES},
-    support::{link::Link, quickest::quickest},
+    shared::{link::Link, quickest::quickest},
+    support::lab::{Lab, NODES},
 };
 
 /// How long a byte takes there and back.

@@ -1,6 +1,6 @@
 //! One machine differs from the others: quorate says how, and what it has ruled out.
 
-use crate::machines::support::lab::Lab;
+use crate::support::lab::Lab;
 
 /// A package source that does not exist, and a proxy that the others do not have.
 const BREAK: &str = "\

@@ -3,14 +3,14 @@
 use std::fs;
 
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         application::Files,
         firewall::{Firewall, start_firewalld},
         lab::{Lab, program},
         run::RunOutput,
         scenario::{N1, N2, N3, Scenario},
     },
-    support::session::Session,
 };
 
 const RIGHT: &str = "\x1b[C";

@@ -4,7 +4,7 @@ use std::{fs, mem::discriminant};
 
 use serde_json::Value;
 
-use crate::machines::support::{
+use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
     members::Members,

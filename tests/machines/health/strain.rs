@@ -1,6 +1,6 @@
 //! A slow disk, a starved CPU and a bad network cause the same timeouts, but get different findings.
 
-use crate::machines::support::{
+use crate::support::{
     disk::Disks,
     firewall::Firewall,
     lab::{Lab, wait_until},

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::machines::support::{
+use crate::support::{
     disk::Disks,
     lab::{Lab, wait_until},
     releases::PREVIOUS,

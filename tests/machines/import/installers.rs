@@ -5,13 +5,13 @@ use std::fs;
 use quorate::runtime::ssh::https::Request;
 
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         foreign::{AS_CLIENT, Foreign, PASSWORD, http_get},
         lab::{Lab, program},
         releases::{PREVIOUS, VERSION},
         scenario::{N1, Scenario},
     },
-    support::session::Session,
 };
 
 fn read_at(url: &str, flags: &str) -> String {
@@ -52,8 +52,8 @@ pub(crate) fn kubespray(lab: &Lab) {
 pub(crate) fn autobase(lab: &Lab) {
     let cluster =
         Foreign::start(lab, PREVIOUS, "scheme=https", include_str!("layouts/autobase.sh"));
-    let own = "--cacert /etc/etcd/tls/ca.crt --cert /etc/etcd/tls/server.crt --key /etc/etcd/tls/server.key";
-    assert_taken_over(&cluster, AS_CLIENT, &[read_at("https://127.0.0.1:2379", own)]);
+    let server_flags = "--cacert /etc/etcd/tls/ca.crt --cert /etc/etcd/tls/server.crt --key /etc/etcd/tls/server.key";
+    assert_taken_over(&cluster, AS_CLIENT, &[read_at("https://127.0.0.1:2379", server_flags)]);
     assert_eq!(gateway_answers(lab, "kv/range", r#"{"key":"aw=="}"#), [true; 3]);
 }
 

@@ -5,14 +5,14 @@ use std::fs;
 use quorate::pki::{Authority, Subject};
 
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         firewall::Firewall,
         foreign::{AS_CLIENT, Foreign},
         lab::{Lab, program},
         releases::{PREVIOUS, VERSION},
         scenario::{N1, Scenario},
     },
-    support::session::Session,
 };
 
 pub(crate) fn without_tls_with_names_other_ports_and_a_start_script(lab: &Lab) {
@@ -90,10 +90,11 @@ fn start_with_two_certificates<'a>(
     let ca = Authority::read(&lab.dir().join("ca.pem"), now).expect("the CA");
     let address = |node| if is_private { lab.other_address(node) } else { lab.address(node) };
     for node in lab.nodes() {
-        let own = address(node);
-        for (file, dns, ips) in
-            [("server", &["lb.test"][..], &[&own, "127.0.0.1"][..]), ("peer", peer_names, &[&own])]
-        {
+        let node_ip = address(node);
+        for (file, dns, ips) in [
+            ("server", &["lb.test"][..], &[&node_ip, "127.0.0.1"][..]),
+            ("peer", peer_names, &[&node_ip]),
+        ] {
             let dns = dns.iter().map(|&name| name.to_owned()).collect();
             let ips = ips.iter().map(|ip| ip.parse().expect("an address")).collect();
             let pair = ca.issue(&Subject { common_name: node.to_owned(), dns, ips }, now, 365);

@@ -2,12 +2,13 @@
 
 use std::{
     fs,
+    path::PathBuf,
     process::{Command, Stdio},
 };
 
 use quorate::event::Step;
 
-use crate::machines::support::{
+use crate::support::{
     foreign::{AS_CLIENT, AS_MEMBER, Foreign, PASSWORD},
     lab::Lab,
     releases::{PREVIOUS, VERSION, releases},
@@ -26,18 +27,18 @@ fn assert_has_tls(cluster: &Foreign<'_>, login: &str) {
     );
 }
 
+/// A copy of the imported folder, which has no certificates yet.
+fn copy_for_a_colleague(cluster: &Foreign<'_>) -> PathBuf {
+    let copy = cluster.dir().with_file_name("colleague");
+    let copied = Command::new("cp").arg("-a").args([&cluster.dir(), &copy]).status();
+    assert!(copied.expect("cp starts").success());
+    copy
+}
+
 pub(crate) fn after_a_failure_the_old_cluster_serves_and_then_it_gets_tls(lab: &Lab) {
     let (cluster, plain) = Foreign::without_tls(lab);
     cluster.assert_opens();
-    let colleague = cluster.dir().with_file_name("colleague");
-    assert!(
-        Command::new("cp")
-            .arg("-a")
-            .args([&cluster.dir(), &colleague])
-            .status()
-            .expect("cp")
-            .success()
-    );
+    let colleague = copy_for_a_colleague(&cluster);
     let before = cluster.pids();
     cluster
         .quorate(&["enable-tls", "prod"])
@@ -120,6 +121,24 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
             .status
             .success()
     );
+}
+
+pub(crate) fn a_colleague_who_rolls_the_move_back_gets_no_ca(lab: &Lab) {
+    let (cluster, plain) = Foreign::without_tls(lab);
+    cluster.import().assert_exit(0);
+    let colleague = copy_for_a_colleague(&cluster);
+    let mut command = cluster.command(&["enable-tls", "prod", "--json", "--confirm", "prod"]);
+    let mut run = UpProcess::new(command.stdout(Stdio::piped()).spawn().expect("quorate starts"));
+    run.wait_for_event("the members have stopped", |event| {
+        is_task_end(event, Step::Configure, "fetch-data")
+    });
+    run.kill();
+
+    let folder = colleague.display().to_string();
+    let settled = cluster.quorate(&["enable-tls", &folder, "--plain", "--confirm", "prod"]);
+    settled.assert_exit(1).assert_prints("The old cluster serves again");
+    cluster.await_health(&plain);
+    assert!(!colleague.join("ca.pem").exists());
 }
 
 pub(crate) fn an_upgrade_after_the_move_does_what_it_planned_and_names_the_old_programs(lab: &Lab) {

@@ -10,7 +10,8 @@ use std::{
 };
 
 use crate::{
-    machines::support::{
+    simulation::model::random::Random,
+    support::{
         background::{BackgroundRun, REHEARSAL, SWITCH, TaskStart},
         backup::Backup,
         expiry::expire_ca,
@@ -25,7 +26,6 @@ use crate::{
         scenario::{PORT_IN_USE, SETTING, Scenario, VARIABLE, advised_options},
         unit_log::{self, HOLD, Outage, UnitLog},
     },
-    simulation::random::Random,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

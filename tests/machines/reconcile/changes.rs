@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs, path::Path, time::Duration};
 
-use crate::machines::support::{
+use crate::support::{
     client::Client,
     lab::{Lab, NODES, wait_until},
     members::{ACCEPT_OLDER_FILE, Members},
@@ -208,7 +208,7 @@ fn assert_election_timeout_keeps_leader(lab: &Lab) {
 
 pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
     let five = five(lab);
-    let own = lab.dir();
+    let old_ca_dir = lab.dir();
     lab.quorate(&["certs", "renew", five.file()]).assert_exit(0);
     let process = "systemctl show etcd -p MainPID --value\n";
     let before = lab.run_on_all(process);
@@ -218,9 +218,9 @@ pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
     five.set_etcd_options("");
     let new = five.issue(lab, &["--new-ca"]);
     five.use_certificates(lab, new.path());
-    resolves_for(&[own, new.path()], lab, "a new CA", &five, &[], || ());
+    resolves_for(&[old_ca_dir, new.path()], lab, "a new CA", &five, &[], || ());
     five.set_etcd_options("");
-    resolves_for(&[own, new.path()], lab, "the old CA again", &five, &[], || ());
+    resolves_for(&[old_ca_dir, new.path()], lab, "the old CA again", &five, &[], || ());
 }
 
 pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {

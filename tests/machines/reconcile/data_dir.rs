@@ -1,6 +1,6 @@
 //! A changed `data_dir` moves the data.
 
-use crate::machines::support::{
+use crate::support::{
     lab::Lab,
     releases::VERSION,
     scenario::{N1, N3, Scenario},

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, wait_until},
     members::{ACCEPT_OLDER_FILE, Members},
 };
@@ -121,9 +121,10 @@ pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
         lab.run_on(node, &hosts);
     }
     for node in &nodes {
-        let own =
+        let member_id =
             format!("$({ETCDCTL} member list | grep '{}:2380' | cut -d, -f1)", lab.address(node));
-        let update = format!("{ETCDCTL} member update {own} --peer-urls=https://{node}:2380\n");
+        let update =
+            format!("{ETCDCTL} member update {member_id} --peer-urls=https://{node}:2380\n");
         wait_until("its name is listed", || lab.try_run_on("icc-etcd-1", &update).status.success());
     }
     let list = format!("{ETCDCTL} member list\n");

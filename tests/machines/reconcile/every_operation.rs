@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fs};
 
 use quorate::{event::RunEvent, logic::steps::OperationKind};
 
-use crate::machines::support::{
+use crate::support::{
     background::{BackgroundRun, SWITCH},
     backup::Backup,
     fixture::{Fixture, bare, cluster},
@@ -86,7 +86,7 @@ fn check(lab: &Lab, kind: OperationKind, task: &str, command: &[&str]) {
     let before = running();
     let arguments = [command, &["--json", "--yes"]].concat();
     let mut run = BackgroundRun::start_with(lab, &arguments);
-    let has_begun = run.wait_until(|tasks| tasks.iter().any(|own| own.task.starts_with(task)));
+    let has_begun = run.wait_until(|tasks| tasks.iter().any(|start| start.task.starts_with(task)));
     assert!(has_begun, "the run ended before {task}:\n{}", run.output());
     run.interrupt();
     let (ended, log) = (run.finish(), run.log());

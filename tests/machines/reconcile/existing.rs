@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, wait_until},
     members::Members,
     run::RunOutput,

@@ -1,7 +1,7 @@
 //! Members join, are replaced and leave, and no acknowledged write is lost. These tests run beside
 //! others; `changes` also measures how long writes pause, and so runs alone.
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, NODES},
     scenario::{N2, Scenario},
 };

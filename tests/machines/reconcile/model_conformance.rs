@@ -5,15 +5,15 @@ use std::fmt::Write as _;
 use quorate::logic::plan::Rules;
 
 use crate::{
-    machines::support::{
-        lab::{Lab, wait_until},
-        members::Members,
-    },
-    simulation::{
+    simulation::model::{
         events::boot,
         operator::{Operator, RunOutcome},
         random::Random,
         world::{Machine, MachineIndex, Unit, World},
+    },
+    support::{
+        lab::{Lab, wait_until},
+        members::Members,
     },
 };
 

@@ -1,6 +1,6 @@
 //! Each operation does what its name says, and one that was killed is reported.
 
-use crate::machines::support::{
+use crate::support::{
     background::{BackgroundRun, SWITCH},
     backup::Backup,
     lab::{Lab, NODES, wait_until},
@@ -122,11 +122,12 @@ pub(crate) fn an_interrupted_restore_stops_the_old_cluster_that_still_serves(lab
     let settings = lab.run_on(N1, "cat /etc/default/etcd\n");
     let tls = lab.run_on(N1, "tar -cC /etc etcd | base64\n");
     for node in [N1, NODES[3], NODES[4]] {
-        let own = settings.replace(N1, node).replace(&lab.address(N1), &lab.address(node));
+        let node_settings =
+            settings.replace(N1, node).replace(&lab.address(N1), &lab.address(node));
         lab.run_on(
             node,
             &format!(
-                "echo '{tls}' | base64 -d | tar -xC /etc; echo '{own}' >/etc/default/etcd\n\
+                "echo '{tls}' | base64 -d | tar -xC /etc; echo '{node_settings}' >/etc/default/etcd\n\
              systemctl daemon-reload; systemctl start --no-block etcd\n"
             ),
         );

@@ -12,7 +12,7 @@ use openssl::{
     },
 };
 
-use crate::machines::support::{
+use crate::support::{
     expiry::expire_ca,
     lab::{Lab, wait_until},
     members::Members,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::machines::support::{
+use crate::support::{
     background::BackgroundRun,
     backup::Backup,
     lab::{Lab, NODES, wait_until},

@@ -1,6 +1,6 @@
 //! `recover` is the last resort: never while a quorum has its data, or may still have it.
 
-use crate::machines::support::{
+use crate::support::{
     firewall::Firewall,
     lab::{Lab, NODES, wait_until},
     releases::VERSION,

@@ -1,6 +1,6 @@
 //! Repairs that need the operator: quorate names the cause, and its remedy works.
 
-use crate::machines::support::{
+use crate::support::{
     access::install_root_user_as_advised,
     lab::Lab,
     releases::{PREVIOUS, VERSION},

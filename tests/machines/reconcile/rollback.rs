@@ -1,6 +1,6 @@
 //! A change that cannot work is refused or rolled back, and every member keeps serving.
 
-use crate::machines::support::{
+use crate::support::{
     background::{BackgroundRun, REHEARSAL},
     lab::{Lab, wait_until},
     scenario::{N1, N2, N3, PORT_IN_USE, SETTING, Scenario, VARIABLE},

@@ -1,6 +1,6 @@
 //! With one or two members, every restart pauses writes. The plan says so, and `--yes` agrees.
 
-use crate::machines::support::{
+use crate::support::{
     lab::Lab,
     releases::{PREVIOUS, VERSION},
     scenario::{SETTING, Scenario, VARIABLE},

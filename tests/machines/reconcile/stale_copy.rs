@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::machines::support::{
+use crate::support::{
     lab::Lab,
     members::ACCEPT_OLDER_FILE,
     scenario::{SETTING, Scenario, VARIABLE},

@@ -7,7 +7,7 @@ use quorate::{
     pki::{Authority, Subject},
 };
 
-use crate::machines::support::{
+use crate::support::{
     foreign::unpack_release,
     import::{assert_imports, import},
     lab::Lab,

@@ -2,7 +2,7 @@
 
 use quorate::runtime::ssh::https::Request;
 
-use crate::machines::support::{
+use crate::support::{
     background::BackgroundRun,
     lab::Lab,
     releases::{PREVIOUS, VERSION},

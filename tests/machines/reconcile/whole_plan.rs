@@ -10,14 +10,14 @@ use quorate::logic::record::{
 };
 
 use crate::{
-    machines::support::{
+    simulation::model::random::Random,
+    support::{
         background::{BackgroundRun, REHEARSAL},
         lab::Lab,
         releases::{PREVIOUS, VERSION},
         run::parse_log,
         scenario::{N1, SETTING, Scenario},
     },
-    simulation::random::Random,
 };
 
 /// Prints `ITEM STATE` for each file, unit and package, and for etcd's process. Replaced files stay
@@ -82,11 +82,12 @@ fn compare_plan_with_reality(cluster: &Scenario<'_>) {
     let findings = up.stdout.lines().filter(|line| line.contains(r#""is":"found""#));
     assert_eq!(up.code, 0, "{}{}", text.output(), findings.collect::<String>());
     for ((node, old), new) in cluster.nodes.iter().zip(before).zip(states(cluster)) {
-        let own = |change: &&PlannedChange| change.title.contains(node);
-        let own = plan.expect("a plan").iter().filter(own);
+        let names_node = |change: &&PlannedChange| change.title.contains(node);
+        let node_changes = plan.expect("a plan").iter().filter(names_node);
         let applies =
             |d: &&Difference| d.only_on.is_empty() || d.only_on.iter().any(|n| n.as_str() == *node);
-        let planned: Vec<_> = own.flat_map(|change| &change.differences).filter(applies).collect();
+        let planned: Vec<_> =
+            node_changes.flat_map(|change| &change.differences).filter(applies).collect();
         let changed = old.keys().chain(new.keys()).filter(|item| old.get(*item) != new.get(*item));
         let changed: Vec<_> = changed.collect();
         for item in &changed {

@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use quorate::event::{RunEvent, Step};
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, MANAGED_FILES, wait_until},
     run::is_task_end,
 };

@@ -1,6 +1,6 @@
 //! Data of another cluster on one node: refused, untouched, and moved aside on request.
 
-use crate::machines::support::lab::Lab;
+use crate::support::lab::Lab;
 
 const NODE: &str = "icc-etcd-2";
 

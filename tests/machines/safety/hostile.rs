@@ -14,8 +14,8 @@ use quorate::event::{Ended, Observation, RunEvent, Stamped};
 use tempfile::TempDir;
 
 use crate::{
-    machines::support::lab::{Lab, NODES, program},
-    support::hostile::{Flood, Hostile},
+    shared::hostile::{Flood, Hostile},
+    support::lab::{Lab, NODES, program},
 };
 
 /// How long `check` may take, whatever one of the machines does.
@@ -45,14 +45,14 @@ impl Check {
         let (known, file) = (folder.path().join("known_hosts"), folder.path().join("cluster.toml"));
         fs::copy(lab.dir().join("known_hosts"), &known).expect("known hosts");
         let text = fs::read_to_string(lab.file()).expect("the cluster file");
-        let own = lab.dir().join("known_hosts").display().to_string();
+        let original = lab.dir().join("known_hosts").display().to_string();
         let bad = format!("name = \"{BAD}\"");
         let there = format!(
             "{bad}\nssh_host = \"{}\"\nssh_port = {}",
             server.address.ip(),
             server.address.port()
         );
-        let text = text.replace(&own, &known.display().to_string()).replace(&bad, &there);
+        let text = text.replace(&original, &known.display().to_string()).replace(&bad, &there);
         assert!(text.contains("ssh_port"), "{text}");
         fs::write(&file, text).expect("a file");
         let mut check = Command::new("setsid");

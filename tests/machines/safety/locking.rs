@@ -5,7 +5,7 @@ use std::fs;
 use quorate::event::{RunEvent, Severity, Step, TaskOutcome};
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, MANAGED_FILES, wait_until},
     run::{UpProcess, is_task_end, task_outcomes},
     scenario::Scenario,
@@ -90,9 +90,9 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
     tokens.dedup();
     assert_eq!(tokens.len(), 1, "one cluster's settings: {tokens:?}");
     // `reset` does not take it for its own, either.
-    let own = (lab.file(), "practice");
+    let practice = (lab.file(), "practice");
     let other = (other.file.clone(), "other");
-    let (first, second) = if second == 0 { (other, own) } else { (own, other) };
+    let (first, second) = if second == 0 { (other, practice) } else { (practice, other) };
     let reset = |(file, name): &(String, &str)| lab.quorate(&["reset", file, "--confirm", name]);
     reset(&second).assert_exit(3).assert_prints("--adopt");
     reset(&first).assert_exit(0);

@@ -5,7 +5,7 @@ use std::fs;
 use quorate::event::RunEvent;
 use tempfile::TempDir;
 
-use crate::machines::support::lab::{Lab, NODES, wait_until};
+use crate::support::lab::{Lab, NODES, wait_until};
 
 /// The etcd that runs, and what it was started with.
 const PROCESS: &str = "systemctl show etcd -p MainPID --value\n";
@@ -200,12 +200,12 @@ pub(crate) fn unrelated_files_and_units_on_a_node_are_kept(lab: &Lab) {
         "icc-etcd-4",
         "mkdir /srv/etcd; mount -t tmpfs none /srv/etcd; mkdir /srv/etcd/lost+found\n",
     );
-    let own = file("/srv/etcd");
-    up(&own, &["--move-aside", "icc-etcd-1"]).assert_exit(0);
-    lab.quorate(&["check", &own, "--plain"]).assert_exit(0);
+    let mounted_file = file("/srv/etcd");
+    up(&mounted_file, &["--move-aside", "icc-etcd-1"]).assert_exit(0);
+    lab.quorate(&["check", &mounted_file, "--plain"]).assert_exit(0);
     lab.run_on("icc-etcd-1", "grep -q /usr/local/bin/etcd /etc/systemd/system/etcd.service.2*\n");
 
-    lab.quorate(&["reset", &own, "--plain", "--confirm", "practice"]).assert_exit(0);
+    lab.quorate(&["reset", &mounted_file, "--plain", "--confirm", "practice"]).assert_exit(0);
     assert_eq!(lab.run_on("icc-etcd-3", "ls -d /srv/disk.2*/member | wc -l\n"), "1");
     assert_eq!(lab.run_on("icc-etcd-4", "ls -d /srv/etcd/aside.2*/member | wc -l\n"), "1");
     lab.run_on("icc-etcd-4", "umount /srv/etcd\n");

@@ -1,6 +1,6 @@
 //! All machines lose their power at once, with whatever they have not synced.
 
-use crate::machines::support::{
+use crate::support::{
     backup::Backup,
     disk::Disks,
     lab::Lab,

@@ -4,7 +4,7 @@ use std::{fs, process::Command};
 
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, NODES, wait_until},
     run::RunOutput,
     scenario::Scenario,
@@ -41,7 +41,7 @@ pub(crate) fn promise_3_nothing_before_go(lab: &Lab) {
 }
 
 pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
-    let own = fs::read_to_string(lab.dir().join("known_hosts")).expect("known hosts");
+    let correct = fs::read_to_string(lab.dir().join("known_hosts")).expect("known hosts");
     let known = TempDir::new().expect("a directory");
     let path = known.path().join("known_hosts");
     let (_dir, file) = other_file(lab, &[("known_hosts", path.to_str().expect("a path"))]);
@@ -53,14 +53,14 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
     assert_eq!(fs::read_to_string(&path).expect("a file"), "", "nobody said yes");
 
     // The first two have each other's keys.
-    let swapped = own
+    let swapped = correct
         .replace(NODES[0], "first")
         .replace(NODES[1], NODES[0])
         .replace("first", NODES[1])
         .replace(".32 ", ".first ")
         .replace(".33 ", ".32 ")
         .replace(".first ", ".33 ");
-    assert_ne!(swapped, own);
+    assert_ne!(swapped, correct);
     fs::write(&path, swapped).expect("a file");
     for args in [&up[..], &and_new] {
         refused(lab, args).assert_prints("icc-etcd-1 cannot be used").assert_prints("has changed:");
@@ -72,7 +72,7 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
     let made = keygen.args(["-q", "-t", "ecdsa", "-N", "", "-f"]).arg(&other).status();
     assert!(made.expect("ssh-keygen").success());
     let key = fs::read_to_string(other.with_extension("pub")).expect("a key");
-    let other_type = own.lines().map(|line| match line.split_once(' ') {
+    let other_type = correct.lines().map(|line| match line.split_once(' ') {
         Some((names, _)) if names.starts_with(NODES[0]) => format!("{names} {key}"),
         _ => format!("{line}\n"),
     });
@@ -96,9 +96,11 @@ pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab
     let ignored = fs::read_to_string(others.path().join(".gitignore")).expect("a list");
     assert!(ignored.contains("ca-key.pem"), "{ignored}");
     let key = others.path().join("kubernetes-key.pem").display().to_string();
-    let own = |name: &str| lab.dir().join(name).display().to_string();
-    let (_dir, file) =
-        other_file(lab, &[("ca", &own("ca.pem")), ("cert", &own("kubernetes.pem")), ("key", &key)]);
+    let in_lab = |name: &str| lab.dir().join(name).display().to_string();
+    let (_dir, file) = other_file(
+        lab,
+        &[("ca", &in_lab("ca.pem")), ("cert", &in_lab("kubernetes.pem")), ("key", &key)],
+    );
     refused(lab, &["up", &file, "--plain", "--yes"])
         .assert_prints("key")
         .assert_prints("certificate");

@@ -6,7 +6,7 @@ use std::{
     process::{Child, Stdio},
 };
 
-use crate::machines::support::lab::{Lab, wait_until};
+use crate::support::lab::{Lab, wait_until};
 
 /// Looks again and again until told to stop, and says all that is wrong. Its own needles are in a
 /// file, so that it does not find itself.

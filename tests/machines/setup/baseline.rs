@@ -9,9 +9,10 @@ use std::{
 
 use quorate::logic::steps::verify::strain::OverloadMetrics;
 
-use crate::machines::support::{
+use crate::support::{
     client,
     lab::{self, Lab, wait_until},
+    scenario::Scenario,
 };
 
 const ROUNDS: usize = 11;
@@ -24,12 +25,12 @@ pub(crate) fn program() -> Option<PathBuf> {
 }
 
 fn timed_up(lab: &Lab, program: &Path) -> Duration {
-    timed(lab, program, "up")
+    timed(lab, program, &["up"])
 }
 
-fn timed(lab: &Lab, program: &Path, command: &str) -> Duration {
+fn timed(lab: &Lab, program: &Path, command: &[&str]) -> Duration {
     let mut run = Command::new(program);
-    run.args([command, &lab.file(), "--plain", "--yes"]).env("QUORATE_STATE", lab.state());
+    run.args(command).args([&lab.file(), "--plain", "--yes"]).env("QUORATE_STATE", lab.state());
     let started_at = Instant::now();
     let output = run.output().expect("a run");
     assert!(output.status.success(), "{output:?}");
@@ -59,39 +60,51 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
     assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
 }
 
-/// After an incident, such as a second election at boot, `status` logs in to look for its cause.
-/// The baseline does not, so the members restart until they have counted none. They stop together,
-/// because a leader that restarts alone causes an election, which the others count.
-fn clear_incidents(lab: &Lab) {
-    wait_until("no member has counted an incident", || {
-        let now = jiff::Timestamp::now().as_second().unsigned_abs();
-        let has_incident =
-            |node| OverloadMetrics::parse(&client::metrics(lab, node)).show_overload(now);
-        let strained: Vec<_> = lab.nodes().into_iter().filter(|node| has_incident(node)).collect();
-        if !strained.is_empty() {
-            println!("{strained:?} have counted an incident, so all members restart");
-            lab.run_on_all("systemctl stop etcd\n");
-            lab.run_on_all("systemctl start etcd\n");
+/// The median time of each program with its command. They take turns.
+fn race<const N: usize>(lab: &Lab, contestants: [(&Path, &[&str]); N]) -> [f64; N] {
+    let mut times = [const { Vec::new() }; N];
+    for _ in 0..REPEATS * ROUNDS {
+        for (times, (program, command)) in times.iter_mut().zip(contestants) {
+            times.push(timed(lab, program, command));
         }
-        strained.is_empty()
-    });
+    }
+    times.map(median_seconds)
 }
 
+fn compare(name: &str, old: f64, new: f64) -> f64 {
+    println!("{name}: {new:.3} s, baseline {old:.3} s, ratio {:.2}", new / old);
+    new / old
+}
+
+/// After an election, `status` logs in to look for its cause. With `--quiet`, it never does.
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
-    let programs = [program().expect("a baseline"), lab::program()];
-    let ratios = ["check", "status"].map(|command| {
-        clear_incidents(lab);
-        let mut times = [vec![], vec![]];
-        for _ in 0..REPEATS * ROUNDS {
-            for (times, program) in times.iter_mut().zip(&programs) {
-                times.push(timed(lab, program, command));
-            }
-        }
-        let [old, new] = times.map(median_seconds);
-        println!("{command}: {new:.3} s, baseline {old:.3} s, ratio {:.2}", new / old);
-        new / old
-    });
+    let baseline = program().expect("a baseline");
+    let current = lab::program();
+    let mut ratios = Vec::new();
+    for command in ["check", "status"] {
+        let [old, new] = race(lab, [(&baseline, &[command]), (&current, &[command])]);
+        ratios.push(compare(command, old, new));
+    }
+
+    hand_over_the_leadership(lab);
+    let [old, new, without_login] = race(
+        lab,
+        [(&baseline, &["status"]), (&current, &["status"]), (&current, &["status", "--quiet"])],
+    );
+    ratios.push(compare("status after an election", old, new));
+    println!("that is {:.1} times the {without_login:.3} s without a login", new / without_login);
     assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
+}
+
+/// A leader that stops hands over to another member, which the others count as an election.
+fn hand_over_the_leadership(lab: &Lab) {
+    lab.run_on(Scenario::prepared(lab).leader(), "systemctl restart etcd\n");
+    wait_until("a member has counted the election", || {
+        let now = jiff::Timestamp::now().as_second().unsigned_abs();
+        let has_counted =
+            |node: &_| OverloadMetrics::parse(&client::metrics(lab, node)).show_overload(now);
+        lab.nodes().into_iter().any(has_counted)
+    });
 }
 
 pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &Lab) {
@@ -104,7 +117,7 @@ pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &La
     };
     timed_up(lab, &program().expect("a baseline"));
     let before = state();
-    assert!(before.values().all(|own| own.contains("2379:2380/tcp") && own.contains(":2380\n")));
+    assert!(before.values().all(|node| node.contains("2379:2380/tcp") && node.contains(":2380\n")));
     lab.quorate(&["up", &lab.file(), "--plain", "--yes"])
         .assert_exit(0)
         .assert_prints("No changes");

@@ -8,7 +8,7 @@ use std::{
 
 use quorate::event::TaskOutcome;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, NODES},
     run::{RunOutput, task_outcomes},
 };

@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::side_ports;
-use crate::machines::support::{
+use crate::support::{
     application::{Files, SPARE},
     backup::Backup,
     client::Client,
@@ -29,8 +29,8 @@ fn third_address(lab: &Lab, node: &str) -> String {
 fn add_address(lab: &Lab, node: &str, address: fn(&Lab, &str) -> String) {
     let others = lab.nodes().into_iter().filter(|other| *other != node);
     let routes = others.map(|other| format!("ip route add unreachable {}\n", address(lab, other)));
-    let own = format!("set -e; ip addr add {}/32 dev host0\n", address(lab, node));
-    lab.run_on(node, &(own + &routes.collect::<Vec<_>>().concat()));
+    let script = format!("set -e; ip addr add {}/32 dev host0\n", address(lab, node));
+    lab.run_on(node, &(script + &routes.collect::<Vec<_>>().concat()));
 }
 
 fn add_addresses(lab: &Lab, address: fn(&Lab, &str) -> String) {
@@ -60,7 +60,7 @@ pub(crate) fn it_is_added_changed_and_removed_with_rolling_restarts(lab: &Lab) {
     let folder = cluster.renew_certificates();
     let client = cluster.client();
     let url = |address: String| format!("https://{address}:2379");
-    let [own, other, third] =
+    let [primary, other, third] =
         [Lab::address, Lab::other_address, third_address].map(|of| of(lab, N1));
 
     cluster.client_address = Some(Lab::other_address);
@@ -75,11 +75,11 @@ pub(crate) fn it_is_added_changed_and_removed_with_rolling_restarts(lab: &Lab) {
 
     add_addresses(lab, Lab::other_address);
     add_addresses(lab, third_address);
-    let mut old = own.clone();
+    let mut old = primary.clone();
     for (address, new) in [
         (cluster.client_address, other),
         (Some(third_address as fn(&Lab, &str) -> String), third),
-        (None, own.clone()),
+        (None, primary.clone()),
     ] {
         cluster.client_address = address;
         cluster.run(&["status"]).assert_exit(0).assert_prints("All three members are up");
@@ -87,7 +87,7 @@ pub(crate) fn it_is_added_changed_and_removed_with_rolling_restarts(lab: &Lab) {
             format!("advertise-client-urls {} → {}", url(old.clone()), url(new.clone()));
         cluster.run(&["up"]).assert_exit(0).assert_prints(&difference);
         assert_serves_clients(&cluster);
-        assert_eq!(TcpStream::connect((old.as_str(), 2379)).is_ok(), old == own);
+        assert_eq!(TcpStream::connect((old.as_str(), 2379)).is_ok(), old == primary);
         cluster.run(&["status"]).assert_exit(0).assert_prints("All three members are up");
         cluster.run(&["check"]).assert_healthy();
         old = new;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::rootless::SHUTDOWN_WITNESS;
-use crate::machines::support::{
+use crate::support::{
     computer::{
         Build::{Prebuilt, Source},
         Computer, Kind,

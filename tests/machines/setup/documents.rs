@@ -1,8 +1,8 @@
 //! The commands of the documentation that need machines; `tests/docs.rs` runs the others.
 
 use crate::{
-    machines::support::lab::Lab,
-    support::commands::{Needs, blocks, lines, references},
+    shared::commands::{Needs, blocks, lines, references},
+    support::lab::Lab,
 };
 
 /// On these machines instead of the ones in the text, and without questions.

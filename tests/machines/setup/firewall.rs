@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::rocky::cluster_file;
-use crate::machines::support::{
+use crate::support::{
     firewall::await_firewalld,
     lab::Lab,
     releases::VERSION,
@@ -21,8 +21,8 @@ pub(super) fn is_open(lab: &Lab, node: &str, port: u16) -> bool {
 
 pub(crate) fn ufw_follows_the_members_and_keeps_other_rules(lab: &Lab) {
     // The first rule matches the same source and ports as one of quorate's.
-    let own = format!("ufw allow proto tcp from {} to any port 2379:2380", lab.address(N1));
-    lab.run_on_all(&format!("{own} && ufw allow 22/tcp && ufw --force enable\n"));
+    let users_rule = format!("ufw allow proto tcp from {} to any port 2379:2380", lab.address(N1));
+    lab.run_on_all(&format!("{users_rule} && ufw allow 22/tcp && ufw --force enable\n"));
     let rules = || lab.run_on_all("ufw status\n");
     let before = rules();
     let mut cluster = Scenario::file_only(lab, 3);

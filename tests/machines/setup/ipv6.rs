@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use tempfile::TempDir;
 
-use crate::machines::support::lab::Lab;
+use crate::support::lab::Lab;
 
 /// The last part of a machine's address stays as it is in IPv4.
 fn prefix(lab: &Lab) -> String {

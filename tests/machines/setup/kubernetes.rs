@@ -13,7 +13,7 @@ use quorate::{
 };
 use tempfile::TempDir;
 
-use crate::machines::support::lab::Lab;
+use crate::support::lab::Lab;
 
 /// What kubeadm's preflight asks: `/version` at each endpoint of its configuration, with the client
 /// certificate (`ExternalEtcdVersionCheck` in its `checks.go`).

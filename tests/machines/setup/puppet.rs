@@ -2,7 +2,7 @@
 
 use std::{fs::File, thread};
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, wait_until},
     members::Members,
     releases::{VERSION, releases},

@@ -4,7 +4,7 @@ use std::fs;
 
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::support::{
     lab::{Lab, NODES, wait_until},
     members::Members,
     mirror::{CUT, mirror},

@@ -1,6 +1,6 @@
 //! `reset` takes back what `up` made, and deletes nothing.
 
-use crate::machines::support::lab::Lab;
+use crate::support::lab::Lab;
 
 pub(crate) fn promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again(lab: &Lab) {
     let refused = lab.quorate(&["reset", &lab.file(), "--plain", "--confirm", "other"]);

@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use crate::machines::support::{
+use crate::support::{
     backup::Backup,
     firewall::await_firewalld,
     lab::Lab,

@@ -5,15 +5,13 @@ use std::{fs, path::Path, process::Command};
 use quorate::logic::training::course::Course;
 
 use crate::{
-    machines::{
-        support::{
-            cgroup,
-            lab::{Lab, program, wait_until},
-            user::{User, output_of},
-        },
-        tui::{exercises, guided},
+    shared::session::Session,
+    support::{
+        cgroup,
+        lab::{Lab, program, wait_until},
+        user::{User, output_of},
     },
-    support::session::Session,
+    tui::{exercises, guided},
 };
 
 /// Longer than it takes to build an image on a slow computer.

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use crate::machines::support::lab::Lab;
+use crate::support::lab::Lab;
 
 pub(crate) fn a_saved_plan_runs_only_on_unchanged_machines(lab: &Lab) {
     let file = lab.file();

@@ -9,7 +9,7 @@ use std::{
 use quorate::event::{RunEvent, TaskOutcome};
 use tempfile::TempDir;
 
-use crate::machines::support::{
+use crate::support::{
     lab::Lab,
     run::{RunOutput, task_outcomes},
 };

@@ -1,6 +1,6 @@
 //! A member in a virtual machine, with Debian's SELinux policy enforcing.
 
-use crate::machines::support::{
+use crate::support::{
     lab::Lab,
     releases::{PREVIOUS, VERSION},
     scenario::{N1, Scenario},

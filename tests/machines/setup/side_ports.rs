@@ -10,7 +10,7 @@ use std::{
 
 use openssl::ssl::{SslConnector, SslFiletype, SslMethod};
 
-use crate::machines::support::{
+use crate::support::{
     application::{Files, SPARE},
     lab::{Lab, wait_until},
     scenario::{N1, N2, Scenario},

@@ -1,6 +1,6 @@
 //! Nodes with Ubuntu's userland, an immutable system, or the settings of security audits.
 
-use crate::machines::support::{
+use crate::support::{
     backup::Backup,
     lab::Lab,
     mirror::mirror,

@@ -5,7 +5,7 @@
 use tempfile::TempDir;
 
 use super::firewall::is_open;
-use crate::machines::support::{
+use crate::support::{
     firewall::start_firewalld,
     lab::Lab,
     run::RunOutput,
@@ -22,9 +22,9 @@ pub(crate) fn set_up_at_other_addresses(
 ) -> TempDir {
     let lab = cluster.lab();
     for node in nodes {
-        let own = format!("{}/24", lab.address(node));
+        let original = format!("{}/24", lab.address(node));
         lab.change_address(node, &lab.address(node), &lab.other_address(node));
-        lab.in_network_of(node, &["ip", "address", "add", &own, "dev", "host0"]);
+        lab.in_network_of(node, &["ip", "address", "add", &original, "dev", "host0"]);
     }
     cluster.moved = nodes.to_vec();
     let certificates = cluster.renew_certificates();
@@ -95,26 +95,27 @@ pub(crate) fn all_members_move_behind_ufw(lab: &Lab) {
 
 /// ufw is stopped on the second node, and has no IPv6 on the third. Then the first denies a client.
 fn follow_ufws_settings(cluster: &mut Scenario<'_>) {
-    let (lab, own) = (cluster.lab(), cluster.lab().own_address());
+    let (lab, this_computer) = (cluster.lab(), cluster.lab().own_address());
     lab.run_on(N2, "systemctl stop ufw\n");
     lab.run_on(N3, "sed -i 's/^IPV6=.*/IPV6=no/' /etc/default/ufw && ufw reload\n");
     cluster.firewall_clients = None;
     cluster.firewall_table =
-        format!("[firewall]\nclients = ['fd00:5::/64']\nmetrics = ['{own}']\n");
+        format!("[firewall]\nclients = ['fd00:5::/64']\nmetrics = ['{this_computer}']\n");
     cluster
         .run(&["up"])
         .assert_exit(0)
         .assert_prints(&format!("ufw on {N3} cannot admit fd00:5::/64"))
-        .assert_prints(&format!("The firewalls stop admitting {own} on port 2379"));
+        .assert_prints(&format!("The firewalls stop admitting {this_computer} on port 2379"));
     lab.run_on(N2, "ufw status | grep -q inactive && systemctl start ufw\n");
     for node in [N1, N2, N3] {
         assert!(is_open(lab, node, 2381) && !is_open(lab, node, 2379), "{node}");
     }
 
-    lab.run_on(N1, &format!("ufw deny proto tcp from {own} to any port 2379\n"));
-    cluster.firewall_table = format!("[firewall]\nclients = ['{own}']\n");
+    lab.run_on(N1, &format!("ufw deny proto tcp from {this_computer} to any port 2379\n"));
+    cluster.firewall_table = format!("[firewall]\nclients = ['{this_computer}']\n");
     let up = cluster.run(&["up"]);
-    up.assert_exit(0).assert_prints(&format!("A rule of yours in ufw on {N1} denies {own}"));
+    up.assert_exit(0)
+        .assert_prints(&format!("A rule of yours in ufw on {N1} denies {this_computer}"));
     assert!(!is_open(lab, N1, 2379) && is_open(lab, N2, 2379) && !is_open(lab, N2, 2381));
     cluster.run(&["check"]).assert_exit(4);
     lab.run_on(N1, &printed(&up, &format!("run on {N1}: "), "port 2379"));
@@ -125,8 +126,8 @@ fn follow_ufws_settings(cluster: &mut Scenario<'_>) {
 pub(crate) fn one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand(lab: &Lab) {
     let mut cluster = Scenario::file_only(lab, 3);
     start_firewalld(lab, N2);
-    let own = lab.own_address().to_string();
-    for source in [own, lab.address(N1), lab.address(N2), lab.other_address(N3)] {
+    let this_computer = lab.own_address().to_string();
+    for source in [this_computer, lab.address(N1), lab.address(N2), lab.other_address(N3)] {
         cluster
             .on(&[N1, N3], &format!("ufw allow proto tcp from {source} to any port 2379:2380\n"));
         let rule =
@@ -141,11 +142,11 @@ pub(crate) fn one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand
 }
 
 fn follow_firewallds_settings(cluster: &mut Scenario<'_>) {
-    let (lab, own) = (cluster.lab(), cluster.lab().own_address());
+    let (lab, this_computer) = (cluster.lab(), cluster.lab().own_address());
     let firewalld = |options: &str| lab.run_on(N2, &format!("firewall-cmd {options}\n"));
     // A stopped firewalld comes back at the next boot, without the runtime rules from above.
     lab.run_on(N2, "systemctl stop firewalld\n");
-    cluster.firewall_table = format!("[firewall]\nclients = ['{own}']\n");
+    cluster.firewall_table = format!("[firewall]\nclients = ['{this_computer}']\n");
     cluster.run(&["up"]).assert_exit(0).assert_prints("changes firewalld (zone public)");
     start_firewalld(lab, N2);
     assert!(is_open(lab, N2, 2379));
@@ -164,7 +165,7 @@ fn follow_firewallds_settings(cluster: &mut Scenario<'_>) {
     cluster.run(&["up"]).assert_exit(0).assert_prints("changes firewalld (zone work)");
     assert!(is_open(lab, N2, 2379));
 
-    cluster.firewall_table = format!("[firewall]\nclients = ['{own}', '10.0.0.0/16']\n");
+    cluster.firewall_table = format!("[firewall]\nclients = ['{this_computer}', '10.0.0.0/16']\n");
     let refusal = cluster.refuses(&["up"]);
     refusal.assert_prints(&format!("zone quarantine on {N2} blocks 10.0.9.0/24"));
     let runtime = printed(&refusal, &format!("run on {N2}: "), "accept'");

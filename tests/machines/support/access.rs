@@ -13,7 +13,7 @@ use super::{
     run::RunOutput,
     scenario::{N1, Scenario},
 };
-use crate::support::commands::text;
+use crate::shared::commands::text;
 
 pub(crate) const PAGE: &str = "docs/access.md";
 /// The password that the reader types for every user.

@@ -10,7 +10,7 @@ use super::{
     run::RunOutput,
     scenario::{N1, Scenario},
 };
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 /// Runs `quorate import` on the first machine, without a terminal.
 pub(crate) fn import(lab: &Lab, into: &Path, options: &[&str]) -> RunOutput {
@@ -41,13 +41,16 @@ pub(crate) fn assert_status_and_backup(cluster: &Scenario<'_>, dir: &Path) {
         "{status}"
     );
     let members = status["members"].as_array().expect("members");
-    let own = cluster.status(N1);
+    let first_status = cluster.status(N1);
     let id: u64 =
-        own["header"]["member_id"].as_str().and_then(|id| id.parse().ok()).expect("an ID");
+        first_status["header"]["member_id"].as_str().and_then(|id| id.parse().ok()).expect("an ID");
     assert_eq!(u64::from_str_radix(members[0]["id"].as_str().expect("an ID"), 16), Ok(id));
     assert_eq!(members.iter().filter(|member| member["leader"] == true).count(), 1, "{status}");
     for (member, node) in members.iter().zip(&cluster.nodes) {
-        assert_eq!((&member["name"], &member["version"]), (&(*node).into(), &own["version"]));
+        assert_eq!(
+            (&member["name"], &member["version"]),
+            (&(*node).into(), &first_status["version"])
+        );
     }
     lab.quorate(&["backup", &dir]).assert_exit(0).assert_prints("SHA-256 verified");
 }

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use tui_term::widget::{Cursor, PseudoTerminal};
 
 use super::lab::{Lab, program};
-use crate::support::{
+use crate::shared::{
     commands::{blocks, text},
     session::{FRAME_END, Session},
 };

@@ -118,12 +118,14 @@ impl UnitLog {
                 serving.insert(entry.node);
                 return false;
             }
-            let own = outage.filter(|outage| outage.node == entry.node);
+            let node_outage = outage.filter(|outage| outage.node == entry.node);
             // The outage already accounts for the exit of a killed member.
-            if own.is_some() && entry.transition == Transition::Exit {
+            if node_outage.is_some() && entry.transition == Transition::Exit {
                 return false;
             }
-            if !serving.remove(entry.node) || own.is_some_and(|own| own.time.contains(&entry.at)) {
+            if !serving.remove(entry.node)
+                || node_outage.is_some_and(|outage| outage.time.contains(&entry.at))
+            {
                 return false;
             }
             let visible = outage.filter(|outage| outage.was_visible_before(entry, tasks));

@@ -13,7 +13,7 @@ use super::{
     lab::{Lab, program},
     run::RunOutput,
 };
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 /// Moves into the cgroup `$1` unless that is empty, and runs the remaining arguments as the user `$2`
 /// with the home `$3`.

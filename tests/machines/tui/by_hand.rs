@@ -11,11 +11,11 @@ use tempfile::TempDir;
 
 use super::{checklist::follow_checklist, guided::inspector};
 use crate::{
-    machines::support::{
+    shared::session::{Session, TIMEOUT},
+    support::{
         lab::{Lab, program},
         run::read_run_log,
     },
-    support::session::{Session, TIMEOUT},
 };
 
 /// The timeout factor for a whole step on a busy computer.

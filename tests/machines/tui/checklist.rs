@@ -1,7 +1,7 @@
 //! Types only what the checklist shows, and confirms each of its ticks without quorate.
 
 use super::by_hand::{F3, STEP_TIMEOUT_FACTOR};
-use crate::support::session::Session;
+use crate::shared::session::Session;
 
 /// Runs a script on a node without quorate's checks, and returns whether it succeeded.
 pub(crate) type Inspect<'a> = &'a dyn Fn(&str, &str) -> bool;

@@ -6,17 +6,15 @@ use quorate::logic::script::here_doc;
 
 use super::review::{continue_to, home, wizard};
 use crate::{
-    machines::{
-        connect::patroni::{START, UNIT, lock},
-        support::{
-            application::{SPARE, await_script, install_packages},
-            firewall::start_firewalld,
-            lab::Lab,
-            releases::{VERSION, releases},
-            scenario::{N1, N2, N3, Scenario},
-        },
+    connect::patroni::{START, UNIT, lock},
+    shared::session::Session,
+    support::{
+        application::{SPARE, await_script, install_packages},
+        firewall::start_firewalld,
+        lab::Lab,
+        releases::{VERSION, releases},
+        scenario::{N1, N2, N3, Scenario},
     },
-    support::session::Session,
 };
 
 const DOWN: &str = "\x1b[B";

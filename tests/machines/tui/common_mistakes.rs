@@ -14,8 +14,8 @@ use super::by_hand::{
     start_guided, wait_for_prompt,
 };
 use crate::{
-    machines::support::lab::{Lab, wait_until},
-    support::session::Session,
+    shared::session::Session,
+    support::lab::{Lab, wait_until},
 };
 
 /// The time limit from the end of a command to the explanation of its mistake.

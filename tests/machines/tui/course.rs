@@ -11,12 +11,12 @@ use super::{
     guided::open,
 };
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         lab::{Lab, program, wait_until},
         members::Members,
         run::RunOutput,
     },
-    support::session::Session,
 };
 
 const GREETING: &str = "title = 'Greet'\nsummary = 'Say hello.'\nconclusion = 'Well met.'\n\

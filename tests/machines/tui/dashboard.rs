@@ -7,8 +7,8 @@ use std::{
 
 use super::by_hand::STEP_TIMEOUT_FACTOR;
 use crate::{
-    machines::support::lab::{Lab, program},
-    support::session::Session,
+    shared::session::Session,
+    support::lab::{Lab, program},
 };
 
 const OBSERVED: Duration = Duration::from_secs(21);

@@ -11,11 +11,11 @@ use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         lab::{Lab, NODES, program, wait_within},
         run::{parse_log, read_run_log},
     },
-    support::session::Session,
 };
 
 /// The timeout factor for an election, a start or a timer on a busy computer.

@@ -8,7 +8,7 @@ use super::{
     exercises::{ESC, cluster_in, leave_shell, open_cluster, open_known, open_page, shell_node},
     guided::open,
 };
-use crate::{machines::support::lab::Lab, support::session::Session};
+use crate::{shared::session::Session, support::lab::Lab};
 
 /// Handing in restarts three members, and then installs the lab's packages.
 const HAND_IN_FACTOR: u32 = 3 * STEP_TIMEOUT_FACTOR;
@@ -99,7 +99,7 @@ pub(crate) fn the_exam_is_passed_with_its_solution_and_the_lab_comes_back(lab: &
     leave_shell(&mut session);
     assert_result(&mut session, "On icc-etcd-1: etcd is not running.");
 
-    let exam = Course::built_in().exercise("exam").and_then(|own| own.exam.as_ref());
+    let exam = Course::built_in().exercise("exam").and_then(|exercise| exercise.exam.as_ref());
     let cluster = cluster_in(lab.dir());
     run(lab, NODES[0], &exam.expect("an exam").solution_script(&cluster, &cluster.members[0]).text);
     assert_result(&mut session, "· passed");
@@ -190,20 +190,20 @@ pub(crate) fn the_exam_names_what_is_wrong_and_accepts_another_way(lab: &Lab) {
     build(lab, "https", 3, &tls_flags(&certificate, &key, &ca, Some(&ca)));
     assert_result(&mut session, "The certificate on port 2379 is from quorate's CA.");
 
-    let own = |clients| {
+    let custom_tls = |clients| {
         tls_flags("/srv/tls/member.crt", "/srv/tls/member-secret", "/srv/tls/peers.crt", clients)
     };
-    build(lab, "https", 3, &own(None));
+    build(lab, "https", 3, &custom_tls(None));
     assert_result(&mut session, ":2379 admits a client that has no certificate.");
 
-    build(lab, "https", 2, &own(Some("/srv/tls/clients.crt")));
+    build(lab, "https", 2, &custom_tls(Some("/srv/tls/clients.crt")));
     // Only the third node has a client, and its member is alone.
     assert_result(&mut session, "On icc-etcd-3: The member list has 1, not 3.");
     run(lab, NODES[2], "scp /home/*user* icc-etcd-1:/home/");
     assert_result(&mut session, "On icc-etcd-1: The member list has 2, not 3.");
     run(lab, NODES[0], "rm /home/*user*");
 
-    build(lab, "https", 3, &own(Some("/srv/tls/clients.crt")));
+    build(lab, "https", 3, &custom_tls(Some("/srv/tls/clients.crt")));
     assert_result(&mut session, "store.service is not enabled");
     for node in NODES {
         run(lab, node, "systemctl enable store");

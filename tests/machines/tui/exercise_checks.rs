@@ -13,7 +13,7 @@ use quorate::{
 };
 
 use super::exercises::cluster_in;
-use crate::machines::support::lab::{Lab, wait_until};
+use crate::support::lab::{Lab, wait_until};
 
 const NODE: &str = "icc-etcd-1";
 const SIGN: &str =
@@ -115,7 +115,7 @@ pub(crate) fn a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one
             .status
             .success()
     };
-    for tutorial in Course::built_in().exercises.iter().filter(|own| own.is_tutorial()) {
+    for tutorial in Course::built_in().exercises.iter().filter(|exercise| exercise.is_tutorial()) {
         let setup = tutorial.setup_script(&cluster, member, || Err(())).expect("a script");
         assert!(run(&setup.text).status.success(), "{}", tutorial.name);
         for (index, check) in tutorial.checks(&cluster, member, 0) {

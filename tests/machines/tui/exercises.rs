@@ -10,8 +10,8 @@ use quorate::logic::training::{
 
 use super::by_hand::{DOWN, F2, F3, STEP_TIMEOUT_FACTOR};
 use crate::{
-    machines::support::lab::{Lab, program},
-    support::session::Session,
+    shared::session::Session,
+    support::lab::{Lab, program},
 };
 
 pub(super) const ESC: &str = "\x1b";

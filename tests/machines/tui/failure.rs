@@ -11,12 +11,12 @@ use quorate::event::{RunEvent, TaskOutcome};
 use tempfile::TempDir;
 
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         lab::{Lab, program},
         proxy::{MIRROR, Proxy},
         run::{events, read_run_log, task_outcomes},
     },
-    support::session::Session,
 };
 
 /// The timeout factor for a whole step on a busy computer.

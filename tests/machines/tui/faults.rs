@@ -27,11 +27,11 @@ use super::{
     exercises::{RIGHT, open_cluster, repair_by_hand, repair_by_quorate},
 };
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         lab::{Lab, wait_until},
         run::parse_log,
     },
-    support::session::Session,
 };
 
 fn faults() -> impl Iterator<Item = &'static Exercise> {

@@ -10,11 +10,11 @@ use super::{
     faults::break_with,
 };
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         lab::{Lab, program},
         run::RunOutput,
     },
-    support::session::Session,
 };
 
 const RIGHT: &str = "\x1b[C";

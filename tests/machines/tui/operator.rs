@@ -11,14 +11,14 @@ use rustix::process::Signal;
 
 use super::review::{home, wizard};
 use crate::{
-    machines::support::{
+    shared::session::Session,
+    support::{
         foreign::{Foreign, PASSWORD},
         import::assert_status_and_backup,
         lab::{Lab, program},
         releases::{PREVIOUS, VERSION, releases},
         scenario::{N1, Scenario, VARIABLE},
     },
-    support::session::Session,
 };
 
 const UP: &str = "\x1b[A";

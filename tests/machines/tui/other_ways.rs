@@ -8,7 +8,7 @@ use super::{
     checklist::{ETCDCTL, shown_command},
     guided::{LOSE_DATA, backup_path, choose_guided, open, take, verify, wait_for_step},
 };
-use crate::{machines::support::lab::Lab, support::session::Session};
+use crate::{shared::session::Session, support::lab::Lab};
 
 const NODES: [&str; 3] = ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
 const DONE: &str = "All done. Press Enter";
@@ -92,8 +92,8 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
 ];
 
 fn addresses(lab: &Lab) -> Vec<String> {
-    let own = |node| lab.run_on(node, &format!("{ETCDCTL}echo \"$own\"\n")).trim().to_owned();
-    NODES.into_iter().map(own).collect()
+    let address = |node| lab.run_on(node, &format!("{ETCDCTL}echo \"$own\"\n")).trim().to_owned();
+    NODES.into_iter().map(address).collect()
 }
 
 /// Types each line at a prompt of the open shell, and waits for the checklist's answer.

@@ -12,11 +12,11 @@ use tempfile::TempDir;
 
 use super::by_hand::{F2, open_shell, start_guided};
 use crate::{
-    machines::support::{
+    shared::session::{Session, TIMEOUT},
+    support::{
         lab::{Lab, program},
         run::{parse_log, read_run_log},
     },
-    support::session::{Session, TIMEOUT},
 };
 
 /// The timeout factor for a whole run on a busy computer.

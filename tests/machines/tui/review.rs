@@ -5,8 +5,8 @@ use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 use tempfile::TempDir;
 
 use crate::{
-    machines::support::lab::{Lab, NODES, program},
-    support::session::Session,
+    shared::session::Session,
+    support::lab::{Lab, NODES, program},
 };
 
 const DOWN: &str = "\x1b[B";

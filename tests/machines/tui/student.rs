@@ -15,11 +15,9 @@ use super::{
     },
 };
 use crate::{
-    machines::{
-        setup::baseline,
-        support::lab::{Lab, program},
-    },
-    support::session::Session,
+    setup::baseline,
+    shared::session::Session,
+    support::lab::{Lab, program},
 };
 
 const BUILD_TIMEOUT_FACTOR: u32 = 30;

@@ -3,7 +3,7 @@
 use std::{fs, os::unix::fs::symlink};
 
 use super::by_hand::F3;
-use crate::machines::support::{
+use crate::support::{
     image::{self, Content},
     lab::Lab,
     reader::{Reader, save_picture},

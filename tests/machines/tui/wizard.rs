@@ -1,8 +1,8 @@
 //! The wizard on real machines, as a new user meets it.
 
 use crate::{
-    machines::support::lab::{Lab, NODES, program},
-    support::session::Session,
+    shared::session::Session,
+    support::lab::{Lab, NODES, program},
 };
 
 /// Longer than it takes to build an image on a slow computer.

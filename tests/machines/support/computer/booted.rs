@@ -9,7 +9,7 @@ use std::{
 };
 
 use super::script;
-use crate::machines::support::{lab::wait_within, packages, user::output_of};
+use crate::support::{lab::wait_within, packages, user::output_of};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// With `-no-reboot`, QEMU ends at a reboot too. With `norandmaps`, it translates each program only once.
@@ -82,6 +82,8 @@ impl Booted {
             "ControlPath=login-%r-%p",
             "ControlPersist=yes",
             "LogLevel=ERROR",
+            // An emulated kernel can hang, such as on its way into sleep.
+            "ServerAliveInterval=60",
             "StrictHostKeyChecking=accept-new",
             "UserKnownHostsFile=known_hosts",
         ] {

@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::script;
-use crate::machines::support::cgroup;
+use crate::support::cgroup;
 
 /// Moves into the cgroup `$1`, and runs the remaining arguments.
 const IN_CGROUP: &str = r#"echo $$ >"$1/cgroup.procs" && shift && exec "$@""#;

@@ -1,0 +1,524 @@
+//! Rules for the source that the compiler cannot check: layers, pages, errors, names, portability,
+//! and the files of the crate.
+#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+    process::Command,
+};
+
+use quorate::runtime::practice;
+use walkdir::WalkDir;
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn text(path: &str) -> String {
+    fs::read_to_string(root().join(path)).unwrap()
+}
+
+/// A fresh clone installs them before there is a program that could.
+#[test]
+fn practice_machines_need_the_same_packages_everywhere() {
+    let packages = text("scripts/packages");
+    let list = |name: &str| -> BTreeSet<_> {
+        let (_, list) = packages.split_once(&format!("\n{name}=(")).unwrap();
+        list.split(')').next().unwrap().split_whitespace().collect()
+    };
+    let needed = |mode| practice::required_tools(mode).map(|package| package.name).collect();
+    assert_eq!(list("practice"), needed(practice::Mode::Root));
+    assert_eq!(list("rootless"), needed(practice::Mode::Rootless));
+}
+
+/// A stand-in for `scripts/test-install`, which is too slow for the gate.
+#[test]
+fn the_crate_has_every_file_that_the_build_embeds() {
+    let args = ["package", "--list", "--allow-dirty", "--offline"];
+    let listed = Command::new(env!("CARGO")).args(args).current_dir(root()).output().unwrap();
+    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
+    let listed = String::from_utf8(listed.stdout).unwrap();
+    let packaged: BTreeSet<_> =
+        listed.lines().filter_map(|name| root().join(name).canonicalize().ok()).collect();
+    let mut needed = Vec::new();
+    for (path, code) in ["build", "src"].iter().flat_map(|name| product_files(&root().join(name))) {
+        let path = root().join(path);
+        let calls = ["include_str!(\"", "include_bytes!(\""].map(|call| code.split(call).skip(1));
+        let names = calls.into_iter().flatten().map(|rest| rest.split('"').next().unwrap());
+        needed.extend(names.map(|name| path.with_file_name(name)));
+        needed.push(path);
+    }
+    for exercise in fs::read_dir(root().join("assets/course/exercises")).unwrap().flatten() {
+        needed.extend(
+            fs::read_dir(exercise.path()).into_iter().flatten().flatten().map(|file| file.path()),
+        );
+    }
+    let findings = fs::read_dir(root().join("assets/findings")).unwrap();
+    needed.extend(findings.map(|file| file.unwrap().path()));
+    assert!(needed.len() > 500, "only {} files were found", needed.len());
+    needed.retain(|path| !packaged.contains(&path.canonicalize().unwrap()));
+    assert!(needed.is_empty(), "{needed:?}");
+}
+
+/// A path of somebody's computer helps nobody else.
+#[test]
+fn no_file_names_the_place_where_it_was_written() {
+    // The tests may run as root in somebody's clone.
+    let args = ["-c", "safe.directory=*", "ls-files", "-z"];
+    let listed = Command::new("git").args(args).current_dir(root()).output().unwrap();
+    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
+    let listed = String::from_utf8(listed.stdout).unwrap();
+    let place = root().to_str().unwrap();
+    let mut looked_at = 0;
+    for name in listed.split_terminator('\0') {
+        // A file that was just deleted is listed still; one that is no text names nothing.
+        let Ok(text) = fs::read_to_string(root().join(name)) else { continue };
+        for (number, line) in text.lines().enumerate() {
+            // The middle of a longer path is another place.
+            let named = line
+                .match_indices(place)
+                .any(|(at, _)| !line[..at].ends_with(char::is_alphanumeric));
+            assert!(!named, "{name}:{}: {line}", number + 1);
+        }
+        looked_at += 1;
+    }
+    assert!(looked_at > 50, "only {looked_at} files were found");
+}
+
+/// The folders of `src` that only group modules. `app` and `cli` count as one module each.
+const GROUPS: [&str; 4] = ["base", "logic", "runtime", "ui"];
+
+/// The names of the Rust files directly in `folder`, without their extension.
+fn module_names(folder: &Path) -> BTreeSet<String> {
+    let files = fs::read_dir(folder).unwrap().flatten();
+    let names = files.filter_map(|f| Some(f.file_name().to_str()?.strip_suffix(".rs")?.to_owned()));
+    names.filter(|name| !matches!(name.as_str(), "lib" | "main")).collect()
+}
+
+/// Each module's path, such as `logic::plan`, and the text of all its files without comments.
+fn modules() -> Vec<(String, String)> {
+    let src = root().join("src");
+    let paths = module_names(&src).into_iter().flat_map(|name| {
+        if GROUPS.contains(&name.as_str()) {
+            module_names(&src.join(&name)).iter().map(|inner| format!("{name}::{inner}")).collect()
+        } else {
+            vec![name]
+        }
+    });
+    let with_code = |path: String| {
+        let folder = src.join(path.replace("::", "/"));
+        (path, code(&folder.with_extension("rs"), &folder))
+    };
+    paths.map(with_code).collect()
+}
+
+fn code(file: &Path, folder: &Path) -> String {
+    let mut all = fs::read_to_string(file).unwrap_or_default();
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let path = entry.path();
+        if path.is_dir() {
+            all += &code(Path::new(""), &path);
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            all += &fs::read_to_string(&path).unwrap();
+        }
+    }
+    all.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
+}
+
+/// The path and the text of each Rust file in `folder`, without its tests.
+fn product_files(folder: &Path) -> Vec<(String, String)> {
+    let mut files = Vec::new();
+    for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.file_stem().unwrap() == "tests" {
+            continue;
+        }
+        if path.is_dir() {
+            files.extend(product_files(&path));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let text = fs::read_to_string(&path).unwrap();
+            let name = path.strip_prefix(root()).unwrap().display().to_string();
+            files.push((name, text.split("mod tests {").next().unwrap().to_owned()));
+        }
+    }
+    files
+}
+
+/// Every path in `code` that follows `prefix`. A `use` tree gives one path for each of its leaves.
+fn paths_after(code: &str, prefix: &str) -> BTreeSet<String> {
+    let mut paths = BTreeSet::new();
+    for (at, _) in code.match_indices(prefix) {
+        let (mut parents, mut path) = (Vec::<String>::new(), String::new());
+        for c in code[at + prefix.len()..].chars() {
+            match c {
+                '{' if path.is_empty() || path.ends_with("::") => parents.push(path.clone()),
+                _ if c.is_alphanumeric() || matches!(c, '_' | ':') => path.push(c),
+                _ if parents.is_empty() => break,
+                ',' | '}' => {
+                    let parent = if c == '}' { parents.pop() } else { parents.last().cloned() };
+                    if Some(&path) != parent.as_ref() {
+                        paths.insert(path);
+                    }
+                    path = parents.last().cloned().unwrap_or_default();
+                }
+                // Keeps `a as b` from reading as one name.
+                ' ' if !path.is_empty() && !path.ends_with("::") => path.push_str("::"),
+                _ => {}
+            }
+        }
+        paths.extend((!path.is_empty()).then_some(path));
+    }
+    paths
+}
+
+/// The first name of each path that follows `prefix`.
+fn names_after(code: &str, prefix: &str) -> BTreeSet<String> {
+    let paths = paths_after(code, prefix);
+    paths.iter().map(|path| path.split("::").next().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn a_use_tree_is_read_to_its_leaves() {
+    let code = "use crate::{a::{b, c::D},\n    e,\n};\nfn f() -> crate::g::H { crate::i() }";
+    assert_eq!(Vec::from_iter(paths_after(code, "crate::")), ["a::b", "a::c::D", "e", "g::H", "i"]);
+}
+
+/// The entries of the tree that ARCHITECTURE.md opens with, from the lowest layer to the highest.
+fn layers() -> Vec<String> {
+    let map = text("ARCHITECTURE.md");
+    let tree = map.split("```text\nsrc/\n").nth(1).unwrap().split("```").next().unwrap();
+    let names = tree.lines().flat_map(|line| line.trim().split("   ").next().unwrap().split(' '));
+    names.map(|name| name.replace('/', "")).collect()
+}
+
+#[test]
+fn the_tree_in_the_architecture_shows_all_of_src() {
+    assert_eq!(BTreeSet::from_iter(layers()), module_names(&root().join("src")));
+}
+
+#[test]
+fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
+    let (map, layers, modules) = (text("ARCHITECTURE.md"), layers(), modules());
+    let short_name = |path: &str| path.rsplit("::").next().unwrap().to_owned();
+    let layer = |path: &str| layers.iter().position(|name| path.split("::").next() == Some(name));
+    let table = map.split("\n## Layers\n").nth(1).unwrap().split("\n## ").next().unwrap();
+    let mut rows = BTreeMap::new();
+    let mut previous_layer = None;
+    for line in table.lines().filter(|line| line.starts_with("| `")) {
+        let cells: Vec<_> = line.split('|').map(str::trim).collect();
+        let module = cells[1].trim_matches('`');
+        assert!(modules.iter().any(|(path, _)| path == module), "src has no module {module}");
+        assert!(layer(module) >= previous_layer, "the row of {module} is not in its layer");
+        previous_layer = layer(module);
+        let allowed: BTreeSet<_> = match cells[2] {
+            "all above" => rows.keys().cloned().collect(),
+            names => names.split('`').skip(1).step_by(2).map(str::to_owned).collect(),
+        };
+        // This rules out cycles, and imports from a higher layer.
+        let below: Vec<_> = allowed.iter().filter(|other| !rows.contains_key(*other)).collect();
+        assert!(below.is_empty(), "{module} may use {below:?}, which are below it");
+        assert!(rows.insert(short_name(module), allowed).is_none(), "two are named {module}");
+    }
+    assert!(modules.len() > 30);
+    for (module, code) in &modules {
+        let allowed = rows.get(&short_name(module));
+        let allowed = allowed.unwrap_or_else(|| panic!("{module} has no row in the table"));
+        let mut paths = paths_after(code, "crate::");
+        // `#[macro_export]` puts this macro of `logic::findings` at the crate root.
+        if module == "logic::findings" {
+            paths.remove("finding_values");
+        }
+        for path in paths {
+            let is_used = |(other, _): &&(String, String)| {
+                format!("{path}::").starts_with(&format!("{other}::"))
+            };
+            let (used, _) = modules.iter().find(is_used).unwrap_or_else(|| panic!("{path}"));
+            assert!(used == module || allowed.contains(&short_name(used)), "{module} uses {used}");
+        }
+    }
+}
+
+/// `super::` in a module's first file would reach its neighbors, past the test above.
+#[test]
+fn a_module_names_its_neighbors_from_the_crate_root() {
+    for (module, _) in modules() {
+        let file = text(&format!("src/{}.rs", module.replace("::", "/")));
+        assert!(!file.contains("\nuse super::"), "{module}");
+    }
+}
+
+/// The compiler then finds every place that depends on a task's name.
+#[test]
+fn tasks_are_named_by_constants() {
+    let mut constructors = 0;
+    for (path, code) in product_files(&root().join("src")) {
+        let new_names =
+            code.split("Task::new(").skip(1).map(|rest| rest.split(',').nth(1).unwrap());
+        let new_names: Vec<_> = new_names.collect();
+        constructors += new_names.len();
+        assert!(!new_names.iter().any(|name| name.contains('"')), "{path}");
+        for literal in ["id.name == \"", "id.name != \"", "task.name == \""] {
+            assert!(!code.contains(literal), "{path}");
+        }
+        let mut patterns = code.split("(Step::").skip(1);
+        let is_literal =
+            |rest: &str| rest.trim_start_matches(char::is_alphabetic).starts_with(", \"");
+        assert!(!patterns.any(is_literal), "{path}");
+    }
+    assert!(constructors > 50, "only {constructors} tasks were found");
+}
+
+/// The screen calls `app` too, and owns the terminal meanwhile.
+#[test]
+fn the_app_prints_nothing() {
+    let files = product_files(&root().join("src/app"));
+    assert!(files.len() > 20);
+    for (path, code) in files {
+        for forbidden in ["stdout", "stderr()", "eyre", "clap", "indicatif"] {
+            assert!(!code.contains(forbidden), "{path} has {forbidden}");
+        }
+    }
+}
+
+/// Splits `code` at the first `separator` that is outside all brackets.
+fn split_outside_brackets(code: &str, separator: char) -> Option<(&str, &str)> {
+    let mut depth = 0;
+    for (at, c) in code.char_indices() {
+        match c {
+            '>' if code[..at].ends_with('-') => {}
+            _ if c == separator && depth == 0 => return Some((&code[..at], &code[at + 1..])),
+            '<' | '(' | '[' => depth += 1,
+            '>' | ')' | ']' => depth -= 1,
+            _ => {}
+        }
+    }
+    None
+}
+
+/// Whether `code` has a `Result<…, String>`.
+fn has_string_error(code: &str) -> bool {
+    let mut error_types = code.match_indices("Result<").filter_map(|(at, start)| {
+        let (arguments, _) = split_outside_brackets(&code[at + start.len()..], '>')?;
+        let (_, error_type) = split_outside_brackets(arguments, ',')?;
+        Some(error_type.trim_matches([' ', '\n', ',']))
+    });
+    error_types.any(|error_type| error_type == "String")
+}
+
+/// The name and the return type of each `pub` or `pub(crate)` function in `code`.
+fn public_functions(code: &str) -> Vec<(&str, &str)> {
+    let starts = ["pub fn ", "pub const fn ", "pub(crate) fn ", "pub(crate) const fn "];
+    let definitions = starts.into_iter().flat_map(|start| code.split(start).skip(1));
+    let signatures = definitions.filter_map(|definition| {
+        let (name, rest) = split_outside_brackets(definition, '(')?;
+        let (_parameters, rest) = split_outside_brackets(rest, ')')?;
+        Some((name, rest.split_once('{')?.0.trim()))
+    });
+    signatures.collect()
+}
+
+#[test]
+fn signatures_are_read_across_lines_and_brackets() {
+    let code = "pub fn a(\n    f: impl Fn() -> u8,\n) -> Result<[u8; 2], String> {}\nfn b() {}";
+    assert_eq!(public_functions(code), [("a", "-> Result<[u8; 2], String>")]);
+    assert!(has_string_error("Result<Result<(u8, u8), String>, Error>"));
+    assert!(has_string_error("Result<\n    Box<dyn Fn() -> u8>,\n    String,\n>"));
+    assert!(!has_string_error("(Result<String>, Result<BTreeMap<u8, String>, Error>, String)"));
+}
+
+#[test]
+fn the_apps_errors_have_types() {
+    let mut files = product_files(&root().join("src/app"));
+    files.push(("src/app.rs".to_owned(), text("src/app.rs")));
+    assert!(files.len() > 20);
+    for (path, code) in files {
+        assert!(!has_string_error(&code), "{path} has a `Result<…, String>`");
+    }
+}
+
+#[test]
+fn an_error_that_leaves_its_module_has_a_type() {
+    let (mut functions, mut untyped) = (0, Vec::new());
+    for folder in ["base", "logic", "runtime", "app", "ui"] {
+        let mut files = product_files(&root().join("src").join(folder));
+        // The screen's input fields return the sentence to show below them.
+        files.retain(|(path, _)| !path.starts_with("src/ui/screen"));
+        for (path, code) in &files {
+            for (name, return_type) in public_functions(code) {
+                functions += 1;
+                if has_string_error(return_type) {
+                    untyped.push(format!("{path}: {name}"));
+                }
+            }
+        }
+    }
+    assert!(functions > 500, "only {functions} functions were found");
+    assert!(untyped.is_empty(), "these return a `Result<…, String>`: {untyped:#?}");
+}
+
+/// Whether a closure in `line` has the argument `name`. Unlike an operator's `|`, those of a closure
+/// have no space on their inner side.
+fn has_closure_argument(line: &str, name: &str) -> bool {
+    let Some((before_last_bar, _)) = line.rsplit_once('|') else { return false };
+    let lists = before_last_bar.split('|').skip(1).filter(|between| between.trim() == *between);
+    let mut words = lists.flat_map(|list| list.split(|c: char| !c.is_alphanumeric() && c != '_'));
+    words.any(|word| word == name)
+}
+
+#[test]
+fn a_closures_arguments_are_told_from_operands() {
+    for line in ["all.any(|x| x.is_up)", "a || b.map(|(_, &x): (u8, &u8)| 1)"] {
+        assert!(has_closure_argument(line, "x"), "{line}");
+    }
+    for line in ["a | x | b", "a || x || b", "all.map(|x_id| x).any(|y| y)"] {
+        assert!(!has_closure_argument(line, "x"), "{line}");
+    }
+}
+
+/// That name does not say what the argument is.
+#[test]
+fn no_closure_argument_is_called_own() {
+    let folders = ["src", "tests", "benches", "examples"];
+    let entries = folders.into_iter().flat_map(|folder| WalkDir::new(root().join(folder)));
+    let paths = entries.map(|entry| entry.unwrap().into_path());
+    let mut places = Vec::new();
+    for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs")) {
+        for (index, line) in fs::read_to_string(&path).unwrap().lines().enumerate() {
+            if has_closure_argument(line, "own") {
+                places.push(format!("{}:{}", path.display(), index + 1));
+            }
+        }
+    }
+    assert!(places.is_empty(), "{places:#?}");
+}
+
+#[test]
+fn only_units_formats_a_time() {
+    let files = product_files(&root().join("src"));
+    let found = files.iter().filter(|(_, code)| code.contains("strftime"));
+    assert_eq!(found.map(|(path, _)| path).collect::<Vec<_>>(), ["src/base/units.rs"]);
+}
+
+/// The parts of rustix that quorate uses, and that macOS has too. Add a name only after
+/// `scripts/release` has compiled it.
+const PORTABLE_RUSTIX: &str = "
+    AGAIN Access AddressFamily CLOEXEC EXIST Errno FdFlags FlockOperation IN INPROGRESS INTR KILL
+    LOOP LocalModes Mode NOENT NONBLOCK OFlags OUT OptionalActions PEEK Pid PollFd PollFlags RDONLY
+    RecvAncillaryBuffer RecvAncillaryMessage RecvFlags STOP SendAncillaryBuffer SendAncillaryMessage
+    SendFlags Shutdown Signal SocketType TERM Termios Timespec WOULDBLOCK WRITE_OK access cmsg_space
+    connect empty event fcntl_setfd flock from_raw_mode fs geteuid getpid getuid io ioctl_fionbio
+    ioctl_fionread kill_process net open poll process recv recvmsg retry_on_intr send sendmsg
+    set_socket_keepalive set_socket_recv_buffer_size set_socket_send_buffer_size set_tcp_keepcnt
+    set_tcp_keepidle set_tcp_keepintvl set_tcp_nodelay shutdown socket sockopt statvfs stdin stdio
+    system tcgetattr tcsetattr termios umask uname";
+
+/// The words in each path or `use` tree of rustix, and the names of the flags that are used.
+fn rustix_names(code: &str) -> BTreeSet<&str> {
+    let is_word = |c: char| c.is_alphanumeric() || c == '_';
+    let parents = "rustix sockopt Errno Signal FdFlags OFlags PollFlags RecvFlags SendFlags";
+    let mut paths = Vec::new();
+    for parent in parents.split(' ').map(|parent| format!("{parent}::")) {
+        for rest in code.split(&parent).skip(1) {
+            let end = rest.find(|c| !is_word(c) && c != ':').unwrap();
+            let is_tree = rest[end..].starts_with('{');
+            paths.push(&rest[..if is_tree { rest.find(';').unwrap() } else { end }]);
+        }
+    }
+    paths
+        .into_iter()
+        .flat_map(|path| path.split(|c| !is_word(c)))
+        .filter(|word| !word.is_empty())
+        .collect()
+}
+
+/// This stands in for a build for macOS, which would need another standard library and a C compiler.
+#[test]
+fn only_the_platform_module_uses_what_macos_lacks() {
+    let portable: BTreeSet<_> = PORTABLE_RUSTIX.split_whitespace().collect();
+    let posix = ("platform::posix".to_owned(), text("src/base/platform/posix.rs"));
+    let others = modules().into_iter().filter(|(name, _)| name != "base::platform");
+    let mut used = BTreeSet::new();
+    for (module, code) in others.chain([posix]) {
+        for linux_only in ["target_os", "os::linux", "libc::"] {
+            assert!(!code.contains(linux_only), "{module} has {linux_only}");
+        }
+        used.extend(rustix_names(&code).into_iter().map(|name| (name.to_owned(), module.clone())));
+    }
+    assert!(used.len() > 50, "only {} names were found", used.len());
+    used.retain(|(name, _)| !portable.contains(name.as_str()));
+    assert!(used.is_empty(), "move these into `platform`, unless macOS has them: {used:?}");
+}
+
+/// A page opens another one by returning an effect, and knows only what all pages share.
+#[test]
+fn no_page_knows_another() {
+    let folder = root().join("src/ui/screen/pages");
+    let names = module_names(&folder);
+    assert!(names.len() > 10);
+    for name in &names {
+        let code = code(&folder.join(name).with_extension("rs"), &folder.join(name));
+        let all: BTreeSet<_> =
+            ["super::", "pages::"].iter().flat_map(|after| names_after(&code, after)).collect();
+        let others: Vec<_> = all.intersection(&names).filter(|other| *other != name).collect();
+        assert!(others.is_empty(), "{name} uses {others:?}");
+    }
+}
+
+/// Shared code reaches the current page through the trait `Page`, so a page can be read alone.
+#[test]
+fn only_the_screens_model_update_and_view_know_a_page() {
+    let pages = module_names(&root().join("src/ui/screen/pages"));
+    let (mut shared, mut page_uses) = (0, 0);
+    for (path, code) in product_files(&root().join("src/ui/screen")) {
+        let part = path.trim_start_matches("src/ui/screen/").split(['/', '.']).next().unwrap();
+        let mut used = names_after(&code, "pages::");
+        used.extend(names_after(&code, ".pages."));
+        used.retain(|name| pages.contains(name));
+        if matches!(part, "pages" | "model" | "update" | "view") {
+            page_uses += used.len();
+        } else {
+            assert!(used.is_empty(), "{path} is shared, but uses {used:?}");
+            shared += 1;
+        }
+    }
+    assert!(shared > 50 && page_uses > 10, "{shared} {page_uses}");
+}
+
+#[test]
+fn no_page_chooses_its_own_colors_or_borders() {
+    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/ui/screen/pages")];
+    let forbidden = [
+        "Color",
+        "Modifier::",
+        "Stylize",
+        ".fg(",
+        ".bg(",
+        "widgets::Block",
+        "Borders",
+        "bordered",
+        ".rule(",
+        "─",
+        "━",
+        "╭",
+        "╮",
+        "╰",
+        "╯",
+        "┌",
+        "┐",
+        "└",
+        "┘",
+    ];
+    let mut files = 0;
+    while let Some(path) = paths.pop() {
+        if let Ok(entries) = fs::read_dir(&path) {
+            paths.extend(entries.map(|entry| entry.expect("a file").path()));
+            continue;
+        }
+        let source = fs::read_to_string(&path).expect("a source file");
+        let found = forbidden.iter().find(|name| source.contains(**name));
+        assert_eq!(found, None, "{}: use a role of Theme, or a Panel", path.display());
+        files += 1;
+    }
+    assert!(files > 20, "{files}");
+}

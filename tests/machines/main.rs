@@ -1,0 +1,233 @@
+//! Tests of the built program on practice machines, with real systemd, sshd, apt and etcd.
+//! `suite.rs` lists them.
+//!
+//! They need root and take long, so they run only on request:
+//! `cargo test --test machines -- --ignored [FILTER]`. The filter `[gate]` selects the tests of the gate.
+
+#![expect(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests without the usual harness, which clippy does not see as tests"
+)]
+
+mod gate;
+mod suite;
+
+mod backup {
+    pub(crate) mod defragment;
+    pub(crate) mod restore;
+    pub(crate) mod save;
+    pub(crate) mod schedule;
+}
+
+mod connect {
+    pub(crate) mod access_table;
+    pub(crate) mod clients;
+    pub(crate) mod gateway_role;
+    pub(crate) mod patroni;
+    pub(crate) mod prometheus;
+    pub(crate) mod ways_in;
+}
+
+mod health {
+    pub(crate) mod arm64;
+    pub(crate) mod check;
+    pub(crate) mod data;
+    pub(crate) mod diagnosis;
+    pub(crate) mod latency;
+    pub(crate) mod node_diff;
+    pub(crate) mod reach;
+    pub(crate) mod status;
+    pub(crate) mod strain;
+    pub(crate) mod writes;
+}
+
+mod import {
+    pub(crate) mod installers;
+    pub(crate) mod opening;
+    pub(crate) mod tls;
+}
+
+mod reconcile {
+    pub(crate) mod campaign;
+    pub(crate) mod changes;
+    pub(crate) mod data_dir;
+    pub(crate) mod data_safety;
+    pub(crate) mod every_operation;
+    pub(crate) mod existing;
+    pub(crate) mod membership;
+    pub(crate) mod model_conformance;
+    pub(crate) mod operations;
+    pub(crate) mod outage;
+    pub(crate) mod polite_stop;
+    pub(crate) mod recover;
+    pub(crate) mod repair;
+    pub(crate) mod rollback;
+    pub(crate) mod small_clusters;
+    pub(crate) mod stale_copy;
+    pub(crate) mod takeover;
+    pub(crate) mod upgrade;
+    pub(crate) mod whole_plan;
+}
+
+mod safety {
+    pub(crate) mod crash;
+    pub(crate) mod foreign;
+    pub(crate) mod hostile;
+    pub(crate) mod locking;
+    pub(crate) mod node;
+    pub(crate) mod power_cut;
+    pub(crate) mod refusal;
+    pub(crate) mod secret;
+}
+
+mod setup {
+    pub(crate) mod baseline;
+    pub(crate) mod bootstrap;
+    pub(crate) mod client_address;
+    pub(crate) mod computers;
+    pub(crate) mod documents;
+    pub(crate) mod firewall;
+    pub(crate) mod ipv6;
+    pub(crate) mod kubernetes;
+    pub(crate) mod puppet;
+    pub(crate) mod release;
+    pub(crate) mod reset;
+    pub(crate) mod rocky;
+    pub(crate) mod rootless;
+    pub(crate) mod saved_plan;
+    pub(crate) mod script;
+    pub(crate) mod selinux;
+    pub(crate) mod side_ports;
+    pub(crate) mod variants;
+    pub(crate) mod ways_in;
+}
+
+mod support {
+    pub(crate) mod access;
+    pub(crate) mod application;
+    pub(crate) mod background;
+    pub(crate) mod backup;
+    pub(crate) mod cgroup;
+    pub(crate) mod client;
+    pub(crate) mod computer;
+    pub(crate) mod disk;
+    pub(crate) mod etcd_clients;
+    pub(crate) mod expiry;
+    pub(crate) mod firewall;
+    pub(crate) mod fixture;
+    pub(crate) mod foreign;
+    pub(crate) mod image;
+    pub(crate) mod import;
+    pub(crate) mod lab;
+    pub(crate) mod members;
+    pub(crate) mod mirror;
+    pub(crate) mod packages;
+    pub(crate) mod password;
+    pub(crate) mod pool;
+    pub(crate) mod proxy;
+    pub(crate) mod reader;
+    pub(crate) mod releases;
+    pub(crate) mod run;
+    pub(crate) mod scenario;
+    pub(crate) mod slot;
+    pub(crate) mod unit_log;
+    pub(crate) mod user;
+    pub(crate) mod variant;
+    pub(crate) mod virtual_machine;
+}
+
+mod tui {
+    pub(crate) mod by_hand;
+    pub(crate) mod checklist;
+    pub(crate) mod clients;
+    pub(crate) mod common_mistakes;
+    pub(crate) mod confirmation;
+    pub(crate) mod course;
+    pub(crate) mod dashboard;
+    pub(crate) mod drill;
+    pub(crate) mod exam;
+    pub(crate) mod exercise_checks;
+    pub(crate) mod exercises;
+    pub(crate) mod failure;
+    pub(crate) mod faults;
+    pub(crate) mod guided;
+    pub(crate) mod operator;
+    pub(crate) mod other_ways;
+    pub(crate) mod replay;
+    pub(crate) mod review;
+    pub(crate) mod student;
+    pub(crate) mod walkthroughs;
+    pub(crate) mod wizard;
+}
+
+#[path = "../simulation"]
+mod simulation {
+    #[expect(clippy::unwrap_used, reason = "as above")]
+    #[allow(dead_code, reason = "the program `simulation` uses all of it")]
+    pub(crate) mod model;
+}
+
+#[path = "../shared"]
+mod shared {
+    pub(crate) mod commands;
+    pub(crate) mod hostile;
+    #[expect(clippy::unwrap_used, reason = "as above")]
+    pub(crate) mod link;
+    pub(crate) mod quickest;
+    #[expect(dead_code, reason = "the tests of the screen use all of it, these a part")]
+    pub(crate) mod session;
+}
+
+use std::{
+    panic,
+    process::ExitCode,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+use libtest_mimic::{Arguments, Trial};
+use signal_hook::{consts::TERM_SIGNALS, flag};
+use support::pool::{self, Pool};
+
+fn main() -> ExitCode {
+    let mut args = Arguments::from_args();
+    args.test_threads.get_or_insert_with(pool::capacity);
+    let (pool, interrupted) = (Arc::new(Pool::new()), interrupt_flag());
+    let mut tests = suite::tests();
+    // Between the others, each test that runs alone would wait for all labs to finish.
+    tests.sort_by_key(|test| test.fixture.alone);
+    let trials = tests.into_iter().map(|test| {
+        let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
+        let kind = if test.fixture.in_gate { "gate" } else { "" };
+        let trial = Trial::test(test.name.clone(), move || {
+            if quorate::runtime::practice::needs_root() {
+                return Err("practice machines need root".into());
+            }
+            if interrupted.load(Ordering::Relaxed) {
+                return Err("interrupted".into());
+            }
+            pool.run(&test).map_err(|payload| panic::resume_unwind(payload))
+        });
+        trial.with_kind(kind).with_ignored_flag(true)
+    });
+    let conclusion = libtest_mimic::run(&args, trials.chain([gate::coverage_test()]).collect());
+    pool.print_slowest(10);
+    if conclusion.num_ignored > 0 {
+        println!("To run the tests on machines, as root: cargo test --test machines -- --ignored");
+    }
+    conclusion.exit_code()
+}
+
+/// After one Ctrl-C, the running tests end and their labs are deleted. A second one exits at once.
+fn interrupt_flag() -> Arc<AtomicBool> {
+    let interrupted = Arc::default();
+    for &signal in TERM_SIGNALS {
+        flag::register_conditional_default(signal, Arc::clone(&interrupted)).expect("a handler");
+        flag::register(signal, Arc::clone(&interrupted)).expect("a handler");
+    }
+    interrupted
+}

@@ -1,0 +1,112 @@
+//! A course as a whole: its list, its exam, and a teacher's own texts.
+
+use quorate::app::report_file::SavedReport;
+
+use super::*;
+use crate::shared::snapshots::assert_snapshot;
+
+#[test]
+fn the_list_leads_from_the_setup_to_the_report() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.assert_shows(&["Exercises   Report"], &[]);
+    lab.choose(ClusterAction::Exercises);
+    assert_snapshot!("course-start", lab.text());
+    lab.press(&[KeyCode::End]);
+    let effects = update(&mut lab.model, Msg::Key(Enter.into()));
+    assert!(matches!(effects[..], [Effect::Job(Job::Report)]));
+    let saved = SavedReport { path: "/home/ada/report.md".into(), unanswered: Some(7) };
+    lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
+    assert_snapshot!("course-report", lab.text());
+    lab.press(&[Char('w')]);
+    lab.assert_shows(&["1. Which of the things", "7. How many of these members"], &["8. "]);
+}
+
+#[test]
+fn the_list_keeps_what_an_earlier_visit_did_by_hand() {
+    let first = Lab::new(include_str!("../../fixtures/screens/by-hand.ndjson"));
+    let node = first.model.run.nodes.iter().find(|node| !node.by_hand.is_empty());
+    let step = node.expect("work by hand").by_hand[0].title();
+    let mut next = Lab::resume(&in_use(AGREES), &first.log);
+    next.choose(ClusterAction::Exercises);
+    assert!(words(&next.text()).contains(&format!("✓ {step} by hand")), "{}", next.text());
+}
+
+fn in_exam() -> Lab {
+    let mut lab = Lab::new(HEALTHY);
+    lab.select(named("exam"));
+    lab.press(&[Enter]);
+    insta::allow_duplicates! { assert_snapshot!("exam-start", lab.text()); }
+    lab.press(&[Enter]);
+    assert!(lab.model.live.exercise.is_none(), "Enter alone starts no exam");
+    lab.answer("Start the exam");
+    lab.send(Msg::Shell(b"# ".to_vec()));
+    lab
+}
+
+#[test]
+fn an_exam_gives_no_help_and_is_checked_only_when_it_is_handed_in() {
+    let mut lab = in_exam();
+    assert_eq!(lab.victims(), [0, 1, 2]);
+    lab.poll(&[0, 1, 2, 3, 4]);
+    assert_snapshot!("exam-shell", lab.text());
+    lab.press(&[F(3), F(2), Char('h'), Enter]);
+    assert_eq!((lab.checks, lab.typed.as_str(), lab.attempt().record.hints.len()), (0, "", 0));
+
+    (lab.passed, lab.finding) = (2, Some("The certificate on port 2379 is from quorate's CA."));
+    lab.answer("Hand it in");
+    assert_snapshot!("exam-not-passed", lab.text());
+    assert_eq!((lab.cleanups, lab.model.run.by_hand.mistakes.len()), (0, 1));
+    lab.answer("Open a shell on icc-etcd-3");
+    lab.assert_shows(&["root@icc-etcd-3", "On icc-etcd-2: The certificate"], &[]);
+    lab.press(&[F(2), Enter]);
+
+    (lab.passed, lab.finding) = (named("exam").steps.len(), None);
+    lab.answer("Hand it in");
+    lab.assert_shows(&["✓ Build a cluster unaided", "· passed", "cluster is back"], &[]);
+    lab.press(&[Esc]);
+    assert_eq!((lab.cleanups, lab.exit), (1, Some(Exit::Check)));
+}
+
+#[test]
+fn an_exam_outlasts_the_session_and_its_stopped_cluster_gets_no_advice() {
+    let first = in_exam();
+    assert!(exit_summary::lines(&first.model)[0].contains("exam is not finished"));
+    let mut next = Lab::resume(&in_use(NO_PACKAGES), &first.log);
+    next.press(&[Esc]);
+    next.assert_shows(&[" EXAM", "▸ … Build a cluster unaided"], &["Try again", "Repair"]);
+    next.answer("Give it up");
+    next.assert_shows(&["▸ · Build a cluster unaided", "cluster is back"], &[]);
+    let records = exercises::list(&runs::split(&[first.log, next.log].concat()));
+    assert_eq!(records[0].end.map(|(ending, _)| ending), Some(exercises::Ending::GivenUp));
+}
+
+#[test]
+fn a_teachers_longest_texts_can_be_read_to_their_end_at_80_by_24() {
+    let text = |rows: usize, end: &str| format!("{}{end}", "word ".repeat(rows * 15 - 4));
+    let (title, command) = ("T".repeat(40), format!("{}typed", "echo ".repeat(199)));
+    let tutorial = format!(
+        "title = '{title}'\nsummary = '{}'\nconclusion = '{}'\n\
+         [[step]]\ngoal = '{title}'\ntext = '{}'\nhint = '{}'\ncommand = '{command}'\ncheck = 'false'",
+        text(3, "summed"),
+        text(3, "concluded"),
+        text(20, "told"),
+        text(20, "hinted"),
+    );
+    let files = [("course.toml", "title = 'Long'"), ("exercises/1-a/exercise.toml", &tutorial)];
+    let course = Course::parse(files.into_iter().collect()).expect("a course");
+    let mut lab = Lab::new(HEALTHY);
+    lab.model.course = course;
+    lab.select(&course.exercises[0]);
+    lab.assert_shows(&[&title, "summed"], &[]);
+    lab.start(&course.exercises[0]);
+    lab.pass(0);
+    lab.press(&[F(2)]);
+    for end in ["told", "hinted", "typed"] {
+        lab.assert_shows(&["then w: more"], &[]);
+        lab.press(&[Char('w')]);
+        lab.move_to(end);
+        lab.press(&[Esc, Char('h')]);
+    }
+    lab.pass(1);
+    lab.assert_shows(&["concluded"], &[]);
+}

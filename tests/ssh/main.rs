@@ -1,0 +1,42 @@
+//! Tests of the SSH client against a real local sshd.
+//!
+//! Needs root, and the Debian packages openssh-server, openssh-client, sudo, fish, util-linux.
+
+#![expect(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    reason = "clippy does not treat test helpers as tests"
+)]
+
+mod agent;
+mod at_once;
+mod download;
+mod floods;
+mod host_keys;
+mod jump;
+mod lines;
+mod login;
+mod loss;
+mod secrets;
+mod shell;
+mod sudo;
+mod tunnel;
+mod upload;
+mod wizard;
+
+// Helpers.
+mod authority;
+mod client;
+mod proxy;
+mod server;
+mod subprocess;
+
+#[path = "../shared"]
+mod shared {
+    pub(crate) mod hostile;
+    pub(crate) mod link;
+    pub(crate) mod quickest;
+    #[expect(dead_code, reason = "each test program uses a part of the driver")]
+    pub(crate) mod session;
+}
