@@ -88,11 +88,11 @@ pub(crate) fn open(
                 run_new_cluster(&mut terminal, &path, &login, &model)?
             }
             Some(MenuItem::Imported(path)) => {
-                let own = services.importer.take_connector().map(|connector| SharedLogin {
+                let of_import = services.importer.take_connector().map(|connector| SharedLogin {
                     connector: Arc::new(connector),
                     relay: Arc::clone(&login.relay),
                 });
-                open_imported(&mut terminal, &path, own.as_ref().unwrap_or(&login))?
+                open_imported(&mut terminal, &path, of_import.as_ref().unwrap_or(&login))?
             }
             Some(MenuItem::Watch) => {
                 play_demo(&mut terminal)?;

@@ -81,8 +81,8 @@ impl TlsIdentity {
     /// user's may not be installed yet, or be from a CA that the member does not trust yet.
     pub fn node_pairs(&self) -> impl Iterator<Item = [&'static str; 2]> + use<> {
         let root_user = self.has_root_user.then_some([ROOT_USER_CERT, ROOT_USER_KEY]);
-        let own = if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] };
-        root_user.into_iter().chain([own])
+        let usual = if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] };
+        root_user.into_iter().chain([usual])
     }
 
     /// Drops the client certificate, so that the member certificate is used on both ports.
