@@ -1,6 +1,6 @@
 //! One run, whichever front end shows it.
 //!
-//! A [`Run`] owns the cluster's lock, the log, the files that wait for the user's "go", and the
+//! A `Run` owns the cluster's lock, the log, the files that wait for the user's "go", and the
 //! stop. The screen, the plain lines and the course test only show its records and send answers.
 
 mod claim;

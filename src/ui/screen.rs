@@ -1,4 +1,4 @@
-//! The screen: `update` takes a message, changes the [`Model`] and returns [`Effect`]s; [`view`]
+//! The screen: `update` takes a message, changes the [`Model`] and returns [`Effect`]s; `view`
 //! draws it.
 //!
 //! Pure: no clock, file, network, terminal or thread. Effects say what the front end has to do; the

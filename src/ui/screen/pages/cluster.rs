@@ -38,7 +38,7 @@ use crate::{
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
-    /// The selected action. If [`choices`] no longer offers it, nothing is selected. `None` stands
+    /// The selected action. If `choices` no longer offers it, nothing is selected. `None` stands
     /// for the first choice, until `pin_selection` stores that action here.
     pub choice: Option<ClusterAction>,
     /// The pointer is in the member table.
