@@ -3,6 +3,8 @@
 
 use std::{fs, path::Path};
 
+use openssl::x509::X509;
+
 use crate::{
     shared::session::Session,
     support::{
@@ -99,6 +101,15 @@ pub(crate) fn a_failed_write_is_in_the_log_of_every_front_end(lab: &Lab) {
     screen.close();
     assert_eq!(logs_with_the_failure(lab.state()), 3);
     assert_eq!(cluster.fingerprints(&cluster.nodes), before);
+
+    // The remedy is to fix the cause, and to try again.
+    fs::remove_dir(&blocker).expect("an empty folder");
+    lab.quorate(&["up", file, "--plain", "--yes"]).assert_exit(0);
+    for pem in cluster.on(&cluster.nodes, "cat /etc/etcd/kubernetes.pem\n") {
+        let certificate = X509::from_pem(pem.as_bytes()).expect("a certificate");
+        let names = certificate.subject_alt_names().expect("its names");
+        assert!(names.iter().any(|name| name.dnsname() == Some("etcd.example.org")));
+    }
 }
 
 fn logs_with_the_failure(state: &Path) -> usize {
