@@ -142,8 +142,3 @@ pub(crate) fn needed_certificates(
     }
     enable_tls::first_certificates(loaded, config)
 }
-
-pub(crate) fn write_renewals(renewals: &[Renewal]) -> Result<()> {
-    let written = renewals.iter().try_for_each(|renewal| renewal.write().map(drop));
-    Ok(written.map_err(LaunchError::Renewal)?)
-}

@@ -8,7 +8,7 @@ use super::{
     artifacts::{self, ArtifactError},
     certificates::renewal::{self, Renewal},
     cluster_file::LoadedCluster,
-    launch::{open_renewed_vault, open_vault, run_config, write_renewals},
+    launch::{LaunchError, open_renewed_vault, open_vault, run_config},
     lock_file,
 };
 use crate::{
@@ -101,7 +101,9 @@ impl PlanFiles {
 
     /// Writes the plan, and the certificates that its number depends on. Returns the plan's path.
     pub(crate) fn save(&self, loaded: &LoadedCluster, plan: &PlanText<'_>) -> Result<PathBuf> {
-        write_renewals(self.renewal.as_slice())?;
+        if let Some(renewal) = &self.renewal {
+            renewal.write().map_err(LaunchError::Renewal)?;
+        }
         Ok(artifacts::save_plan(loaded, &plan.number(), &plan.ticket())
             .map_err(PlanError::NotSaved)?)
     }

@@ -26,13 +26,13 @@ use std::marker::PhantomData;
 
 /// An entry of the catalog, or a variant of it: `Key::NO_ANSWER_FAILED` is `no-answer/failed`.
 ///
-/// `V` stands for the names of the values that the key is used with, and the compiler infers it. A
+/// `V` records which placeholders the caller fills, and the compiler infers it from `values!`. A
 /// function that chooses a key names the values that it needs:
 /// `fn choose<V: Has<placeholder::reason>>() -> Key<V>`. A plain `Key` checks no values: it
 /// is for comparing, and for borrowing a remedy.
 pub struct Key<V = AnyValues>(&'static str, PhantomData<V>);
 
-/// A variant with `combines = true`, which goes on top of any key of its entry.
+/// A variant with `combines = true`, which can be added to any key of its entry.
 pub struct Variant<V = AnyValues>(&'static str, PhantomData<V>);
 
 /// The values of a finding's placeholders. [`values!`](super::values) makes them.

@@ -75,7 +75,7 @@ fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
         let running = facts.process.as_ref().and_then(|process| process.setting(key));
         running.or(env_file::value(facts, key)).filter(|value| !value.is_empty())
     };
-    // A separate WAL directory is no obstacle for a running member: the takeover moves its WAL.
+    // A running member can have a separate WAL directory, because the takeover moves its WAL.
     if let Some(dir) = setting(WAL_DIR).filter(|_| foreign.is_none_or(|p| p.wal_dir.is_none())) {
         let why = format!("it uses {WAL_DIR}");
         return Some(Obstacle::new(ObstacleKind::WalDir, why, quote(dir)));

@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-/// Stands in for values that only the surveys have. [`super::reason`] has the surveys, and builds
+/// The filler for values that only the surveys have. [`super::reason`] has the surveys, and builds
 /// the complete finding for such a reason.
 const UNKNOWN: &str = "…";
 

@@ -170,7 +170,7 @@ impl Properties {
             let (ours, theirs) = (self.values.get(key), first.values.get(key));
             let text = match (ours, theirs) {
                 (Some(ours), Some(theirs)) => format!("{ours}, elsewhere {}", theirs.value),
-                // A property of these kinds that one side lacks is no difference: only a node with
+                // For these kinds, a missing property does not count as different: only a node with
                 // data has the data paths, and only a running etcd has limits and sockets.
                 _ if matches!(kind, Kind::File | Kind::Network | Kind::Limit) => continue,
                 (Some(only), None) | (None, Some(only)) => only.to_string(),

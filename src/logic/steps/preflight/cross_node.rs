@@ -31,7 +31,7 @@ pub fn check_across_nodes(
 }
 
 /// Discards the peer port tests toward nodes that this computer could not reach either. Those
-/// machines may be off, so a failed connection is no evidence of a firewall.
+/// machines may be off, so a failed connection does not indicate a firewall.
 pub fn forget_unreached_peers(cluster: &Cluster, nodes: &mut BTreeMap<MemberName, SurveyedNode>) {
     let unreached = cluster.members.iter().filter(|member| !nodes.contains_key(&member.name));
     let unreached: Vec<_> = unreached.map(|member| member.address.ip()).collect();
