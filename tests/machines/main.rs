@@ -11,6 +11,7 @@
     reason = "tests without the usual harness, which clippy does not see as tests"
 )]
 
+mod advice;
 mod gate;
 mod suite;
 
@@ -214,7 +215,8 @@ fn main() -> ExitCode {
         });
         trial.with_kind(kind).with_ignored_flag(true)
     });
-    let conclusion = libtest_mimic::run(&args, trials.chain([gate::coverage_test()]).collect());
+    let coverage = [gate::coverage_test(), advice::coverage_test()];
+    let conclusion = libtest_mimic::run(&args, trials.chain(coverage).collect());
     pool.print_slowest(10);
     if conclusion.num_ignored > 0 {
         println!("To run the tests on machines, as root: cargo test --test machines -- --ignored");

@@ -46,6 +46,7 @@ pub(crate) fn tests() -> Vec<Test> {
         plan_rules(),
         backup(),
         connect(),
+        super::advice::tests(),
         campaign::rounds(),
         every_operation::tests(),
         faults(),

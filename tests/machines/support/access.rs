@@ -79,8 +79,13 @@ impl<'a> Folder<'a> {
 
     /// For the scenario's running cluster.
     pub(crate) fn of_running(cluster: &Scenario<'a>) -> Self {
-        let folder = Self::new(cluster);
+        let folder = Self::with_certificates(cluster);
         fs::copy(cluster.lock(), folder.path("cluster.lock")).expect("a copy");
+        folder
+    }
+
+    pub(crate) fn with_certificates(cluster: &Scenario<'a>) -> Self {
+        let folder = Self::new(cluster);
         for name in ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"] {
             fs::copy(cluster.certificates.join(name), folder.path(name)).expect("a copy");
         }

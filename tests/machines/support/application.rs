@@ -58,12 +58,15 @@ impl<'a> Files<'a> {
 
 /// Installs Debian's packages on the spare machine, and starts none of their services.
 pub(crate) fn install_packages(lab: &Lab, packages: &[&str]) {
+    install_packages_on(lab, SPARE, packages);
+}
+
+pub(crate) fn install_packages_on(lab: &Lab, node: &str, packages: &[&str]) {
     let script = "set -e; mkdir /srv/debs; tar -x -C /srv/debs\n\
                   printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d\n\
                   DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends /srv/debs/*.deb\n\
                   rm -r /srv/debs\n";
-    let output =
-        lab.ssh(SPARE).arg(script).stdin(image::packages(lab.release(), packages)).output();
+    let output = lab.ssh(node).arg(script).stdin(image::packages(lab.release(), packages)).output();
     assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
 }
 

@@ -72,7 +72,7 @@ impl Lab {
         self.sudo_password.set(password).expect("one password");
     }
 
-    pub(super) fn fixture(&self) -> Fixture {
+    pub(crate) fn fixture(&self) -> Fixture {
         self.fixture
     }
 
@@ -192,9 +192,15 @@ impl Lab {
     }
 
     pub(super) fn program(&self, args: &[&str]) -> Command {
+        let mut program = self.isolated_command();
+        program.arg(self::program()).args(args);
+        program
+    }
+
+    /// Runs its arguments with the lab's state, and without a terminal.
+    pub(crate) fn isolated_command(&self) -> Command {
         // A new session has no terminal to prompt on. `setsid` keeps the process ID.
         let mut program = Command::new("setsid");
-        program.arg(self::program()).args(args);
         program.env("QUORATE_STATE", self.state()).stdin(Stdio::null());
         // A command without a cluster must never fall back to the user's own practice machines.
         program.env("QUORATE_PRACTICE_DIR", self.state().join("practice"));

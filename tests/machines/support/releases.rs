@@ -1,10 +1,8 @@
 //! Upstream releases of etcd, built from source.
 
-use std::{
-    path::{Path, PathBuf},
-    process::Command,
-    sync::LazyLock,
-};
+use std::{path::PathBuf, process::Command, sync::LazyLock};
+
+use crate::shared::commands::root;
 
 /// The release that tests install by default.
 pub(crate) const VERSION: &str = "3.6.17";
@@ -28,11 +26,15 @@ pub(crate) fn archive(version: &str) -> PathBuf {
     releases().join(format!("v{version}/etcd-v{version}-linux-{arch}.tar.gz"))
 }
 
-fn build() -> PathBuf {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR"));
+/// Where the releases are, or will be once [`releases`] has built them.
+pub(crate) fn folder() -> PathBuf {
     let prebuilt = std::env::var_os("QUORATE_RELEASES");
-    let folder = prebuilt.map_or_else(|| repository.join("target/releases"), PathBuf::from);
-    let built = Command::new(repository.join("scripts/etcd-releases"))
+    prebuilt.map_or_else(|| root().join("target/releases"), PathBuf::from)
+}
+
+fn build() -> PathBuf {
+    let folder = folder();
+    let built = Command::new(root().join("scripts/etcd-releases"))
         .arg(&folder)
         .args([PREVIOUS, VERSION])
         .status();

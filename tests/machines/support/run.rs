@@ -19,6 +19,8 @@ use quorate::{
 /// Longer than any run takes on a busy computer.
 const EVENT_TIMEOUT: Duration = Duration::from_mins(4);
 
+const SLOW_DISK: &str = "writes to the log takes longer than";
+
 /// The result of a finished quorate process.
 pub(crate) struct RunOutput {
     /// The exit code, or 128 plus the signal number if the process was killed.
@@ -48,9 +50,17 @@ impl RunOutput {
     /// Asserts that `check` found nothing but a slow disk, which is normal when machines share one.
     #[track_caller]
     pub(crate) fn assert_healthy(&self) {
-        let slow = self.output().contains("writes to the log takes longer than");
-        self.assert_exit(if slow { 4 } else { 0 });
+        self.assert_exit(if self.output().contains(SLOW_DISK) { 4 } else { 0 });
         assert!(!self.output().contains("differs"), "{}", self.output());
+    }
+
+    /// Whether `check` has warned of a slow disk, and has printed no other remedy that counts.
+    pub(crate) fn has_only_slow_disk(&self) -> bool {
+        let output = self.output();
+        let warnings = output.lines().filter(|line| line.starts_with(['!', '✗']));
+        let is_harmless =
+            |line: &str| [SLOW_DISK, "has lately"].iter().any(|text| line.contains(text));
+        self.code == 4 && output.contains(SLOW_DISK) && warnings.into_iter().all(is_harmless)
     }
 
     /// Asserts that stdout or stderr contains `text`.

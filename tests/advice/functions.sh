@@ -1,0 +1,79 @@
+# Functions for the scripts on this computer. They edit the cluster file in $FOLDER.
+: "${FOLDER:=icc-etcd}"
+
+# address NUMBER
+address() { echo "$NET.$((31 + $1))"; }
+
+# on NUMBER COMMAND…: for copying between this computer and a machine.
+on() {
+  host=$(address "$1")
+  shift
+  ssh -F none -i "$LAB/id_ed25519" -o BatchMode=yes -o "UserKnownHostsFile=$LAB/known_hosts" \
+    -o KexAlgorithms=curve25519-sha256 -o LogLevel=ERROR "root@$host" "$@"
+}
+
+# edit SED-SCRIPT: fails if it changes nothing.
+edit() {
+  sed "$1" "$FOLDER/cluster.toml" >edited.toml
+  if cmp -s edited.toml "$FOLDER/cluster.toml"; then echo "no change: $1" >&2 && return 1; fi
+  mv edited.toml "$FOLDER/cluster.toml"
+}
+
+# set_line TABLE LINE: adds the line, instead of any other one with its key.
+set_line() {
+  grep -qxF "[$1]" "$FOLDER/cluster.toml" || printf '\n[%s]\n' "$1" >>"$FOLDER/cluster.toml"
+  TABLE="[$1]" LINE=$2 awk '
+    /^\[/ { is_inside = $0 == ENVIRON["TABLE"] }
+    is_inside && index(ENVIRON["LINE"], $1 " =") == 1 { next }
+    { print }
+    $0 == ENVIRON["TABLE"] { print ENVIRON["LINE"] }' "$FOLDER/cluster.toml" >edited.toml
+  mv edited.toml "$FOLDER/cluster.toml"
+}
+
+# remove_line KEY
+remove_line() { edit "/^$1 =/d"; }
+
+# What follows the last colon of the advice, such as a line for the cluster file.
+advised_line() { printf '%s\n' "${ADVICE##*: }"; }
+
+# use_release VERSION
+use_release() {
+  set_line etcd "version = \"$1\""
+  set_line etcd "source = \"$RELEASES/v$1\""
+}
+
+# add_member NUMBER
+add_member() {
+  printf '\n[[members]]\nname = "icc-etcd-%s"\naddress = "%s"\n' "$1" "$(address "$1")" >>"$FOLDER/cluster.toml"
+}
+
+# remove_member NUMBER
+remove_member() {
+  awk -v name="name = \"icc-etcd-$1\"" '
+    function flush() { if (!is_removed) printf "%s", table; table = ""; is_removed = 0 }
+    /^\[/ { flush() }
+    { table = table $0 "\n"; if ($0 == name) is_removed = 1 }
+    END { flush() }' "$FOLDER/cluster.toml" >edited.toml
+  mv edited.toml "$FOLDER/cluster.toml"
+}
+
+# set_client_address NUMBER ADDRESS
+set_client_address() { edit "/^name = \"icc-etcd-$1\"/a client_address = \"$2\""; }
+
+# sign NAME SUBJECT EXTENSION…: writes NAME.pem and NAME-key.pem as a CA team would, with the CA $CA.pem.
+sign() {
+  name=$1 subject=$2 ca=${CA:-$FOLDER/ca}
+  shift 2
+  for extension; do set -- "$@" -addext "$extension" && shift; done
+  openssl req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days "${DAYS:-365}" \
+    -subj "$subject" -CA "$ca.pem" -CAkey "$ca-key.pem" -keyout "$name-key.pem" -out "$name.pem" "$@" 2>/dev/null
+}
+
+# etcdctl_from FOLDER ARGUMENT…: a new connection with the files of `quorate connect etcdctl`.
+etcdctl_from() (
+  [ -x etcdctl ] || tar -xzf "$RELEASES"/v3.6.17/*-"$(dpkg --print-architecture)".tar.gz --strip-components=1 --wildcards '*/etcdctl'
+  # shellcheck disable=SC1090 # quorate has written it.
+  . "./$1/etcdctl.env"
+  shift
+  timeout 20 ./etcdctl "$@"
+)

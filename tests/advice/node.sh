@@ -1,0 +1,13 @@
+# Functions for the scripts on a machine.
+
+# Types the password "secret" for each new user. Without a quorum, some commands would retry for minutes.
+etcdctl() {
+  case "$*" in
+    *--no-password*) timeout 60 etcdctl "$@" ;;
+    'user add '*) echo secret | timeout 60 etcdctl "$@" --interactive=false ;;
+    *) timeout 60 etcdctl "$@" ;;
+  esac
+}
+
+# member_id NUMBER
+member_id() { etcdctl member list | grep ", icc-etcd-$1," | cut -d , -f 1; }

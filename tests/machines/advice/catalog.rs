@@ -1,0 +1,79 @@
+//! The headlines and remedies in `assets/findings`, as templates.
+
+use std::fs;
+
+use toml::{Table, Value};
+
+use super::text::{commands, contains_template, literals};
+use crate::shared::commands::root;
+
+/// What quorate prints for one entry or variant.
+#[derive(Clone)]
+pub(crate) struct Wording {
+    pub(crate) key: String,
+    says: String,
+    pub(crate) remedy: String,
+    /// Whether only `quorate explain` prints it.
+    pub(crate) is_explanation: bool,
+    /// Whether the remedy is the entry's, which this variant does not replace.
+    pub(crate) is_inherited: bool,
+}
+
+impl Wording {
+    pub(crate) fn commands(&self) -> Vec<String> {
+        commands(&self.remedy)
+    }
+
+    /// The remedy's line, if `output` has it below the headline.
+    pub(crate) fn find_in<'a>(&self, output: &'a str) -> Option<&'a str> {
+        let mut below = output.lines().skip_while(|line| !contains_template(line, &self.says));
+        below.find(|line| self.is_remedy(line))
+    }
+
+    pub(crate) fn is_remedy(&self, line: &str) -> bool {
+        if literals(&self.remedy).is_empty() {
+            line.trim_start().starts_with("to fix")
+        } else {
+            contains_template(line, &self.remedy)
+        }
+    }
+}
+
+/// An entry has two wordings if it has a `report`, which log lines and `quorate explain` do not use.
+pub(crate) fn wordings() -> Vec<Wording> {
+    let files = fs::read_dir(root().join("assets/findings")).expect("the catalog");
+    let mut wordings = Vec::new();
+    for file in files {
+        let text = fs::read_to_string(file.expect("a file").path()).expect("a file");
+        let file: Table = text.parse().expect("TOML");
+        wordings.extend(file["finding"].as_array().expect("entries").iter().flat_map(of_entry));
+    }
+    wordings.sort_by(|one, other| one.key.cmp(&other.key));
+    wordings
+}
+
+fn of_entry(entry: &Value) -> Vec<Wording> {
+    let id = entry["id"].as_str().expect("an ID");
+    let report = entry.get("report");
+    let wording = |key: String, layers: &[Option<&Value>]| {
+        let message = |field| layers.iter().flatten().find_map(|layer| layer.get(field)?.as_str());
+        let [says, remedy] =
+            ["says", "remedy"].map(|field| message(field).expect(field).to_owned());
+        Wording { key, says, remedy, is_explanation: false, is_inherited: false }
+    };
+    let mut wordings = vec![wording(id.to_owned(), &[report, Some(entry)])];
+    if report.is_some() {
+        let is_explanation = entry["patterns"].as_array().is_some_and(Vec::is_empty);
+        wordings.push(Wording { is_explanation, ..wording(id.to_owned(), &[Some(entry)]) });
+    }
+    for (name, variant) in entry.get("variants").and_then(Value::as_table).into_iter().flatten() {
+        let mut wording = wording(format!("{id}/{name}"), &[Some(variant), report, Some(entry)]);
+        wording.is_inherited = variant.get("remedy").is_none();
+        // It has the headline of any other variant.
+        if variant.get("combines").is_some() && variant.get("says").is_none() {
+            wording.says.clear();
+        }
+        wordings.push(wording);
+    }
+    wordings
+}

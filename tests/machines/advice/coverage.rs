@@ -1,0 +1,161 @@
+//! Lists each piece of advice with the test that follows it, and fails if one has none.
+
+use std::{collections::BTreeMap, fs};
+
+use toml::Table;
+
+use super::{
+    catalog::{self, Wording},
+    inspection,
+    manual::{PAGES_WITH_ROWS, Passage, PassageKind},
+    script::{self, Action, Script},
+};
+use crate::{
+    shared::commands::{Needs, lines, references},
+    suite,
+};
+
+/// What follows a remedy or a passage: a test's name, or the reason why no test does.
+type Followers = BTreeMap<String, Result<String, String>>;
+
+pub(crate) fn every_command_of_a_remedy_or_the_manual_is_followed() {
+    let mut followers = listed_in_files();
+    let mut problems = Vec::new();
+    for script in Script::all() {
+        let (followed, neglected) = followed_by(&script);
+        for name in followed {
+            if matches!(followers.insert(name.clone(), Ok(script.name.clone())), Some(Err(_))) {
+                problems.push(format!("{name} is followed, and also an exception"));
+            }
+        }
+        problems
+            .extend(neglected.iter().map(|name| format!("{}: {name} is left open", script.name)));
+    }
+    let mut exceptions = 0;
+    for (name, default) in remedies().into_iter().chain(passages()) {
+        match followers.remove(&name).or(default.map(|test| Ok(test.to_owned()))) {
+            Some(Ok(test)) => println!("{name}: {test}"),
+            Some(Err(reason)) => {
+                exceptions += 1;
+                println!("{name}: not followed, because {reason}");
+            }
+            None => problems.push(format!("no test follows {name}")),
+        }
+    }
+    println!("{exceptions} exceptions");
+    let needless = followers.iter().filter(|(_, follower)| follower.is_err());
+    problems.extend(needless.map(|(name, _)| format!("{name} needs no exception")));
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
+}
+
+/// The remedies that have a command, and the test that runs it if the command only inspects.
+fn remedies() -> BTreeMap<String, Option<&'static str>> {
+    let mut remedies = BTreeMap::new();
+    let wordings = catalog::wordings().into_iter();
+    for wording in wordings.filter(|wording| !wording.is_explanation && !wording.is_inherited) {
+        let commands = wording.commands();
+        if commands.iter().any(|command| !inspection::only_inspects(command)) {
+            remedies.insert(wording.key, None);
+        } else if !commands.is_empty() {
+            remedies.entry(wording.key).or_insert(Some(inspection::TEST));
+        }
+    }
+    remedies
+}
+
+/// The manual's blocks and rows, and the test that runs it if it is a plain `sh` block.
+fn passages() -> BTreeMap<String, Option<&'static str>> {
+    let pages = references().into_iter().filter(|page| page.starts_with("docs/"));
+    let blocks = pages.flat_map(|page| Passage::all(&page, PassageKind::Block));
+    let rows = PAGES_WITH_ROWS.into_iter().flat_map(|page| Passage::all(page, PassageKind::Row));
+    let default = |passage: &Passage| {
+        let is_sh = crate::shared::commands::blocks(&passage.page, "sh").contains(&passage.text);
+        let needs_machines =
+            || lines(&passage.text).iter().any(|line| line.needs == Needs::Machines);
+        (is_sh && !needs_machines()).then_some("tests/docs.rs")
+    };
+    blocks.chain(rows).map(|passage| (passage_name(&passage), default(&passage))).collect()
+}
+
+fn passage_name(passage: &Passage) -> String {
+    let summary = match passage.kind {
+        PassageKind::Block => passage.commands().join("; "),
+        PassageKind::Row => passage.text.split('|').nth(1).unwrap_or_default().trim().to_owned(),
+    };
+    format!("{} {summary}", passage.page)
+}
+
+/// The advice that a script follows to its end, and the advice that it names but leaves open.
+fn followed_by(script: &Script) -> (Vec<String>, Vec<String>) {
+    let wordings = catalog::wordings();
+    let (mut followed, mut open) = (Vec::new(), Vec::<(String, bool)>::new());
+    // The commands of the current passage that no statement has followed yet.
+    let mut passages = Vec::<(String, Vec<String>)>::new();
+    let mut is_in_passage = false;
+    for statement in script.statements() {
+        match statement.action {
+            Action::Finding { key, .. } => {
+                open.push((owner_of_remedy(&wordings, &key), false));
+                is_in_passage = false;
+            }
+            Action::Advice(text) => {
+                open.push((text, true));
+                is_in_passage = false;
+            }
+            Action::Passage(passage) => {
+                // A row may offer alternatives, and name a command without telling the reader to run it.
+                let due = if passage.kind == PassageKind::Block {
+                    passage.commands()
+                } else {
+                    Vec::new()
+                };
+                passages.push((passage_name(&passage), due));
+                is_in_passage = true;
+            }
+            Action::Follow { start, .. } => match (passages.last_mut(), open.last_mut()) {
+                (Some((_, due)), _) if is_in_passage => {
+                    due.iter()
+                        .position(|command| command.starts_with(&start))
+                        .map(|at| due.remove(at));
+                }
+                (_, Some((_, is_followed))) => *is_followed = true,
+                _ => {}
+            },
+            Action::Resolved(_) => followed
+                .extend(open.pop().filter(|(_, is_followed)| *is_followed).map(|(key, _)| key)),
+            _ => {}
+        }
+    }
+    followed.extend(passages.into_iter().filter(|(_, due)| due.is_empty()).map(|(name, _)| name));
+    (followed, open.into_iter().map(|(key, _)| key).collect())
+}
+
+/// The key itself, or its entry if the variant has no remedy of its own.
+fn owner_of_remedy(wordings: &[Wording], key: &str) -> String {
+    let wording = wordings.iter().find(|wording| wording.key == key);
+    let wording = wording.unwrap_or_else(|| panic!("the catalog has no {key}"));
+    key.split_once('/').filter(|_| wording.is_inherited).map_or(key, |(id, _)| id).to_owned()
+}
+
+/// The entries of all `others.toml`.
+fn listed_in_files() -> Followers {
+    let tests: Vec<_> = suite::tests().into_iter().map(|test| test.name).collect();
+    let mut followers = Followers::new();
+    for path in script::files("toml") {
+        let file: Table = fs::read_to_string(&path).expect("a file").parse().expect("TOML");
+        let entries = |table| {
+            let entries = file.get(table).and_then(|table| table.as_table()).into_iter().flatten();
+            entries.map(|(name, text)| (name.clone(), text.as_str().expect("a text").to_owned()))
+        };
+        for (name, test) in entries("tests") {
+            assert!(
+                tests.iter().any(|known| known.starts_with(&test)),
+                "{}: no test {test}",
+                path.display()
+            );
+            followers.insert(name, Ok(test));
+        }
+        followers.extend(entries("exceptions").map(|(name, reason)| (name, Err(reason))));
+    }
+    followers
+}

@@ -1,0 +1,207 @@
+//! Carries out a script: someone who reads what quorate or the manual says, and types it.
+
+use std::{
+    collections::BTreeMap,
+    fs, thread,
+    time::{Duration, Instant},
+};
+
+use super::{
+    catalog::{self, Wording},
+    script::{Action, Place, Script, Shell, Statement},
+    text::{commands, replace_word},
+    workplace::Workplace,
+};
+use crate::{
+    shared::commands::root,
+    support::{application::install_packages_on, foreign::Foreign, lab::Lab, run::RunOutput},
+};
+
+const PATIENCE: Duration = Duration::from_mins(1);
+
+struct Reader<'a> {
+    workplace: Workplace<'a>,
+    /// The values of the placeholders in advised commands.
+    placeholders: BTreeMap<String, String>,
+    last_shell: Option<Shell>,
+    last_output: String,
+    /// The commands of the current advice, and whether each has been run.
+    commands: Vec<(String, bool)>,
+    /// The problems that have been reported, and are not resolved yet.
+    problems: Vec<Problem>,
+    /// Every command and its output, for the message of a failure.
+    transcript: Vec<String>,
+}
+
+struct Problem {
+    reported_by: Shell,
+    sign: Sign,
+}
+
+/// How an output shows a problem.
+enum Sign {
+    Finding(Wording),
+    Remedy(Wording),
+    Text(String),
+}
+
+impl Sign {
+    /// The line with the advice.
+    fn find_in<'a>(&self, output: &'a str) -> Option<&'a str> {
+        match self {
+            Self::Finding(wording) => wording.find_in(output),
+            Self::Remedy(wording) => output.lines().find(|line| wording.is_remedy(line)),
+            Self::Text(text) => output.lines().find(|line| line.contains(text)),
+        }
+    }
+}
+
+pub(crate) fn run(lab: &Lab, script: &Script) {
+    let mut reader = Reader {
+        workplace: Workplace::new(lab, script.path.parent().expect("a topic")),
+        placeholders: [("CLUSTER".to_owned(), "icc-etcd/".to_owned())].into(),
+        last_shell: None,
+        last_output: String::new(),
+        commands: Vec::new(),
+        problems: Vec::new(),
+        transcript: Vec::new(),
+    };
+    for statement in script.statements() {
+        if let Err(error) = reader.perform(&statement) {
+            let Statement { line, text, .. } = statement;
+            let transcript = reader.transcript.join("\n");
+            panic!("{transcript}\n{}:{line}: {text}\n{error}", script.path.display());
+        }
+    }
+    if std::env::var_os("QUORATE_TRANSCRIPT").is_some() {
+        println!("{}\n{}", script.name, reader.transcript.join("\n"));
+    }
+}
+
+impl Reader<'_> {
+    fn perform(&mut self, Statement { action, exit_codes, .. }: &Statement) -> Result<(), String> {
+        let lab = self.workplace.lab;
+        match action {
+            Action::Run(shell) => self.run(shell, exit_codes).map(drop)?,
+            Action::Until(shell) => self.repeat(shell, exit_codes)?,
+            Action::Let { name, shell } => {
+                let value = self.run(shell, exit_codes)?.trim().to_owned();
+                self.workplace.variables.insert(name.clone(), value.clone());
+                self.placeholders.insert(name.clone(), value);
+            }
+            Action::Prints(text) if self.count(text) == 0 => return Err("not printed".to_owned()),
+            Action::Count { times, text } if self.count(text) != *times => {
+                return Err(format!("printed {} times", self.count(text)));
+            }
+            Action::Prints(_) | Action::Count { .. } => {}
+            Action::Finding { key, is_borrowed } => {
+                let wordings =
+                    catalog::wordings().into_iter().filter(|wording| wording.key == *key);
+                self.note_problem(wordings.map(if *is_borrowed {
+                    Sign::Remedy
+                } else {
+                    Sign::Finding
+                }))?;
+            }
+            Action::Advice(text) => self.note_problem([Sign::Text(self.expand(text))])?,
+            Action::Passage(passage) => self.take_advice(&passage.text, passage.commands()),
+            Action::Follow { place, start } => self.follow(place, start, exit_codes)?,
+            Action::Resolved(shell) => self.check_resolved(shell.as_ref(), exit_codes)?,
+            Action::Off(node) => lab.power_off(node),
+            Action::Boot => lab.up(),
+            Action::Install { node, packages } => {
+                install_packages_on(lab, node, &packages.split(' ').collect::<Vec<_>>());
+            }
+            Action::Foreign { layout, version, variables } => {
+                let layout = root().join(format!("tests/machines/import/layouts/{layout}.sh"));
+                Foreign::start(
+                    lab,
+                    version,
+                    variables,
+                    &fs::read_to_string(layout).expect("a layout"),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the standard output.
+    fn run(&mut self, shell: &Shell, exit_codes: &[i32]) -> Result<String, String> {
+        let runs = self.workplace.run(shell);
+        self.last_shell = Some(shell.clone());
+        self.last_output = runs.iter().map(RunOutput::output).collect();
+        let seconds = runs.iter().map(|run| run.elapsed.as_secs()).max().unwrap_or_default();
+        self.transcript.push(format!(
+            "[{seconds} s] $ {}\n{}",
+            shell.script,
+            self.last_output.trim()
+        ));
+        let is_allowed = |run: &&RunOutput| {
+            exit_codes.contains(&run.code) || exit_codes == [0] && run.has_only_slow_disk()
+        };
+        match runs.iter().find(|run| !is_allowed(run)) {
+            Some(run) => Err(format!("exit code {}, not {exit_codes:?}", run.code)),
+            None => Ok(runs.into_iter().map(|run| run.stdout).collect()),
+        }
+    }
+
+    fn repeat(&mut self, shell: &Shell, exit_codes: &[i32]) -> Result<(), String> {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            match self.run(shell, exit_codes) {
+                Err(_) if Instant::now() < deadline => self.transcript.pop(),
+                result => return result.map(drop),
+            };
+            thread::sleep(Duration::from_millis(300));
+        }
+    }
+
+    fn expand(&self, text: &str) -> String {
+        let variables = self.workplace.variables.iter();
+        variables.fold(text.to_owned(), |text, (name, value)| {
+            replace_word(&text, &format!("${name}"), value)
+        })
+    }
+
+    fn count(&self, text: &str) -> usize {
+        self.last_output.matches(&self.expand(text)).count()
+    }
+
+    /// Takes the advice for the first of these signs that the last output has.
+    fn note_problem(&mut self, signs: impl IntoIterator<Item = Sign>) -> Result<(), String> {
+        let with_line = |sign: Sign| Some((sign.find_in(&self.last_output)?.to_owned(), sign));
+        let (line, sign) = signs.into_iter().find_map(with_line).ok_or("not reported")?;
+        let advice = line.trim().trim_start_matches("to fix").trim();
+        self.take_advice(advice, commands(&format!("to fix: {advice}")));
+        self.problems
+            .push(Problem { reported_by: self.last_shell.clone().ok_or("no command")?, sign });
+        Ok(())
+    }
+
+    fn take_advice(&mut self, text: &str, commands: Vec<String>) {
+        self.workplace.variables.insert("ADVICE".to_owned(), text.to_owned());
+        self.commands = commands.into_iter().map(|command| (command, false)).collect();
+    }
+
+    /// A command that has been run is repeated if no other begins with `start`.
+    fn follow(&mut self, place: &Place, start: &str, exit_codes: &[i32]) -> Result<(), String> {
+        let missing = format!("the advice has only {:?}", self.commands);
+        let candidates = self.commands.iter_mut().filter(|(command, _)| command.starts_with(start));
+        let (command, has_run) = candidates.min_by_key(|(_, has_run)| *has_run).ok_or(missing)?;
+        *has_run = true;
+        let fill = |command: String, (name, value): (&String, &String)| {
+            replace_word(&command, name, value)
+        };
+        let command = self.placeholders.iter().fold(command.clone(), fill);
+        // A user's shell continues after a failure.
+        let shell = Shell { place: place.clone(), script: format!("set +e; {command}") };
+        self.run(&shell, exit_codes).map(drop)
+    }
+
+    /// Checks the problem that was reported last.
+    fn check_resolved(&mut self, shell: Option<&Shell>, exit_codes: &[i32]) -> Result<(), String> {
+        let Problem { reported_by, sign } = self.problems.pop().ok_or("no problem is open")?;
+        self.run(shell.unwrap_or(&reported_by), exit_codes)?;
+        sign.find_in(&self.last_output).map_or(Ok(()), |_| Err("still reported".to_owned()))
+    }
+}

@@ -1,0 +1,194 @@
+//! Parses the scripts in `tests/advice`, whose README describes them.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use quorate::cluster::Release;
+
+use super::manual::{Passage, PassageKind};
+use crate::{
+    shared::commands::root,
+    support::fixture::{self, Fixture},
+};
+
+pub(crate) struct Script {
+    /// `advice::TOPIC::NAME`
+    pub(crate) name: String,
+    pub(crate) path: PathBuf,
+    pub(crate) fixture: Fixture,
+    text: String,
+}
+
+pub(crate) struct Statement {
+    pub(crate) line: usize,
+    pub(crate) text: String,
+    pub(crate) action: Action,
+    pub(crate) exit_codes: Vec<i32>,
+}
+
+pub(crate) enum Action {
+    Run(Shell),
+    Until(Shell),
+    Let { name: String, shell: Shell },
+    Prints(String),
+    Count { times: usize, text: String },
+    Finding { key: String, is_borrowed: bool },
+    Advice(String),
+    Passage(Passage),
+    Follow { place: Place, start: String },
+    Resolved(Option<Shell>),
+    Off(String),
+    Boot,
+    Install { node: String, packages: String },
+    Foreign { layout: String, version: String, variables: String },
+}
+
+#[derive(Clone)]
+pub(crate) struct Shell {
+    pub(crate) place: Place,
+    pub(crate) script: String,
+}
+
+#[derive(Clone)]
+pub(crate) enum Place {
+    Here,
+    NetworkOf(String),
+    Nodes(Vec<String>),
+    AllNodes,
+}
+
+pub(crate) fn folder() -> PathBuf {
+    root().join("tests/advice")
+}
+
+/// The files of all topics that have this extension.
+pub(crate) fn files(extension: &str) -> Vec<PathBuf> {
+    let entries =
+        |dir: &Path| fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut paths: Vec<_> = entries(&folder()).flat_map(|topic| entries(&topic)).collect();
+    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
+    paths.sort();
+    paths
+}
+
+impl Script {
+    pub(crate) fn all() -> Vec<Self> {
+        files("test").into_iter().map(Self::read).collect()
+    }
+
+    fn read(path: PathBuf) -> Self {
+        let text = fs::read_to_string(&path).expect("a script");
+        let relative = path.strip_prefix(folder()).expect("a path").with_extension("");
+        let name = format!("advice::{}", relative.display()).replace('/', "::");
+        let fixture = text.lines().find_map(|line| parse_fixture(line.strip_prefix("fixture ")?));
+        let fixture = fixture.unwrap_or_else(|| panic!("{} has no valid fixture", path.display()));
+        Self { name, path, fixture, text }
+    }
+
+    /// # Panics
+    /// If a line is wrong.
+    pub(crate) fn statements(&self) -> Vec<Statement> {
+        let mut joined: Vec<(usize, String)> = Vec::new();
+        for (line, number) in self.text.lines().zip(1..) {
+            match (line.strip_prefix("  "), joined.last_mut()) {
+                (Some(rest), Some((_, text))) => text.extend(["\n", rest]),
+                _ if line.is_empty() || line.starts_with('#') || line.starts_with("fixture ") => {}
+                _ => joined.push((number, line.to_owned())),
+            }
+        }
+        let mut statements: Vec<Statement> = Vec::new();
+        for (line, text) in joined {
+            if let (Some(codes), Some(last)) = (text.strip_prefix("exit "), statements.last_mut()) {
+                last.exit_codes =
+                    codes.split(' ').map(|code| code.parse().expect("a code")).collect();
+                continue;
+            }
+            let action = parse_action(&text);
+            let action =
+                action.unwrap_or_else(|error| panic!("{}:{line}: {error}", self.path.display()));
+            statements.push(Statement { line, text, action, exit_codes: vec![0] });
+        }
+        statements
+    }
+}
+
+fn parse_fixture(line: &str) -> Option<Fixture> {
+    let mut words = line.split(' ');
+    let (kind, count) = (words.next()?, words.next()?.parse().ok()?);
+    let fixture = match kind {
+        "cluster" => fixture::cluster(count),
+        "installed" => fixture::installed(count),
+        "bare" => fixture::bare(count),
+        "with_ufw" => fixture::with_ufw(count),
+        "with_both_firewalls" => fixture::with_both_firewalls(count),
+        "rocky_stand_ins" => fixture::rocky_stand_ins(count),
+        _ => return None,
+    };
+    words.try_fold(fixture, |fixture, option| match option {
+        "trixie" => Some(fixture.on(Release::Trixie)),
+        "bullseye" => Some(fixture.on(Release::Bullseye)),
+        "alone" => Some(fixture.alone()),
+        "gate" => Some(fixture.gate()),
+        _ => Some(fixture.machines(option.strip_prefix("machines=")?.parse().ok()?)),
+    })
+}
+
+fn parse_action(text: &str) -> Result<Action, String> {
+    let (verb, rest) = split_word(text);
+    let (word, tail) = split_word(rest);
+    let owned = str::to_owned;
+    Ok(match verb {
+        "until" => Action::Until(parse_shell(rest)?),
+        "let" => Action::Let { name: owned(word), shell: parse_shell(tail)? },
+        "prints" => Action::Prints(owned(rest)),
+        "lacks" => Action::Count { times: 0, text: owned(rest) },
+        "count" => {
+            Action::Count { times: word.parse().map_err(|_| "no number")?, text: owned(tail) }
+        }
+        "finding" | "remedy" => Action::Finding { key: owned(rest), is_borrowed: verb == "remedy" },
+        "advice" => Action::Advice(owned(rest)),
+        "block" => Action::Passage(Passage::find(word, PassageKind::Block, tail)?),
+        "row" => Action::Passage(Passage::find(word, PassageKind::Row, tail)?),
+        "follow" => Action::Follow { place: Place::Here, start: owned(rest) },
+        "resolved" if rest.is_empty() => Action::Resolved(None),
+        "resolved" => Action::Resolved(Some(parse_shell(rest)?)),
+        "off" => Action::Off(parse_node(rest)?),
+        "install" => Action::Install { node: parse_node(word)?, packages: owned(tail) },
+        "boot" => Action::Boot,
+        "foreign" => {
+            let (version, variables) = split_word(tail);
+            Action::Foreign {
+                layout: owned(word),
+                version: owned(version),
+                variables: owned(variables),
+            }
+        }
+        _ if word == "follow" => Action::Follow { place: parse_place(verb)?, start: owned(tail) },
+        _ => Action::Run(parse_shell(text)?),
+    })
+}
+
+fn split_word(text: &str) -> (&str, &str) {
+    text.split_once(' ').unwrap_or((text, ""))
+}
+
+fn parse_shell(text: &str) -> Result<Shell, String> {
+    let (place, script) = text.split_once("$ ").ok_or("unknown statement")?;
+    Ok(Shell { place: parse_place(place)?, script: script.to_owned() })
+}
+
+fn parse_place(text: &str) -> Result<Place, String> {
+    Ok(match (text, text.strip_suffix("-net")) {
+        ("", _) => Place::Here,
+        ("all", _) => Place::AllNodes,
+        (_, Some(node)) => Place::NetworkOf(parse_node(node)?),
+        _ => Place::Nodes(text.split(',').map(parse_node).collect::<Result<_, _>>()?),
+    })
+}
+
+fn parse_node(text: &str) -> Result<String, String> {
+    let number = text.strip_prefix('n').filter(|number| number.parse::<u8>().is_ok());
+    number.map(|number| format!("icc-etcd-{number}")).ok_or(format!("{text:?} is not a machine"))
+}

@@ -1,0 +1,111 @@
+//! The folder and the machines on which a script's shell commands run.
+
+use std::{collections::BTreeMap, env, fs, path::Path, process::Output, thread, time::Instant};
+
+use quorate::logic::script::quote;
+
+use super::script::{self, Place, Shell};
+use crate::{
+    shared::commands::root,
+    support::{
+        access::Folder,
+        fixture::Stage,
+        lab::{Lab, program},
+        releases::{folder as releases_folder, releases},
+        run::RunOutput,
+        scenario::Scenario,
+    },
+};
+
+/// Longer than any run takes on a busy computer.
+const TIMEOUT_SECS: &str = "420";
+
+pub(crate) struct Workplace<'a> {
+    pub(crate) lab: &'a Lab,
+    folder: Folder<'a>,
+    local_functions: String,
+    node_functions: String,
+    pub(crate) variables: BTreeMap<String, String>,
+}
+
+impl<'a> Workplace<'a> {
+    /// `topic` is the folder of the script.
+    pub(crate) fn new(lab: &'a Lab, topic: &Path) -> Self {
+        let folder = match lab.fixture().stage {
+            Stage::Cluster { .. } => Folder::of_running(&Scenario::prepared(lab)),
+            _ => Folder::with_certificates(&Scenario::file_only(lab, 3)),
+        };
+        folder.edit("name = \"practice\"", "name = \"icc-etcd\"");
+        let functions = |name: &str| {
+            let files = [script::folder().join(name), topic.join(name)];
+            files.iter().filter_map(|file| fs::read_to_string(file).ok()).collect()
+        };
+        let text = |path: &Path| path.display().to_string();
+        let named = [
+            ("HERE", lab.own_address().to_string()),
+            ("NET", format!("198.18.{}", lab.network())),
+            ("LAB", text(lab.dir())),
+            ("ROOT", text(root())),
+            ("RELEASES", text(&releases_folder())),
+        ];
+        let addresses = (1..=7).map(|n| (format!("N{n}"), lab.address(&format!("icc-etcd-{n}"))));
+        let named = named.into_iter().map(|(name, value)| (name.to_owned(), value));
+        Self {
+            lab,
+            folder,
+            local_functions: functions("functions.sh"),
+            node_functions: functions("node.sh"),
+            variables: named.chain(addresses).collect(),
+        }
+    }
+
+    /// Returns one result for each machine.
+    pub(crate) fn run(&self, Shell { place, script }: &Shell) -> Vec<RunOutput> {
+        let nodes = match place {
+            Place::Here => return vec![self.run_here(None, script)],
+            Place::NetworkOf(node) => return vec![self.run_here(Some(node), script)],
+            Place::Nodes(nodes) => nodes.iter().map(String::as_str).collect(),
+            Place::AllNodes => self.lab.nodes(),
+        };
+        let script = self.whole_script(&self.node_functions, script);
+        let script = format!("timeout {TIMEOUT_SECS} sh -ec {} </dev/null\n", quote(&script));
+        thread::scope(|scope| {
+            let run = |node| timed(|| self.lab.try_run_on(node, &script));
+            let threads: Vec<_> =
+                nodes.into_iter().map(|node| scope.spawn(move || run(node))).collect();
+            threads.into_iter().map(|thread| thread.join().expect("the script")).collect()
+        })
+    }
+
+    fn run_here(&self, network_of: Option<&String>, script: &str) -> RunOutput {
+        // Building the releases takes minutes, so only scripts that use them wait for it.
+        if ["RELEASES", "use_release", "etcdctl_from"].iter().any(|name| script.contains(name)) {
+            releases();
+        }
+        let mut shell = self.lab.isolated_command();
+        if let Some(nsenter) = network_of.map(|node| self.lab.enter_network_of(node)) {
+            shell.arg(nsenter.get_program()).args(nsenter.get_args());
+        }
+        shell.args(["timeout", TIMEOUT_SECS, "sh", "-ec"]);
+        shell.arg(self.whole_script(&self.local_functions, script));
+        let path = env::var("PATH").expect("a path");
+        shell.env("PATH", format!("{}:{path}", script::folder().join("bin").display()));
+        shell.env("PROGRAM", program()).env("HOME", self.folder.parent());
+        timed(|| shell.current_dir(self.folder.parent()).output().expect("sh starts"))
+    }
+
+    fn whole_script(&self, functions: &str, script: &str) -> String {
+        let is_name = |name: &str| {
+            name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_')
+        };
+        let variables = self.variables.iter().filter(|(name, _)| is_name(name));
+        let exports: Vec<_> =
+            variables.map(|(name, value)| format!("{name}={}", quote(value))).collect();
+        format!("export {}\n{functions}\n{script}\n", exports.join(" "))
+    }
+}
+
+fn timed(run: impl FnOnce() -> Output) -> RunOutput {
+    let started_at = Instant::now();
+    RunOutput::new(&run(), started_at.elapsed())
+}
