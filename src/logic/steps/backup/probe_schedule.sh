@@ -1,5 +1,9 @@
-if [ "$(cat "$@" 2>/dev/null | sha256sum)" != "$sha256  -" ] || [ ! -e "$status_file" ]; then
+if [ ! -e "$3" ] || [ ! -e "$status_file" ]; then
   echo "backups should be scheduled ($policy)"
+  exit 1
+fi
+if [ "$(cat "$@" 2>/dev/null | sha256sum)" != "$sha256  -" ]; then
+  echo "the timer's script is older than this quorate or the cluster file ($policy)"
   exit 1
 fi
 [ "$(systemctl show quorate-backup.timer -p ActiveState,UnitFileState,NeedDaemonReload |

@@ -12,7 +12,7 @@ use crate::{
             task::OUTDATED,
         },
         steps::{
-            NodeContext, NodeInputs,
+            NodeContext, NodeInputs, Role,
             files::{DURABLE, cat},
         },
         survey::{
@@ -278,6 +278,19 @@ pub(crate) fn has_joined(member: &Member, facts: &Facts) -> bool {
     joined_settings(member).into_iter().all(has_setting)
 }
 
+/// Whether a node without data has to wait until the cluster adds it. No value of the bootstrap
+/// settings is right until then, and `new` would let it start an empty cluster.
+fn must_not_start(node: &NodeContext<'_>) -> bool {
+    let is_outside = node.inputs.existing.as_ref().map_or_else(
+        || lost_its_data(node),
+        |existing| {
+            existing.members.is_none()
+                || !matches!(existing.role(&node.member.name), Role::Joining(_))
+        },
+    );
+    is_outside && node.facts.data.is_none() && node.inputs.assignment.is_none()
+}
+
 /// Defines `compare_settings LABEL`, which compares the settings on standard input with the planned
 /// ones. It prints each mismatch after the label, and fails. Keys `overridden` by another file are
 /// skipped.
@@ -285,6 +298,7 @@ pub(crate) fn compare_function(node: &NodeContext<'_>, overridden: &[String]) ->
     let wanted: Vec<_> = first_start_settings(node.cluster, node.member, node.facts, node.inputs)
         .into_iter()
         .filter(|(key, _)| !overridden.iter().any(|other| other == key))
+        .filter(|(key, _)| !(key.starts_with(INITIAL_CLUSTER) && must_not_start(node)))
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     let removed: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
@@ -443,6 +457,23 @@ mod tests {
         fn write(&self) {
             let script = String::from(write_script(&self.context(), "/etc/default/.etcd.new"));
             assert_eq!(self.run(&format!("{script}mv /etc/default/.etcd.new {ENV_FILE}\n")).0, 0);
+        }
+    }
+
+    #[test]
+    fn a_member_that_has_lost_its_data_is_not_told_to_start_a_new_cluster() {
+        let mut node = Node::new("");
+        node.create_data();
+        node.write();
+        fs::remove_dir_all(&node.cluster.data_dir).unwrap();
+        assert!(node.differs().1.contains("should be: ETCD_INITIAL_CLUSTER_STATE=new"));
+        // With a quorum, and without one.
+        for members in [Some(Vec::new()), None] {
+            let roles = [(node.cluster.members[0].name.clone(), Role::Lost(MemberId(1)))].into();
+            let existing =
+                ExistingCluster { id: ClusterId(1), members, roles, kept: <_>::default() };
+            node.inputs.existing = Some(Arc::new(existing));
+            assert_eq!(node.differs(), (0, String::new()));
         }
     }
 
