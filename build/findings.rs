@@ -38,22 +38,46 @@ pub(crate) fn generate() -> Result<String> {
     }
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     paths.sort();
+    let mut entries = Vec::new();
+    for path in paths {
+        let parsed = parse_file(&fs::read_to_string(&path)?);
+        entries.extend(parsed.map_err(|error| format!("{}: {error}", path.display()))?);
+    }
     let mut catalog = Catalog::default();
     catalog.placeholders.extend(AUTOMATIC.into_iter().chain(NOT_IN_MESSAGES).map(str::to_owned));
-    for path in paths {
-        let added = catalog.add_file(&fs::read_to_string(&path)?);
-        added.map_err(|error| format!("{}: {error}", path.display()))?;
+    for mut entry in entries.clone() {
+        borrow_remedies(&mut entry, &entries)?;
+        catalog.add_entry(&entry)?;
     }
     catalog.code()
 }
 
-impl Catalog {
-    fn add_file(&mut self, text: &str) -> Result<()> {
-        let file: Table = text.parse()?;
-        let entries = file.get("finding").and_then(Value::as_array).ok_or("no [[finding]]")?;
-        entries.iter().try_for_each(|entry| self.add_entry(entry))
-    }
+fn parse_file(text: &str) -> Result<Vec<Value>> {
+    let file: Table = text.parse()?;
+    Ok(file.get("finding").and_then(Value::as_array).ok_or("no [[finding]]")?.clone())
+}
 
+/// Gives each table in `value` that has `remedy_of` a copy of that remedy.
+fn borrow_remedies(value: &mut Value, entries: &[Value]) -> Result<()> {
+    let Some(table) = value.as_table_mut() else { return Ok(()) };
+    if let Some(key) = table.get("remedy_of").and_then(Value::as_str) {
+        let remedy = own_remedy(key, entries).ok_or_else(|| format!("{key} has no remedy"))?;
+        table.insert("remedy".to_owned(), remedy.clone());
+    }
+    table.iter_mut().try_for_each(|(_, inner)| borrow_remedies(inner, entries))
+}
+
+fn own_remedy<'a>(key: &str, entries: &'a [Value]) -> Option<&'a Value> {
+    let entry =
+        |id| entries.iter().find(|entry| entry.get("id").and_then(Value::as_str) == Some(id));
+    if let Some((id, variant)) = key.split_once('/') {
+        return entry(id)?.get("variants")?.get(variant)?.get("remedy");
+    }
+    let entry = entry(key)?;
+    [entry.get("report"), Some(entry)].into_iter().flatten().find_map(|layer| layer.get("remedy"))
+}
+
+impl Catalog {
     fn add_entry(&mut self, entry: &Value) -> Result<()> {
         let id = entry.get("id").and_then(Value::as_str).ok_or("a finding has no id")?;
         self.ids.insert(id.to_owned());

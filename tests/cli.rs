@@ -429,3 +429,24 @@ fn a_course_needs_disposable_machines_and_yes_does_not_confirm_them() {
     fails("up --yes --disposable prod", 3, "\"prod\" is not icc-etcd");
     assert!(!dir.path().join("state/runs").exists());
 }
+
+#[test]
+fn advice_names_a_copy_of_the_folder_by_the_path_that_was_typed() {
+    let dir = TempDir::new().unwrap();
+    for folder in ["icc-etcd", "copy"] {
+        fs::create_dir(dir.path().join(folder)).unwrap();
+        let file = dir.path().join(folder).join("cluster.toml");
+        fs::write(file, include_str!("../assets/cluster.toml")).unwrap();
+    }
+    let stderr = |args: &str| {
+        String::from_utf8(quorate(&dir, args).assert().success().get_output().stderr.clone())
+            .unwrap()
+    };
+    for (typed, named) in [("copy/", "copy/"), ("icc-etcd/cluster.toml", "icc-etcd")] {
+        let note = stderr(&format!("plan {typed}"));
+        let (_, advised) = note.lines().find_map(|line| line.split_once("it: quorate ")).unwrap();
+        assert!(advised.starts_with(&format!("certs issue {named} ")), "{note}");
+        stderr(advised);
+        assert!(!stderr(&format!("plan {typed}")).contains("does not exist yet"));
+    }
+}

@@ -53,6 +53,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
     let spec = Spec::parse(&fs::read_to_string(cluster)?, dir, None)?;
     let config = RunConfig {
         vault: Arc::new(Vault::open(&spec)?),
+        argument: spec.cluster.name.to_string(),
         cluster: spec.cluster,
         intent: Intent::Up,
         practice: true,

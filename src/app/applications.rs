@@ -30,7 +30,6 @@ use crate::{
             profile::Api,
             settings::Settings,
         },
-        script::quote,
         side_ports::{metrics_port, metrics_urls},
         spec::Application,
         steps::verify::history::AUTO_COMPACTION,
@@ -70,17 +69,16 @@ pub(crate) enum ApplicationError {
     NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority> },
     #[error(
         "nothing was written: APISIX needs one DNS name that all members' certificates have; \
-         add one to extra_names in [tls], and run `quorate up`"
+         add one to extra_names in [tls], and run `quorate up {cluster}`"
     )]
-    NoSharedName,
+    NoSharedName { cluster: String },
     #[error("nothing was written: the practice machines are switched off; start them with {start}")]
     SwitchedOff { start: String },
     #[error("nothing was written: {} of {members} members did not serve {client}\n{}\
-             To find the cause, such as a change that `up` has not applied yet:\n  quorate check {}\n\
+             To find the cause, such as a change that `up` has not applied yet:\n  quorate check {cluster}\n\
              To write the files without this test, run the command with --offline.",
         failures.len(),
-        failures.iter().map(|(member, error)| format!("  {member}: {error}\n")).collect::<String>(),
-        quote(cluster))]
+        failures.iter().map(|(member, error)| format!("  {member}: {error}\n")).collect::<String>())]
     NotServed {
         client: Client,
         cluster: String,
@@ -168,7 +166,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         folder: &folder,
         install_dir: install_dir.as_deref(),
     };
-    let instructions = settings.instructions(&loaded.argument());
+    let instructions = settings.instructions(&loaded.file_argument());
     let Certified { set, certificate, way_in, mut follow_ups } = certified.unwrap_or_default();
     let set = settings.files().into_iter().fold(set, |set, (name, text)| set.with(name, text));
     let files = write(&folder, set)?;
@@ -206,8 +204,7 @@ fn require_tls(loaded: &LoadedCluster, is_offline: bool) -> Result<()> {
     let Some(member) = hosts::plain_member(loaded).filter(|_| !is_offline || !ca.exists()) else {
         return Ok(());
     };
-    let folder = ca.parent().unwrap_or(loaded.dir()).display().to_string();
-    let [cluster, folder] = [loaded.argument(), folder].map(|word| quote(&word).into_owned());
+    let (cluster, folder) = (loaded.argument(), loaded.ca_folder_argument());
     Err(ApplicationError::NoTls { member: member.clone(), cluster, folder }.into())
 }
 
@@ -299,7 +296,9 @@ fn shared_name(loaded: &LoadedCluster) -> Result<String> {
     let best = shared
         .filter(|name| !name.contains('*'))
         .min_by_key(|name| (!is_extra(name), *name != "localhost"));
-    Ok(best.cloned().ok_or(ApplicationError::NoSharedName)?)
+    Ok(best
+        .cloned()
+        .ok_or_else(|| ApplicationError::NoSharedName { cluster: loaded.argument() })?)
 }
 
 /// The version in the cluster file, or else the oldest one that the last run has seen.

@@ -189,6 +189,7 @@ mod tests {
             file,
             practice: false,
             note: None,
+            typed: None,
         }
     }
 

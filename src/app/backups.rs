@@ -7,7 +7,6 @@ use std::{
 
 use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
 use crate::{
-    cluster::ClusterName,
     logic::steps::backup::{
         snapshot::Snapshot,
         status::{BackupEntry, BackupStatus},
@@ -20,12 +19,23 @@ use crate::{
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BackupRequestError {
-    #[error("failed to back up {cluster}: {error}")]
-    Save { cluster: ClusterName, error: BackupError },
+    #[error("failed to back up {cluster}: {error}{}", advice(error, cluster))]
+    Save { cluster: String, error: BackupError },
     #[error("failed to copy {file}: {error}")]
     Copy { file: String, error: BackupError },
     #[error(transparent)]
     Open(BackupError),
+}
+
+/// The end of the message about a failed backup. `cluster` names the cluster in a command.
+fn advice(error: &BackupError, cluster: &str) -> String {
+    match error {
+        BackupError::Denied(_) => format!(
+            ", or run `quorate certs issue {cluster} --root-user` and then `quorate up {cluster}`"
+        ),
+        BackupError::NoData => format!("; `quorate check {cluster}` shows why"),
+        _ => String::new(),
+    }
 }
 
 impl BackupRequestError {
@@ -59,8 +69,13 @@ pub(crate) fn status(loaded: &LoadedCluster, connector: &SshConnector) -> Backup
     backup::status(&listing_nodes(loaded, connector), &backup::default_dir(&loaded.file))
 }
 
-pub(crate) fn save(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup> {
-    let failed = |error| BackupRequestError::Save { cluster: nodes.cluster.name.clone(), error };
+pub(crate) fn save(
+    loaded: &LoadedCluster,
+    nodes: &Nodes,
+    dir: &Path,
+    progress: Progress<'_>,
+) -> Result<Backup> {
+    let failed = |error| BackupRequestError::Save { cluster: loaded.argument(), error };
     Ok(backup::take(nodes, dir, progress).map_err(failed)?)
 }
 

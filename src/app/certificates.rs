@@ -34,8 +34,8 @@ use crate::{
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertificateError {
-    #[error("failed to issue the certificates: {0}{advice}", advice = issue_advice(.0))]
-    Issue(BadAuthority),
+    #[error("failed to issue the certificates: {error}{}", issue_advice(error, cluster))]
+    Issue { error: Box<BadAuthority>, cluster: String },
     #[error(
         "failed to issue the certificate: {error}. Put it there, or ask whoever has it for a client \
          certificate with the common name root, and save the pair as {} and {}",
@@ -58,9 +58,13 @@ pub(crate) enum CertificateError {
 }
 
 impl CertificateError {
+    pub(super) fn issue(loaded: &LoadedCluster, error: BadAuthority) -> Self {
+        Self::Issue { error: Box::new(error), cluster: loaded.argument() }
+    }
+
     pub(super) fn exit(&self) -> Exit {
         match self {
-            Self::Issue(_)
+            Self::Issue { .. }
             | Self::NoKeyForRootUser { .. }
             | Self::WriteRootUser(_)
             | Self::Renew(_)
@@ -70,10 +74,12 @@ impl CertificateError {
     }
 }
 
-fn issue_advice(error: &BadAuthority) -> &'static str {
+fn issue_advice(error: &BadAuthority, cluster: &str) -> String {
     match error {
-        BadAuthority::NoKey { .. } => "; to ask its CA team: quorate certs request",
-        _ => "",
+        BadAuthority::NoKey { .. } => {
+            format!("; to ask its CA team: quorate certs request {cluster}")
+        }
+        _ => String::new(),
     }
 }
 
@@ -105,7 +111,7 @@ pub(crate) fn issue(
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
     let issued =
         wanted.reissue(&OldCertificates::default(), &super::enable_tls::names(loaded), now, days);
-    let Issued { set, ca_keys } = issued.map_err(CertificateError::Issue)?;
+    let Issued { set, ca_keys } = issued.map_err(|error| CertificateError::issue(loaded, error))?;
     for name in set.names() {
         let parent = into.join(name);
         let parent = parent.parent().unwrap_or(into);
@@ -129,7 +135,15 @@ pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Req
     let (tls, now) = (&loaded.cluster.tls, Timestamp::now().as_second());
     let mut checks = inspect_files(tls, member, now).map_err(CertificateError::Read)?;
     let certificate = files::read(&tls.cert_of(&member.name))?;
-    extra_names::require(&mut checks, &certificate, &loaded.certificate_names(member));
+    extra_names::require(
+        &mut checks,
+        &certificate,
+        &loaded.certificate_names(member),
+        &loaded.argument(),
+    );
+    for check in &mut checks {
+        check.name_file(&tls.cert_of(&member.name));
+    }
     Ok(checks)
 }
 

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, Digest, Member, MemberName, file::FileError},
-    logic::spec::Spec,
+    logic::{script::quote, spec::Spec},
     runtime::{history::known, practice},
 };
 
@@ -65,6 +65,8 @@ pub(crate) struct LoadedCluster {
     pub practice: bool,
     /// Tells the user which cluster was chosen by default.
     pub note: Option<String>,
+    /// The argument that the user gave, if any.
+    pub typed: Option<String>,
 }
 
 /// Returns the directory that replaces the default one for the wizard and the name `practice`.
@@ -74,12 +76,21 @@ pub(crate) fn practice_dir_override() -> Option<PathBuf> {
 
 /// Loads the cluster that `argument` names, or else `./cluster.toml`, or else the practice cluster.
 pub(crate) fn find(argument: Option<&str>) -> Result<LoadedCluster> {
-    let default_dir = practice_dir_override().unwrap_or_else(practice::existing_dir);
-    let default_file = default_dir.join(CLUSTER_FILE);
+    let (file, note) = locate(argument)?;
+    let practice = is_practice(&file, &default_practice_file());
+    Ok(LoadedCluster { practice, note, typed: argument.map(str::to_owned), ..read(&file)? })
+}
+
+fn default_practice_file() -> PathBuf {
+    practice_dir_override().unwrap_or_else(practice::existing_dir).join(CLUSTER_FILE)
+}
+
+/// The file that [`find`] loads, and a note if it has chosen one by default.
+fn locate(argument: Option<&str>) -> Result<(PathBuf, Option<String>)> {
     // If the default directory has no machines, fall back to those last used with `--dir`.
     let exists = |file: &PathBuf| file.exists();
     let practice_file = || {
-        Some(default_file.clone())
+        Some(default_practice_file())
             .filter(exists)
             .or_else(|| known::file_of("practice").filter(exists))
     };
@@ -97,9 +108,7 @@ pub(crate) fn find(argument: Option<&str>) -> Result<LoadedCluster> {
             (file, Some(format!("no ./{CLUSTER_FILE}, so using the practice machines{hint}")))
         }
     };
-    let file = fs::canonicalize(&file).unwrap_or(file);
-    let practice = is_practice(&file, &default_file);
-    Ok(LoadedCluster { practice, note, ..read(&file)? })
+    Ok((fs::canonicalize(&file).unwrap_or(file), note))
 }
 
 /// Like [`find`], for the path of a cluster file.
@@ -123,15 +132,23 @@ impl LoadedCluster {
         (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
 
-    /// An argument that finds this cluster from any folder.
+    /// Names this cluster in an advised command, quoted for a shell. Its name can lead to another
+    /// copy of its folder; then this is the path that the user typed, or else that of the file.
     pub(crate) fn argument(&self) -> String {
-        let name = self.cluster.name.as_str();
-        let is_known = known::file_of(name).is_some_and(|file| file == self.file);
-        if is_known && self.custom_practice_dir().is_none() {
-            name.to_owned()
-        } else {
-            self.file.display().to_string()
-        }
+        let file = fs::canonicalize(&self.file).unwrap_or_else(|_| self.file.clone());
+        let leads_here = |word: &&str| locate(Some(word)).is_ok_and(|(found, _)| found == file);
+        let mut words = [self.cluster.name.as_str()].into_iter().chain(self.typed.as_deref());
+        words.find(leads_here).map_or_else(|| self.file_argument(), |word| quote(word).into_owned())
+    }
+
+    /// Names this cluster in a command that runs later and elsewhere, such as from cron.
+    pub(crate) fn file_argument(&self) -> String {
+        quote(&self.file.to_string_lossy()).into_owned()
+    }
+
+    /// The folder of the CA's certificate, quoted for a shell. `certs issue` needs it as `--into`.
+    pub(crate) fn ca_folder_argument(&self) -> String {
+        quote(&self.cluster.tls.ca.parent().unwrap_or(self.dir()).to_string_lossy()).into_owned()
     }
 
     /// Drops the members that `--gone` names.
@@ -215,6 +232,7 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
         file: path.to_owned(),
         practice: false,
         note: None,
+        typed: None,
     })
 }
 

@@ -35,8 +35,9 @@ pub struct Question {
 pub(crate) enum ConfirmationError {
     #[error("{answer:?} is not {}; {}", asked.word(name), asked.unchanged())]
     WrongAnswer { asked: Confirmation, name: ClusterName, answer: String },
-    #[error("{}", asked.without_terminal(name))]
-    NoTerminal { asked: Confirmation, name: ClusterName },
+    /// `operation` is `None` for a question that comes before the run.
+    #[error("{}", asked.without_terminal(name, *operation))]
+    NoTerminal { asked: Confirmation, name: ClusterName, operation: Option<OperationKind> },
 }
 
 impl Confirmation {
@@ -62,11 +63,7 @@ impl Confirmation {
 
     pub fn question(self, name: &str) -> Question {
         let (title, warning, action) = match self {
-            Self::Plan => (
-                "Change these machines now?",
-                &*format!("To see every command: quorate plan {name}"),
-                "start",
-            ),
+            Self::Plan => ("Change these machines now?", "Nothing has been changed yet.", "start"),
             Self::NewCa => (
                 "Change the cluster's CA?",
                 "Clients will be locked out, unless they trust the new CA and have certificates \
@@ -106,7 +103,7 @@ impl Confirmation {
         if self.is_dangerous() {
             format!("{title}\n{warning}\n{} ", instruction(name.as_str()))
         } else {
-            format!("Nothing has been changed yet. {warning}\nType go to {action}: ")
+            format!("{warning}\nType go to {action}: ")
         }
     }
 
@@ -123,7 +120,11 @@ impl Confirmation {
             Some(answer) => {
                 Err(ConfirmationError::WrongAnswer { asked: self, name: name.clone(), answer })
             }
-            None => Err(ConfirmationError::NoTerminal { asked: self, name: name.clone() }),
+            None => Err(ConfirmationError::NoTerminal {
+                asked: self,
+                name: name.clone(),
+                operation: None,
+            }),
         }
     }
 
@@ -136,10 +137,15 @@ impl Confirmation {
         if self == Self::EnableTls { "no machine was changed" } else { "nothing was changed" }
     }
 
-    fn without_terminal(self, name: &ClusterName) -> String {
+    fn without_terminal(self, name: &ClusterName, operation: Option<OperationKind>) -> String {
+        // `--yes` approves no plan of these commands.
+        let flag = match operation {
+            Some(OperationKind::Restore | OperationKind::EnableTls) => format!("--confirm {name}"),
+            _ => "--yes".to_owned(),
+        };
         let advice = match self {
-            Self::Plan => format!("review `quorate plan {name}`, then use --yes"),
-            Self::NewCa => "give the clients the new CA, then use --yes".to_owned(),
+            Self::Plan => format!("to approve the plan, use {flag}"),
+            Self::NewCa => format!("give the clients the new CA, then use {flag}"),
             Self::Restore | Self::EnableTls => format!("use --confirm {name}"),
             Self::Disposable => {
                 return format!(
@@ -196,6 +202,16 @@ mod tests {
                 view.apply(&Record::new(0, RunEvent::Found { finding: cost.finding() }));
             }
             assert_eq!(Confirmation::for_plan(&view), expected, "{operation:?} {ids:?}");
+        }
+    }
+
+    #[test]
+    fn without_a_terminal_the_advised_flag_is_one_that_approves_the_operation() {
+        let name = "prod".parse().unwrap();
+        for (operation, flag) in
+            [(OperationKind::Apply, "use --yes"), (OperationKind::EnableTls, "use --confirm prod")]
+        {
+            assert!(NewCa.without_terminal(&name, Some(operation)).ends_with(flag));
         }
     }
 

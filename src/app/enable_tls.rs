@@ -32,7 +32,8 @@ pub(crate) fn first_certificates(
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let (names, now) = (names(loaded), jiff::Timestamp::now().as_second());
     let issued = wanted.reissue(&OldCertificates::default(), &names, now, DEFAULT_DAYS);
-    Ok(Some(Renewal::of(folder, issued.map_err(CertificateError::Issue)?.set)))
+    let issued = issued.map_err(|error| CertificateError::issue(loaded, error))?;
+    Ok(Some(Renewal::of(folder, issued.set)))
 }
 
 /// The names for new members' certificates: those from the file, and in a cluster's first ones also

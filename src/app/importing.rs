@@ -104,16 +104,18 @@ impl PendingImport {
             || "`status`, the cluster page and `backup` work.".to_owned(),
             |problem| format!("`backup` works; {problem}."),
         );
-        let name = &loaded.cluster.name;
+        let cluster = loaded.argument();
         let changes = match &self.found.obstacle {
             _ if self.found.needs_tls_move => {
-                format!("Changes need the move to TLS: `quorate enable-tls {name}` shows the way.")
+                format!(
+                    "Changes need the move to TLS: `quorate enable-tls {cluster}` shows the way."
+                )
             }
             Some(why) => format!("quorate cannot make changes to it, because of this: {why}."),
             None if self.found.needs_takeover => {
-                format!("Changes need a takeover, which `quorate plan {name} --live` shows.")
+                format!("Changes need a takeover, which `quorate plan {cluster} --live` shows.")
             }
-            None => format!("`quorate plan {name} --live` shows what `up` would change."),
+            None => format!("`quorate plan {cluster} --live` shows what `up` would change."),
         };
         Ok(SavedCluster {
             file: self.file.clone(),

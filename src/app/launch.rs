@@ -74,6 +74,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
     let vault = open_vault(loaded)?;
     let mut config = RunConfig {
         cluster: Arc::clone(&loaded.cluster),
+        argument: loaded.argument(),
         vault,
         intent,
         practice: false,

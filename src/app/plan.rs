@@ -33,9 +33,10 @@ use crate::{
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PlanError {
     #[error(
-        "{0} already exists, and a Puppet manifest is for a new cluster; to change it: quorate up {0}"
+        "{name} already exists, and a Puppet manifest is for a new cluster; to change it: \
+         quorate up {cluster}"
     )]
-    ClusterExists(ClusterName),
+    ClusterExists { name: ClusterName, cluster: String },
     #[error(
         "a member's certificate lacks its client address: {addresses}; with the CA's key, run \
          `quorate certs renew {cluster}`, and otherwise `quorate certs request {cluster}`"
@@ -109,19 +110,17 @@ impl PlanFiles {
     }
 
     /// What preflight would find on the surveyed machines. Empty while a file is missing.
-    /// The remedies name the cluster by `argument`.
     pub(crate) fn preflight(
         &self,
         loaded: &LoadedCluster,
         surveys: BTreeMap<MemberName, SurveyedNode>,
-        argument: &str,
     ) -> Vec<Diagnosis> {
         let (Some(vault), Ok(config)) = (self.vault.clone(), run_config(loaded, Intent::Up)) else {
             return Vec::new();
         };
         let config = RunConfig { vault, ..config };
         let (_, found) = evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys));
-        for_cluster(found, argument)
+        for_cluster(found, &config.argument)
     }
 }
 
@@ -154,7 +153,11 @@ fn require_client_addresses(loaded: &LoadedCluster, vault: &Vault) -> Result<()>
 pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Result<String> {
     let cluster = &loaded.cluster;
     if lock_file::open(loaded)?.and_then(|lock| lock.read()).is_some() {
-        return Err(PlanError::ClusterExists(cluster.name.clone()).into());
+        return Err(PlanError::ClusterExists {
+            name: cluster.name.clone(),
+            cluster: loaded.argument(),
+        }
+        .into());
     }
     let (vault, surveys) = (open_vault(loaded)?, assumed_surveys(loaded, release));
     require_client_addresses(loaded, &vault)?;
@@ -162,12 +165,11 @@ pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Resul
     Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
 }
 
-/// Surveys all nodes, and assesses the cluster that is on them. Remedies name it by `argument`.
+/// Surveys all nodes, and assesses the cluster that is on them.
 pub(crate) fn survey_nodes(
     loaded: &LoadedCluster,
     files: &PlanFiles,
     connector: &SshConnector,
-    argument: &str,
 ) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
     let (node_files, vault, lock) =
         (&files.node_files, files.vault.as_deref(), lock_file::open(loaded)?);
@@ -177,7 +179,7 @@ pub(crate) fn survey_nodes(
     let summary = "some machines could not be checked";
     let mut surveys = surveys.map_err(|findings| Error::Findings {
         summary,
-        findings: for_cluster(findings, argument),
+        findings: for_cluster(findings, &loaded.argument()),
     })?;
     let inputs = Inputs {
         cluster: &loaded.cluster,

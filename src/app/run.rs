@@ -61,6 +61,7 @@ impl Run {
         edits: PendingEdits,
         claim: Claim,
     ) -> Result<(Self, Receiver<Record>)> {
+        let config = RunConfig { argument: claim.argument.clone(), ..config };
         Self::spawn(config, connector, edits, Some(claim))
     }
 

@@ -102,17 +102,19 @@ pub(crate) fn query(
         backups = backups::status(loaded, &ssh);
     }
     if !is_switched_off {
-        warnings.extend(backups.unreachable_warnings(&loaded.argument()));
+        warnings.extend(backups.unreachable_warnings());
     }
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
-    warnings.splice(..0, status.findings(&loaded.cluster.name));
+    warnings.splice(..0, status.findings());
     // `client_expiry` reports a list that cannot be read.
     let applications = applications::client_statuses(loaded).unwrap_or_default();
     let has_file_cas = status.members.iter().any(|member| member.response.is_ok());
     warnings.extend(applications.iter().filter_map(|known| known.finding(has_file_cas)));
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
+    let argument = loaded.argument();
+    let warnings = warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect();
     Ok(StatusReport {
         status,
         backups,
@@ -184,19 +186,17 @@ fn query_members(
         Ok(report) => report.cluster != known,
         Err(_) => was_plain || loaded.practice || with_causes && is_refused(member),
     };
-    let name = &loaded.cluster.name;
     let is_healthy = status.health() == Health::Healthy;
     let recorded = diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_be_replaced);
     let exam = recorded.is_in_exam.then(|| found(Key::EXAM_IN_PROGRESS, None, values!()));
-    if let Some(cause) = exam.or_else(|| tls_move_finding(name, recorded, was_plain)) {
+    if let Some(cause) = exam.or_else(|| tls_move_finding(recorded, was_plain)) {
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);
         return Ok((status, Vec::new(), vec![cause]));
     }
-    let restore = recorded.is_in_restore.then(|| unfinished_restore(name, is_healthy));
+    let restore = recorded.is_in_restore.then(|| unfinished_restore(is_healthy));
     let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
-    let unfinished =
-        restore.into_iter().chain(unfinished_upgrade(name, loaded.etcd.version, versions));
+    let unfinished = restore.into_iter().chain(unfinished_upgrade(loaded.etcd.version, versions));
     let mut warnings: Vec<_> = unfinished.collect();
     if with_causes {
         let strain = diagnoser.explain_strain(&status, &reader.strain_metrics(), DIAGNOSIS_WAIT);
@@ -206,11 +206,14 @@ fn query_members(
     let authentication = status.has_authentication().then_some(
         "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
     );
-    let plain = was_plain.then_some(
-        "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
-         authentication is on. `quorate enable-tls` shows the way to TLS.",
-    );
-    let notes = [authentication, plain].into_iter().flatten().map(str::to_owned);
+    let plain = was_plain.then(|| {
+        format!(
+            "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
+             authentication is on. `quorate enable-tls {}` shows the way to TLS.",
+            loaded.argument()
+        )
+    });
+    let notes = authentication.map(str::to_owned).into_iter().chain(plain);
     let notes = status.tunnel_note().into_iter().chain(notes).collect();
     Ok((status, notes, warnings))
 }

@@ -14,7 +14,6 @@ use crate::{
         cluster_file::{self, LoadedCluster},
         course::ChosenCourse,
     },
-    logic::script::quote,
     runtime::ssh::prompt::{NoPrompter, Prompter},
     ui::plain::{OutputOptions, Verbosity, ask::TerminalPrompter},
 };
@@ -103,15 +102,5 @@ pub(crate) struct Target {
 impl Target {
     pub(crate) fn find(&self) -> app::Result<LoadedCluster> {
         cluster_file::find(self.cluster.as_deref())
-    }
-
-    /// Names `loaded` in an advised command. Its name may lead to another copy of its folder.
-    pub(crate) fn argument(&self, loaded: &LoadedCluster) -> String {
-        let name = loaded.cluster.name.as_str();
-        if cluster_file::find(Some(name)).is_ok_and(|named| named.file == loaded.file) {
-            return name.to_owned();
-        }
-        quote(&self.cluster.clone().unwrap_or_else(|| loaded.file.display().to_string()))
-            .into_owned()
     }
 }

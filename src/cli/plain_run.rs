@@ -31,7 +31,7 @@ use crate::{
     },
     cluster::ClusterName,
     event::Ended,
-    logic::run_view::RunView,
+    logic::{run_view::RunView, steps::OperationKind},
     pki::gitignore,
     runtime::engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
     ui::plain::{Reporter, ask},
@@ -139,12 +139,20 @@ fn answer_plan(global: &GlobalArgs, name: &ClusterName, run: &Run, view: &RunVie
     };
     let name = name.clone();
     if global.json || !io::stdin().is_terminal() {
-        return Err(app::Error::from(ConfirmationError::NoTerminal { asked, name }).into());
+        let operation = Some(view.operation_kind());
+        let error = ConfirmationError::NoTerminal { asked, name, operation };
+        return Err(app::Error::from(error).into());
     }
+    // `plan` shows only what `up` would do.
+    let hint = if view.operation_kind() == OperationKind::Apply {
+        format!("To see every command: quorate plan {} --live -v\n", view.cluster_argument())
+    } else {
+        String::new()
+    };
     // A separate thread, so that Ctrl-C still stops the run.
     let commands = run.commands();
     thread::Builder::new().name("go".to_owned()).spawn(move || {
-        let command = match asked.require(&name, None, ask::line) {
+        let command = match asked.require(&name, None, |question| ask::line(&(hint + question))) {
             Ok(()) => RunCommand::Go,
             Err(_) => RunCommand::Stop { at_once: false },
         };

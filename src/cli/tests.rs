@@ -1,7 +1,11 @@
-//! The catalog's sentences decide nothing: from the engine to the exit code and the screen.
+//! The catalog's sentences decide nothing, from the engine to the exit code and the screen. The
+//! commands in them are ones that quorate accepts.
 
 use std::{env, fmt::Write, fs, net::SocketAddr, process::Command, sync::Arc, time::Duration};
 
+use clap::CommandFactory;
+
+use super::Cli;
 use crate::{
     app::Exit,
     cluster::Member,
@@ -9,7 +13,7 @@ use crate::{
     logic::{
         findings::{
             Key,
-            catalog::tests::{REWORD_VARIABLE, every_diagnosis},
+            catalog::tests::{REWORD_VARIABLE, advised_commands, every_diagnosis},
             found, values,
         },
         record::Record,
@@ -154,6 +158,19 @@ fn subprocess_decide_and_replay() {
     fs::write(folder.join("results"), results).unwrap();
     fs::write(folder.join("sample"), found(Key::NO_READ, Some(&node), values!()).finding().says)
         .unwrap();
+}
+
+#[test]
+fn every_advised_command_parses_and_has_the_cluster_in_its_place() {
+    for (key, command) in advised_commands("../copy") {
+        let words =
+            shlex::split(&command.replace("KIND", "patroni").replace("NODE", "n1")).unwrap();
+        let parsed = Cli::command().try_get_matches_from(words);
+        let parsed = parsed.unwrap_or_else(|error| panic!("{key}: {command}: {error}"));
+        let verbs = std::iter::successors(Some(&parsed), |outer| Some(outer.subcommand()?.1));
+        let cluster = verbs.last().unwrap().get_one::<String>("cluster");
+        assert_eq!(cluster.map(String::as_str), Some("../copy"), "{key}: {command}");
+    }
 }
 
 #[test]

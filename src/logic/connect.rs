@@ -117,10 +117,10 @@ impl Client {
         }
     }
 
-    /// The command that writes or renews this client's files. `cluster` is its argument.
+    /// The command that writes or renews this client's files. `cluster` is quoted for a shell.
     pub fn command(&self, cluster: &str) -> String {
         let name = self.name.as_ref().map(|name| format!(" --name {name}")).unwrap_or_default();
-        format!("quorate connect {} {}{name}", self.kind.id(), quote(cluster))
+        format!("quorate connect {} {cluster}{name}", self.kind.id())
     }
 }
 

@@ -12,6 +12,9 @@
 //!   With `combines = true`, it applies on top of another variant: `path/inbound/refused`.
 //! - The program's decisions read keys, values, `tags` and `fixes`, so any sentence can be reworded.
 //!   `{fix}` is the first fix's command. A variant can override `fixes`.
+//! - `remedy_of = "ID"` or `"ID/NAME"` takes the place of a `remedy`, and borrows that entry's, with
+//!   its `fixes`. Findings that share a remedy are one problem, which a run reports once for a node.
+//! - Each `quorate` command in a remedy has `{cluster_name}`: see [`Diagnosis::for_cluster`].
 //! - `short` is the headline for a row that already names the node.
 //!
 //! Code names an entry by its [`Key`] or [`FindingId`], which the compiler checks.

@@ -68,6 +68,9 @@ pub enum Detail {
         /// The course that the run follows; `None` on live machines, and in older logs.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         course: Option<Box<Syllabus>>,
+        /// Names the cluster in a command, if its name leads to another copy of its folder.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        argument: Option<String>,
     },
     /// With [`RunEvent::Progress`], while a file is sent to the node.
     Upload {
@@ -217,7 +220,7 @@ mod tests {
 
     #[test]
     fn a_reader_of_the_public_events_ignores_the_detail() {
-        let record = Record::new(7, found(Key::OLDER_FILE, None, values!(name = "prod")));
+        let record = Record::new(7, found(Key::OLDER_FILE, None, values!()));
         let line = serde_json::to_string(&record).unwrap();
         assert_eq!(serde_json::from_str::<Record>(&line).unwrap(), record);
         let stamped: Stamped = serde_json::from_str(&line).unwrap();

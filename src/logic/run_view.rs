@@ -76,6 +76,8 @@ pub struct RunView {
     pub is_for_kubeadm: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
     pub is_finishing_first: bool,
+    /// Names the cluster in a command, if its name does not. See [`Self::cluster_argument`].
+    pub argument: Option<String>,
     /// The command that continues an unfinished run. `None` in older logs.
     pub continue_with: Option<String>,
     /// etcd was already running before this run, so its steps cannot be undone.
@@ -200,7 +202,18 @@ impl RunView {
 
     fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
         match (detail, event) {
-            (Detail::Operation { kind, installs_release, is_for_kubeadm, student, course }, _) => {
+            (
+                Detail::Operation {
+                    kind,
+                    installs_release,
+                    is_for_kubeadm,
+                    student,
+                    course,
+                    argument,
+                },
+                _,
+            ) => {
+                self.argument.clone_from(argument);
                 self.is_for_kubeadm = *is_for_kubeadm;
                 self.course.clone_from(course);
                 self.student.clone_from(student);
@@ -334,6 +347,12 @@ impl RunView {
             || legacy::diagnosis(&self.state, finding),
             |(_, diagnosis)| diagnosis.clone(),
         )
+    }
+
+    /// Names the cluster in an advised command, quoted for a shell.
+    pub fn cluster_argument(&self) -> &str {
+        let name = self.started.as_ref().map(|started| started.cluster.as_str());
+        self.argument.as_deref().or(name).unwrap_or_default()
     }
 
     /// One for each current finding.

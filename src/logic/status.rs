@@ -13,7 +13,7 @@ pub use self::{
 };
 
 use crate::{
-    cluster::{Address, ClusterName, MemberId, fault_tolerance, quorum},
+    cluster::{Address, MemberId, fault_tolerance, quorum},
     event::{
         observation::{KnownMember, MemberSeen},
         words::{all, capitalize, list, number},
@@ -260,16 +260,16 @@ impl Status {
     }
 
     /// The problems that the members' answers show, and that have a remedy.
-    pub fn findings(&self, cluster: &ClusterName) -> Vec<Diagnosis> {
+    pub fn findings(&self) -> Vec<Diagnosis> {
         let has_node = |known: &KnownMember| {
             let mut addresses = known.peer_urls.iter().filter_map(|url| Address::in_url(url));
             addresses.any(|address| self.members.iter().any(|member| member.address == address))
         };
         let unstarted = self.member_list().iter();
         let unstarted = unstarted.filter(|m| m.learner && m.name.is_empty() && !has_node(m));
-        let learners = unstarted.map(|known| unstarted_learner(cluster, known));
-        let stall = stall::finding(cluster, &self.answers().collect::<Vec<_>>());
-        let space = self.nearly_full().map(|used| nearly_full_finding(cluster, used));
+        let learners = unstarted.map(unstarted_learner);
+        let stall = stall::finding(&self.answers().collect::<Vec<_>>());
+        let space = self.nearly_full().map(nearly_full_finding);
         stall.into_iter().chain(space).chain(learners).collect()
     }
 
@@ -616,7 +616,7 @@ pub(crate) mod tests {
             for member in &mut status.members[..count] {
                 member.response.as_mut().unwrap().errors.push(stall.marker().to_owned());
             }
-            let found = status.findings(&"prod".parse().unwrap());
+            let found = status.findings();
             format!("{} {} {}", status.health().id(), found[0].finding().id, status.headline())
         };
         assert_eq!(
@@ -664,7 +664,7 @@ pub(crate) mod tests {
                 learner: true,
             });
             assert_eq!(status.health(), Health::Healthy);
-            assert_eq!(status.findings(&"prod".parse().unwrap()).len(), count, "{host}");
+            assert_eq!(status.findings().len(), count, "{host}");
         }
     }
 

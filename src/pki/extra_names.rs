@@ -48,7 +48,13 @@ pub(crate) fn lost(old_pem: &[u8], new_pem: &[u8]) -> Vec<String> {
 }
 
 /// Turns a passed check of the member's names into a warning, if its certificate lacks extra names.
-pub(crate) fn require(checks: &mut [Requirement], cert_pem: &[u8], names: &[ExtraName]) {
+/// `cluster` names the cluster in a command.
+pub(crate) fn require(
+    checks: &mut [Requirement],
+    cert_pem: &[u8],
+    names: &[ExtraName],
+    cluster: &str,
+) {
     let missing: Vec<_> = missing_in(cert_pem, names).iter().map(ToString::to_string).collect();
     let passed =
         checks.iter_mut().find(|row| (row.check, row.verdict) == (Check::Address, Verdict::Ok));
@@ -57,7 +63,10 @@ pub(crate) fn require(checks: &mut [Requirement], cert_pem: &[u8], names: &[Extr
     {
         row.verdict = Verdict::Look;
         row.says = format!("{}, but not for {}", row.says, missing.join(", "));
-        row.remedy = Some("with the CA's key, `quorate certs renew` adds them; otherwise, `quorate certs request`".to_owned());
+        row.remedy = Some(format!(
+            "With the CA's key, `quorate certs renew {cluster}` adds them. Otherwise, ask your CA \
+             team: quorate certs request {cluster}"
+        ));
     }
 }
 

@@ -8,7 +8,7 @@ mod leaf;
 #[cfg(test)]
 pub(super) mod tests;
 
-use std::net::IpAddr;
+use std::{net::IpAddr, path::Path};
 
 use openssl::{
     pkey::{PKey, Private},
@@ -119,8 +119,19 @@ pub struct Requirement {
     pub brief: String,
     /// The result, as a sentence without a period.
     pub says: String,
-    /// How to fix the problem. `None` if the check passed.
+    /// How to fix the problem, in whole sentences. `None` if the check passed.
     pub remedy: Option<String>,
+}
+
+impl Requirement {
+    /// Completes a remedy whose command ends with the placeholder `FILE`, for the certificate's file.
+    pub(crate) fn name_file(&mut self, path: &Path) {
+        let path = path.to_string_lossy();
+        let command = self.remedy.as_deref().and_then(|remedy| remedy.strip_suffix(" FILE"));
+        if let Some((command, path)) = command.zip(shlex::try_quote(&path).ok()) {
+            self.remedy = Some(format!("{command} {path}"));
+        }
+    }
 }
 
 /// A [`Requirement`] without its [`Check`].

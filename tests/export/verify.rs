@@ -45,6 +45,7 @@ pub(super) fn report_of(name: &str, flags: &[&str]) -> String {
         is_for_kubeadm: false,
         student,
         course,
+        argument: None,
     }));
     let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
     let file = tempfile::NamedTempFile::new().expect("a file");

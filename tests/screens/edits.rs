@@ -68,10 +68,7 @@ fn answered(kind: EditKind, answers: &str) -> Model {
 fn an_older_copy_of_the_cluster_file_is_not_edited() {
     for position in 0..EditKind::ALL.len() {
         let mut model = menu();
-        super::operations::emit(
-            &mut model,
-            found(Key::OLDER_FILE, None, values!(name = "icc-etcd")),
-        );
+        super::operations::emit(&mut model, found(Key::OLDER_FILE, None, values!()));
         (0..position).for_each(|_| key(&mut model, KeyCode::Down));
         assert!(enter(&mut model).is_empty() && enter(&mut model).is_empty(), "no job");
         assert!(ui_text(&model).contains("This cluster file is older"), "{}", ui_text(&model));
@@ -243,7 +240,7 @@ fn a_new_ca_and_the_move_to_tls_need_the_name_of_the_cluster() {
     ];
     for (cost, warning) in plans {
         let mut model = model_at(NO_PACKAGES, 500);
-        model.run.state.findings.push(found(cost, None, values!(name = "icc-etcd")).finding());
+        model.run.state.findings.push(found(cost, None, values!()).finding());
         key(&mut model, KeyCode::Right);
         assert!(enter(&mut model).is_empty() && model.page == PageId::Review, "Guided asks, too");
         key(&mut model, KeyCode::Esc);

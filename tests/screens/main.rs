@@ -262,6 +262,7 @@ fn what_stays_in_the_terminal() {
     let mut elsewhere =
         model_at(&HEALTHY.replace("\"practice\":false", "\"practice\":true"), u64::MAX);
     elsewhere.practice_dir = Some("/srv/machines".into());
+    elsewhere.run.argument = Some("/srv/machines".to_owned());
     let lines = exit_summary::lines(&elsewhere);
     assert!(lines.len() > 10 && lines.iter().all(|line| line.len() <= 80), "{lines:?}");
     elsewhere.window = (120, 40);

@@ -126,7 +126,7 @@ fn going_on_without_a_machine_is_offered_but_never_first() {
     let mut model = model_at(FOREIGN_DATA, 0);
     model.capabilities.rerun = true;
     let gone = vec!["icc-etcd-3".to_owned()];
-    let values = values!(missing = 1, count = 1, all = 1, quorum = 1, name = 1);
+    let values = values!(missing = 1, count = 1, all = 1, quorum = 1);
     let refusal = found(Key::MEMBERS_UNREAD, None, values);
     emit(&mut model, refusal.with_fix(Fix::RecoverWithout { gone: gone.clone() }));
     emit(&mut model, RunEvent::Judged { ended: Ended::Refused });

@@ -7,7 +7,6 @@ use crate::{
     logic::{
         connect::Expiry,
         findings::{Diagnosis, Key, found, values},
-        script::quote,
     },
     pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON, root_user},
     runtime::history::connections,
@@ -66,8 +65,7 @@ pub(crate) fn warnings(
             )];
         }
     };
-    let argument = loaded.argument();
-    let cluster = quote(&argument);
+    let cluster = loaded.argument();
     let warning = |ClientCertificate { label, end_unix, renewed_by }| {
         let expiry = Some(Expiry { end_unix, now_unix }).filter(|expiry| expiry.is_within(SOON))?;
         let (key, command) = match renewed_by {

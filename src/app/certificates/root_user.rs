@@ -26,7 +26,7 @@ pub(crate) fn issue(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
         BadAuthority::NoKey { .. } => {
             CertificateError::NoKeyForRootUser { error: Box::new(error), paths: paths.clone() }
         }
-        error => CertificateError::Issue(error),
+        error => CertificateError::issue(loaded, error),
     })?;
     let [cert, key] =
         paths.each_ref().map(|path| path.file_name().unwrap_or_default().to_string_lossy());

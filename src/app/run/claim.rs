@@ -20,6 +20,8 @@ pub(crate) struct Claim {
     /// `None` for a read-only run.
     pub(super) lock: Option<RunLock>,
     pub(super) log: RunLog,
+    /// [`LoadedCluster::argument`], now that the cluster is known by its name.
+    pub(super) argument: String,
 }
 
 impl Claim {
@@ -41,7 +43,7 @@ impl Claim {
             Some(log) => log,
             None => RunLog::create(name, &config.started_at).failed_to("create the log")?,
         };
-        Ok(Self { lock, log })
+        Ok(Self { lock, log, argument: loaded.argument() })
     }
 
     /// Begins the run's log with what the user did before the run, in the wizard.

@@ -46,10 +46,11 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     let nodes = backups::nodes(&loaded, connector.into())?;
     let dir = args.into.clone().unwrap_or_else(|| backup::default_dir(&loaded.file));
     if args.list {
-        return print_list(global, &backup::list(&nodes, &dir));
+        return print_list(global, &loaded.argument(), &backup::list(&nodes, &dir));
     }
-    let backup =
-        with_progress_bar(global, "Saving", |progress| backups::save(&nodes, &dir, progress))?;
+    let backup = with_progress_bar(global, "Saving", |progress| {
+        backups::save(&loaded, &nodes, &dir, progress)
+    })?;
     let rehearsal = args
         .rehearse
         .then(|| rehearse(global, &nodes, &backup::open(&backup.path)?))
@@ -77,12 +78,12 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-fn print_list(global: &GlobalArgs, status: &BackupStatus) -> Result<Exit> {
+fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Result<Exit> {
     let (mut out, now) = (io::stdout(), jiff::Timestamp::now().as_second());
     if global.json {
         writeln!(out, "{:#}", json!(status.backups))?;
     } else if status.backups.is_empty() {
-        writeln!(out, "No backup found. `quorate backup` saves one.")?;
+        writeln!(out, "No backup found. `quorate backup {cluster}` saves one.")?;
     } else {
         writeln!(out, "{:>8}  {:>7}  FILE", "AGE", "SIZE")?;
         for backup in &status.backups {

@@ -95,7 +95,7 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
                 if written.is_empty() {
                     writeln!(io::stderr(), "quorate: the root user already has a valid pair")?;
                 }
-                print_next_step(target, &loaded)?;
+                print_next_step(&loaded)?;
             }
             Ok(Exit::Success)
         }
@@ -108,7 +108,7 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             print_paths(&certificates::renew(&loaded, days, *new_ca)?)?;
             if !global.quiet {
                 print_applications_first(&loaded)?;
-                print_next_step(target, &loaded)?;
+                print_next_step(&loaded)?;
             }
             Ok(Exit::Success)
         }
@@ -147,15 +147,15 @@ fn issue(
 ) -> Result<Exit> {
     let loaded = target.find()?;
     let issued = certificates::issue(&loaded, into, days, new_ca)?;
-    print_issued(global, &issued)?;
+    print_issued(global, &loaded, &issued)?;
     if !global.quiet {
         print_applications_first(&loaded)?;
     }
     Ok(Exit::Success)
 }
 
-fn print_next_step(target: &Target, loaded: &LoadedCluster) -> io::Result<()> {
-    let cluster = target.argument(loaded);
+fn print_next_step(loaded: &LoadedCluster) -> io::Result<()> {
+    let cluster = loaded.argument();
     writeln!(io::stderr(), "quorate: to copy them to the nodes: quorate up {cluster}")
 }
 
@@ -170,6 +170,7 @@ fn print_applications_first(loaded: &LoadedCluster) -> io::Result<()> {
 
 fn print_issued(
     global: &GlobalArgs,
+    loaded: &LoadedCluster,
     IssuedFiles { written, ca_keys, has_new_client_ca }: &IssuedFiles,
 ) -> io::Result<()> {
     print_paths(written)?;
@@ -178,7 +179,7 @@ fn print_issued(
     }
     if written.is_empty() {
         let message = "all certificates are there; to renew them: quorate certs renew";
-        writeln!(io::stderr(), "quorate: {message}")?;
+        writeln!(io::stderr(), "quorate: {message} {}", loaded.argument())?;
     }
     if *has_new_client_ca && !written.is_empty() {
         let message = "to let only these certificates connect as clients, add this to [tls] in the \

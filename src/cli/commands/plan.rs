@@ -62,20 +62,24 @@ pub(crate) enum PlanFormat {
 
 pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
-    let (cluster, argument) = (&loaded.cluster, args.target.argument(&loaded));
+    let (cluster, argument) = (&loaded.cluster, loaded.argument());
     if args.form == Some(PlanFormat::Puppet) {
         return print_manifest(&loaded, args);
     }
     let files = PlanFiles::open(&loaded, args.form.is_none())?;
     if let Some((what, path)) = &files.missing {
-        let note = "does not exist yet, so the plan cannot show its content. To create it: quorate certs issue";
+        let note = format!(
+            "does not exist yet, so the plan cannot show its content. To create it: \
+             quorate certs issue {argument} --into {}",
+            loaded.ca_folder_argument()
+        );
         writeln!(io::stderr(), "quorate: {what} {} {note}", path.display())?;
     }
     let node_files = &files.node_files;
     let (surveys, assessment, basis) = if args.live {
         let connector =
             ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), args.accept_new_host_keys);
-        let (surveys, assessment) = survey_nodes(&loaded, &files, &connector, &argument)?;
+        let (surveys, assessment) = survey_nodes(&loaded, &files, &connector)?;
         (surveys, Some(assessment), Basis::Surveyed)
     } else {
         (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
@@ -83,8 +87,9 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let text = if args.form == Some(PlanFormat::Sh) {
         shell_script::as_sh_through(loaded.jump.as_deref(), cluster, node_files, &surveys, basis)
     } else {
-        let mut plan =
-            PlanText::new(cluster, node_files, &surveys, basis).used_for(loaded.used_for);
+        let mut plan = PlanText::new(cluster, node_files, &surveys, basis)
+            .for_cluster(&argument)
+            .used_for(loaded.used_for);
         if let Some(assessment) = &assessment {
             plan = plan.with_changes(node_files, &surveys, assessment, assessment.plan());
         }
@@ -104,11 +109,7 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
                     to keep one, use --live --save";
         writeln!(io::stderr(), "quorate: {note}")?;
     }
-    if args.live {
-        report_preflight(&files.preflight(&loaded, surveys, &argument))
-    } else {
-        Ok(Exit::Success)
-    }
+    if args.live { report_preflight(&files.preflight(&loaded, surveys)) } else { Ok(Exit::Success) }
 }
 
 fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {

@@ -33,7 +33,7 @@ use crate::{
         output::print_note,
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
-    logic::{steps::Request, student::Student},
+    logic::{script::quote, steps::Request, student::Student},
     runtime::{
         practice::{self, Mode, Options, State},
         ssh::{
@@ -148,9 +148,12 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
         PracticeCommand::Up { .. } => up(global, &options),
         PracticeCommand::Stop => {
             practice::stop(&options).wrap_err("failed to stop the machines")?;
+            let dir = custom_dir(&options).map(|dir| format!(" --dir {dir}")).unwrap_or_default();
             print_note(
                 global,
-                "stopped; the disks are kept. To start them again: quorate practice up",
+                &format!(
+                    "stopped; the disks are kept. To start them again: quorate practice up{dir}"
+                ),
             )?;
             Ok(Exit::Success)
         }
@@ -158,9 +161,12 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
             let names = nodes.iter().map(MemberName::as_str).collect::<Vec<_>>().join(", ");
             practice::recreate_machines(&options, nodes)
                 .wrap_err_with(|| format!("failed to give {names} a fresh disk"))?;
+            let cluster = cluster_argument(&options);
             print_note(
                 global,
-                &format!("fresh disk: {names}\nTo bring them back into a cluster: quorate up"),
+                &format!(
+                    "fresh disk: {names}\nTo bring them back into a cluster: quorate up {cluster}"
+                ),
             )?;
             Ok(Exit::Success)
         }
@@ -201,9 +207,7 @@ fn up(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     for (name, address) in &up.machines {
         print_note(global, &format!("{name}  {address}"))?;
     }
-    let custom_dir = options.dir != practice::existing_dir();
-    let file = up.cluster_file.display().to_string();
-    let cluster = if custom_dir { file.as_str() } else { "practice" };
+    let cluster = cluster_argument(options);
     let headline =
         if up.booted == 0 { "The machines were already up" } else { "The machines are up" };
     print_note(global, &format!("{headline}. To set up a cluster on them: quorate up {cluster}"))?;
@@ -244,6 +248,19 @@ fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<
 }
 
 /// `starts` is whether the command may create machines, which decides the default folder.
+/// The machines' folder, quoted for a shell, unless commands find it without being told.
+fn custom_dir(options: &Options) -> Option<String> {
+    let is_custom = options.dir != practice::existing_dir();
+    is_custom.then(|| quote(&options.dir.to_string_lossy()).into_owned())
+}
+
+/// Names the machines' cluster in an advised command.
+fn cluster_argument(options: &Options) -> String {
+    let file = options.dir.join(CLUSTER_FILE);
+    find_file(&file)
+        .map_or_else(|_| quote(&file.to_string_lossy()).into_owned(), |loaded| loaded.argument())
+}
+
 fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
     let etcd = match (args.etcd, &args.etcd_source) {
         (Some(version), source) => {

@@ -37,8 +37,6 @@ use crate::{
     },
 };
 
-/// Shown for a task that has no one-line command.
-const WHOLE_FILE_HINT: &str = "(the whole file: quorate plan --as sh)";
 /// In terminal columns.
 const LESSON_WIDTH: usize = 76;
 
@@ -106,6 +104,8 @@ fn format_lesson(
     {
         out = out + &line + "\n";
     }
+    // For a task that has no one-line command.
+    let whole_file = format!("(the whole file: quorate plan {} --as sh)", loaded.argument());
     let mut commands = Vec::new();
     for (task, done, differences) in &observed.tasks {
         let Some(item) = checklist_item(&task.id) else { continue };
@@ -116,14 +116,14 @@ fn format_lesson(
         let _ = writeln!(out, "  {sign} {:24} {detail}", item.goal);
         if !done {
             let command = Feedback(differences).command().or(task.command.as_deref());
-            commands.push(command.unwrap_or(WHOLE_FILE_HINT).to_owned());
+            commands.push(command.unwrap_or(&whole_file).to_owned());
         }
     }
     let output: Vec<_> =
         observed.tasks.iter().flat_map(|(.., differences)| differences.clone()).collect();
     for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
     {
-        let mistake = mistake.finding();
+        let mistake = mistake.for_cluster(&loaded.argument()).finding();
         let _ = writeln!(out, "  {} {} {}", paint.yellow("!"), mistake.says, mistake.remedy);
     }
     let commands = format!("Type this, or do it your own way:   {}", commands.join("; "));

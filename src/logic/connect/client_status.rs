@@ -3,10 +3,7 @@
 use std::{collections::BTreeSet, net::SocketAddr};
 
 use super::{Client, Connection};
-use crate::logic::{
-    findings::{Diagnosis, FindingId, Has, Key, Values, found, placeholder, values},
-    script::quote,
-};
+use crate::logic::findings::{Diagnosis, FindingId, Has, Key, Values, found, placeholder, values};
 
 /// What the cluster file requires of a client. An empty set is unknown, and requires nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -126,7 +123,7 @@ impl ClientStatus {
             Problem::OldHosts if self.knows_no_member => Key::APPLICATION_OUT_OF_DATE_ALL_HOSTS,
             Problem::OldHosts => Key::APPLICATION_OUT_OF_DATE,
         };
-        Some(found(key, None, self.finding_values()))
+        Some(found(key, None, self.finding_values()).for_cluster(&self.cluster))
     }
 
     /// The finding for a client that is affected by a plan that changes the members' CAs or
@@ -144,7 +141,7 @@ impl ClientStatus {
             Problem::OldHosts if changes_hosts => Key::CLOSES_WAY_IN_HOSTS,
             _ => return None,
         };
-        Some(found(key, None, self.finding_values()))
+        Some(found(key, None, self.finding_values()).for_cluster(&self.cluster))
     }
 
     /// Whether `diagnosis` is one of [`Self::finding`] or [`Self::cost`].
@@ -164,16 +161,14 @@ impl ClientStatus {
         + Has<placeholder::command>
         + Has<placeholder::reload>
         + Has<placeholder::learn>
-        + Has<placeholder::restart>
-        + Has<placeholder::name>,
+        + Has<placeholder::restart>,
     > {
         values!(
             client = self.client,
             command = self.command(),
             reload = self.client.reload_step(),
             learn = self.client.learn_hosts_step(),
-            restart = self.client.restart_step(),
-            name = quote(&self.cluster)
+            restart = self.client.restart_step()
         )
     }
 }
@@ -200,7 +195,7 @@ mod tests {
             member_cas: set("new"),
             client_cas: set("new"),
         };
-        ClientStatus::new(&known, &required, "my dir", 100)
+        ClientStatus::new(&known, &required, "'my dir'", 100)
     }
 
     fn way_in(hosts: &str, trusted: &str, issuer: &str, keeps_issuer: bool) -> ClientAccess {

@@ -1,7 +1,7 @@
 //! What the user still has to do for an application, after `connect` has written its files.
 
 use super::{Connection, outcome::Level, settings::CA_FILE};
-use crate::logic::{script::quote, side_ports::METRICS_FLAG};
+use crate::logic::side_ports::METRICS_FLAG;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FollowUp {
@@ -27,7 +27,7 @@ impl FollowUp {
         let client = &connection.client;
         let again = client.command(cluster);
         let reload = client.reload_step();
-        let up = format!("quorate up {}", quote(cluster));
+        let up = format!("quorate up {cluster}");
         let note = match self {
             Self::TrustsBothCas => format!(
                 "The members do not have the new CA yet, so {CA_FILE} now has both. Copy it to \

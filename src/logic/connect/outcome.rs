@@ -10,7 +10,7 @@ use super::{
 use crate::{
     cluster::{EtcdVersion, MemberName, kubeadm},
     event::words::all,
-    logic::{script::quote, spec::Application, survey::gateway_user::delete_commands},
+    logic::{spec::Application, survey::gateway_user::delete_commands},
 };
 
 /// What has happened to the client's certificate.
@@ -180,7 +180,7 @@ impl Outcome {
             _ => None,
         });
         let users: BTreeSet<_> = users.collect();
-        let cluster = quote(&self.cluster);
+        let cluster = &self.cluster;
         let remedy = if users.first()?.is_none() {
             format!("For the steps that stop this: quorate check {cluster}")
         } else {
@@ -207,7 +207,7 @@ impl Outcome {
                 format!(
                     "Once all other clients have certificates, set {variable}=true in /etc/default/etcd \
                      on each node, and run `quorate restart {}`.",
-                    quote(&self.cluster)
+                    self.cluster
                 )
             };
             format!(
@@ -263,8 +263,9 @@ impl Outcome {
         let mut advice = Vec::new();
         if client.kind == Application::Kubernetes && self.version.is_none() {
             advice.push(format!(
-                "kubeadm needs etcd {} or newer; `quorate status` shows the version.",
-                kubeadm::OLDEST
+                "kubeadm needs etcd {} or newer; `quorate status {}` shows the version.",
+                kubeadm::OLDEST,
+                self.cluster
             ));
         }
         advice.extend(match self.proof.as_ref().map(|proof| proof.route) {

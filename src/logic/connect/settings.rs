@@ -64,7 +64,7 @@ impl Settings<'_> {
                 ("FILES", &names.iter().map(row).collect::<String>()),
                 ("SETTINGS", &settings),
                 ("CLUSTER", self.cluster),
-                ("CLUSTER_ARG", &quote(cluster_arg)),
+                ("CLUSTER_ARG", &cluster_arg),
             ],
         )
     }

@@ -115,6 +115,8 @@ impl<'a> Case<'a> {
         }
         let others = self.without_consequences(others, !causes.is_empty());
         let unrelated = self.merge_deferred(&mut causes);
+        let earlier = self.state.diagnoses();
+        causes.retain(|cause| !earlier.iter().any(|known| cause.repeats(known)));
         causes.into_iter().chain(unrelated).chain(others).collect()
     }
 

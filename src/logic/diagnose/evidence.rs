@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 pub use self::{
     path_problem::{PathProblem, ProblemKind},
-    properties::{Properties, Scope},
+    properties::{FIREWALL, Properties, Scope},
 };
 use crate::{
     cluster::{Cluster, Member},

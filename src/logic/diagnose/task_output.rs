@@ -1,9 +1,9 @@
 //! Recognizes the failures that quorate's scripts report with a line that has a known prefix.
 
 use crate::{
-    cluster::{ClusterName, MemberName},
+    cluster::MemberName,
     logic::{
-        findings::{Diagnosis, Has, Key, found, journal::message, placeholder, values},
+        findings::{Diagnosis, Key, found, journal::message, values},
         steps::{
             backup::{restore, save},
             defragment,
@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Maps the prefix of a failed script's last line to its finding.
-fn failure_prefixes<V: Has<placeholder::name>>() -> [(&'static str, Key<V>); 9] {
+fn failure_prefixes<V>() -> [(&'static str, Key<V>); 9] {
     [
         (save::FAILURE, Key::BACKUP_FAILED),
         (restore::FAILURE, Key::NOT_RESTORED),
@@ -27,17 +27,10 @@ fn failure_prefixes<V: Has<placeholder::name>>() -> [(&'static str, Key<V>); 9] 
 }
 
 /// The failure that a script has announced in `lines`, with etcd's own reason.
-pub fn announced_failure(
-    cluster: &ClusterName,
-    node: &MemberName,
-    lines: &[String],
-) -> Option<Diagnosis> {
+pub fn announced_failure(node: &MemberName, lines: &[String]) -> Option<Diagnosis> {
     let prefixes = failure_prefixes();
     let (key, reason) = lines.iter().find_map(|line| {
         prefixes.iter().find_map(|(prefix, key)| Some((*key, line.strip_prefix(prefix)?)))
     })?;
-    Some(Diagnosis {
-        evidence: vec![message(reason)],
-        ..found(key, Some(node), values!(name = cluster))
-    })
+    Some(Diagnosis { evidence: vec![message(reason)], ..found(key, Some(node), values!()) })
 }

@@ -7,7 +7,12 @@ use std::{
 
 use serde::Deserialize;
 
-use super::{AGAIN_VALUE, CONSENTING_VALUE, Fix, fix::FixKind, pattern};
+use super::{
+    AGAIN_VALUE, CONSENTING_VALUE, Fix,
+    diagnosis::{CLUSTER_VALUE, UNKNOWN_CLUSTER},
+    fix::FixKind,
+    pattern,
+};
 use crate::event::Severity;
 
 /// A catalog entry. Its messages may contain `{captures}`.
@@ -31,7 +36,11 @@ pub struct Explanation {
     pub cause: String,
     /// The effect on the cluster.
     pub means: String,
+    /// Empty in an entry that has `remedy_of`, until [`explain`] fills it in.
+    #[serde(default)]
     pub remedy: String,
+    /// The key of the entry or variant whose remedy applies.
+    remedy_of: Option<String>,
     /// The headline as a lower-case clause, for a row that already names the node.
     short: Option<String>,
     #[serde(default)]
@@ -49,6 +58,7 @@ struct Overrides {
     says: Option<String>,
     cause: Option<String>,
     remedy: Option<String>,
+    remedy_of: Option<String>,
     short: Option<String>,
     fixes: Option<Vec<FixKind>>,
     /// Only `build/findings.rs` reads it.
@@ -89,8 +99,19 @@ pub(super) struct Templates {
     pub(super) says: &'static str,
     pub(super) cause: &'static str,
     pub(super) remedy: &'static str,
+    /// The ID and the variant that define the remedy.
+    pub(super) remedy_owner: (&'static str, Option<&'static str>),
     pub(super) short: Option<&'static str>,
     pub(super) fixes: &'static [FixKind],
+}
+
+impl Templates {
+    /// Takes the remedy and the fixes of `lender`, if one is named.
+    fn borrowing(self, lender: Option<&str>) -> Option<Self> {
+        let Some(lender) = lender else { return Some(self) };
+        let Self { remedy, remedy_owner, fixes, .. } = lookup(lender, true)?;
+        Some(Self { remedy, remedy_owner, fixes, ..self })
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -144,16 +165,18 @@ pub fn ids() -> Vec<&'static str> {
 /// Returns the entry for `quorate explain`, with "…" in place of its `{captures}`.
 pub fn explain(id: &str) -> Option<Explanation> {
     let mut entry = entry(id)?.clone();
-    let mut values = vec![("node".to_owned(), "a node".to_owned())];
-    values.push(("subject".to_owned(), "a node".to_owned()));
-    values.extend(
-        [AGAIN_VALUE, CONSENTING_VALUE].map(|name| (name.to_owned(), Fix::Up.command(None))),
-    );
-    let fix = entry.fixes.first().map(|kind| kind.for_node(None).command(None));
-    values.extend(fix.map(|command| ("fix".to_owned(), command)));
-    for text in [&mut entry.says, &mut entry.cause, &mut entry.means, &mut entry.remedy] {
-        *text = pattern::fill(text, &values);
+    let Templates { remedy, fixes, .. } = lookup(id, false)?;
+    let on_node = |node: &str| ["node", "subject"].map(|name| (name.to_owned(), node.to_owned()));
+    for text in [&mut entry.says, &mut entry.cause, &mut entry.means] {
+        *text = pattern::fill(text, &on_node("a node"));
     }
+    let mut values = Vec::from(on_node("NODE"));
+    values.push((CLUSTER_VALUE.to_owned(), UNKNOWN_CLUSTER.to_owned()));
+    let up = Fix::Up.command(UNKNOWN_CLUSTER);
+    values.extend([AGAIN_VALUE, CONSENTING_VALUE].map(|name| (name.to_owned(), up.clone())));
+    let fix = fixes.first().map(|kind| kind.for_node(None).command(UNKNOWN_CLUSTER));
+    values.extend(fix.map(|command| ("fix".to_owned(), command)));
+    entry.remedy = pattern::fill(remedy, &values);
     Some(entry)
 }
 
@@ -178,14 +201,25 @@ pub fn has_tag(id: &str, tag: Tag) -> bool {
 pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let mut parts = key.split('/');
     let entry = entry(parts.next()?)?;
-    let Explanation { says, cause, remedy, short, fixes, .. } = entry;
-    let mut templates = Templates { entry, says, cause, remedy, short: short.as_deref(), fixes };
-    let variants = parts.map(|name| entry.variants.get(name));
-    for overrides in is_report.then_some(Some(&entry.report)).into_iter().chain(variants) {
-        let Overrides { says, cause, remedy, short, fixes, .. } = overrides?;
+    let Explanation { id, says, cause, remedy, remedy_of, short, fixes, .. } = entry;
+    let (short, remedy_owner) = (short.as_deref(), (id.as_str(), None));
+    let mut templates = Templates { entry, says, cause, remedy, remedy_owner, short, fixes }
+        .borrowing(remedy_of.as_deref())?;
+    if !fixes.is_empty() {
+        templates.fixes = fixes;
+    }
+    let variants = parts.map(|name| {
+        let (name, variant) = entry.variants.get_key_value(name)?;
+        Some((Some(name.as_str()), variant))
+    });
+    for layer in is_report.then_some(Some((None, &entry.report))).into_iter().chain(variants) {
+        let (name, Overrides { says, cause, remedy, remedy_of, short, fixes, .. }) = layer?;
+        templates = templates.borrowing(remedy_of.as_deref())?;
+        if let Some(remedy) = remedy {
+            (templates.remedy, templates.remedy_owner) = (remedy.as_str(), (id.as_str(), name));
+        }
         templates.says = says.as_deref().unwrap_or(templates.says);
         templates.cause = cause.as_deref().unwrap_or(templates.cause);
-        templates.remedy = remedy.as_deref().unwrap_or(templates.remedy);
         templates.short = short.as_deref().or(templates.short);
         templates.fixes = fixes.as_deref().unwrap_or(templates.fixes);
     }
@@ -232,30 +266,95 @@ pub(crate) mod tests {
         entry
     }
 
-    /// Every entry and variant, with a value for each placeholder.
-    pub(crate) fn every_diagnosis(node: &MemberName) -> Vec<Diagnosis> {
-        let keys = entries().flat_map(|entry| {
+    const AUTOMATIC: [&str; 5] = ["node", "fix", CLUSTER_VALUE, AGAIN_VALUE, CONSENTING_VALUE];
+
+    fn every_key() -> impl Iterator<Item = String> {
+        entries().flat_map(|entry| {
             let variants = entry.variants.keys().map(|name| format!("{}/{name}", entry.id));
             variants.chain([entry.id.clone()])
-        });
-        let diagnose = |key: String| {
-            let Templates { says, cause, remedy, .. } = lookup(&key, true).unwrap();
-            let names = [says, cause, remedy].into_iter().flat_map(pattern::names);
-            let values = names
-                .filter(|name| !["node", "fix", AGAIN_VALUE, CONSENTING_VALUE].contains(name))
-                .map(|name| (name.to_owned(), "1".to_owned()));
-            Diagnosis::new(&key, Some(node), values.collect(), Wording::Report)
-        };
-        keys.map(diagnose).collect()
+        })
+    }
+
+    fn sample(key: &str, node: &MemberName, wording: Wording) -> Diagnosis {
+        let Templates { says, cause, remedy, .. } =
+            lookup(key, wording == Wording::Report).unwrap();
+        let names = [says, cause, remedy].into_iter().flat_map(pattern::names);
+        let values = names
+            .filter(|name| !AUTOMATIC.contains(name))
+            .map(|name| (name.to_owned(), "1".to_owned()));
+        Diagnosis::new(key, Some(node), values.collect(), wording)
+    }
+
+    /// Every entry and variant, with a value for each placeholder.
+    pub(crate) fn every_diagnosis(node: &MemberName) -> Vec<Diagnosis> {
+        every_key().map(|key| sample(&key, node, Wording::Report)).collect()
+    }
+
+    /// Each `quorate VERB …` in a report's or a general remedy, with its key. The cluster is `cluster`.
+    pub(crate) fn advised_commands(cluster: &str) -> Vec<(String, String)> {
+        let node = "n1".parse().unwrap();
+        let general = entries().map(|entry| sample(&entry.id, &node, Wording::LogLine));
+        let mut commands = Vec::new();
+        for diagnosis in general.chain(every_diagnosis(&node)) {
+            let (key, remedy) =
+                (diagnosis.key.clone(), diagnosis.for_cluster(cluster).finding().remedy);
+            let quoted = remedy.split('`').skip(1).step_by(2);
+            let last = remedy.rsplit_once(": ").map(|(_, last)| last);
+            let own = quoted.chain(last).filter(|command| command.starts_with("quorate "));
+            commands.extend(own.map(|command| (key.clone(), command.to_owned())));
+        }
+        commands
+    }
+
+    #[test]
+    fn every_advised_command_names_the_cluster_once() {
+        let commands = advised_commands("../copy");
+        assert!(commands.len() > 100, "{commands:?}");
+        for (key, command) in commands {
+            let named = command.split(' ').filter(|word| *word == "../copy");
+            assert_eq!(named.count(), 1, "{key}: {command}");
+        }
+    }
+
+    #[test]
+    fn a_log_line_has_every_value_that_its_remedy_needs() {
+        for entry in entries() {
+            let remedy = lookup(&entry.id, false).unwrap().remedy;
+            for name in pattern::names(remedy).filter(|name| !AUTOMATIC.contains(name)) {
+                let captures = |text: &String| pattern::names(text).any(|other| other == name);
+                assert!(entry.patterns.iter().all(captures), "{}: {name}", entry.id);
+            }
+        }
+    }
+
+    #[test]
+    fn a_remedy_is_either_written_or_borrowed_from_an_entry_that_has_it() {
+        for entry in entries() {
+            assert_eq!(entry.remedy.is_empty(), entry.remedy_of.is_some(), "{}", entry.id);
+            let layers = || entry.variants.values().chain([&entry.report]);
+            assert!(layers().all(|layer| layer.remedy.is_none() || layer.remedy_of.is_none()));
+            for lender in layers().flat_map(|layer| &layer.remedy_of).chain(&entry.remedy_of) {
+                let (id, variant) = lookup(lender, true).unwrap().remedy_owner;
+                let owner = variant.map_or_else(|| id.to_owned(), |name| format!("{id}/{name}"));
+                assert_eq!(&owner, lender, "{}", entry.id);
+            }
+        }
+    }
+
+    #[test]
+    fn every_id_that_a_version_has_reported_is_explained() {
+        for id in include_str!("../../../tests/fixtures/finding-ids.txt").lines() {
+            assert!(explain(id).is_some_and(|entry| !entry.remedy.is_empty()), "{id}");
+        }
     }
 
     #[test]
     fn a_remedy_names_the_command_of_its_fix() {
         for diagnosis in every_diagnosis(&"n1".parse().unwrap()) {
-            let Finding { remedy, id, .. } = diagnosis.finding();
-            // `pki` words the remedy for a certificate.
-            for fix in diagnosis.fixes().iter().filter(|_| id != "certificate-names") {
-                let command = fix.command(None);
+            let Finding { remedy, .. } = diagnosis.finding();
+            // Only the variants of this entry are reported.
+            for fix in diagnosis.fixes().iter().filter(|_| diagnosis.key != "certificate-names") {
+                let command = fix.command(UNKNOWN_CLUSTER);
                 let verb: Vec<_> = command.split(' ').take(2).collect();
                 assert!(remedy.contains(&verb.join(" ")), "{}: {remedy}", diagnosis.key);
             }

@@ -13,8 +13,10 @@ use crate::{
     event::{Finding, Severity},
 };
 
-/// The value that names the cluster in a command. In a remedy, it takes the place of `{name}`.
-pub const CLUSTER_VALUE: &str = "cluster_name";
+/// The value that names the cluster in a command.
+pub(super) const CLUSTER_VALUE: &str = "cluster_name";
+/// Stands for the cluster in a command, where none is known.
+pub(super) const UNKNOWN_CLUSTER: &str = "CLUSTER";
 /// The value with the command that continues the run. It defaults to `quorate up`.
 pub const AGAIN_VALUE: &str = "again";
 /// The same, or `quorate up` if that command has no flags for consents. A remedy appends one.
@@ -132,7 +134,16 @@ impl Diagnosis {
             && names.all(|name| self.value_by_name(name) == other.value_by_name(name))
     }
 
-    /// What quorate can do. Empty if the user has to act first, such as by undoing a difference.
+    /// Whether `earlier` is another view of this problem: on the same node, with the same remedy.
+    pub fn repeats(&self, earlier: &Self) -> bool {
+        let owner = |found: &Self| found.templates().map(|templates| templates.remedy_owner);
+        self.id() != earlier.id()
+            && self.node == earlier.node
+            && (earlier.is_blocker() || !self.is_blocker())
+            && owner(self).is_some_and(|key| Some(key) == owner(earlier))
+    }
+
+    /// What quorate can do. Empty if the user has to decide about a difference first.
     pub fn fixes(&self) -> &[Fix] {
         if self.lead.is_some() && self.remedy_key.is_none() { &[] } else { &self.named_fixes }
     }
@@ -150,6 +161,7 @@ impl Diagnosis {
     }
 
     /// Makes the remedy's commands name the cluster by `argument`, which is quoted for a shell.
+    /// Whoever words a diagnosis for the user calls this first; the engine does for all that it emits.
     #[must_use]
     pub fn for_cluster(mut self, argument: &str) -> Self {
         self.values.retain(|(name, _)| name != CLUSTER_VALUE);
@@ -187,28 +199,27 @@ impl Diagnosis {
             debug_assert!(is_complete, "{} lacks a value: {template}", self.key);
             pattern::fill(template, values)
         };
-        let values = self.placeholders();
-        let mut in_remedy = values.clone();
-        let cluster =
-            self.value(placeholder::cluster_name).filter(|_| self.wording != Wording::LogLine);
-        in_remedy.splice(0..0, cluster.map(|cluster| ("name".to_owned(), cluster.to_owned())));
+        let mut values = self.placeholders();
         let mut says = self.id().to_owned();
         let mut cause = String::new();
         let mut remedy = String::new();
         if let Some(templates) = self.templates() {
             says = fill(templates.says, &values);
             cause = fill(templates.cause, &values);
-            remedy = fill(templates.remedy, &in_remedy);
+            remedy = fill(templates.remedy, &values);
             if self.wording == Wording::LogLine {
                 cause = format!("{cause} {}", fill(&templates.entry.means, &values));
             }
         }
-        if let Some(Lead { node, description, .. }) = &self.lead {
-            let values = values!(difference = description, remedy = remedy);
-            Finding { cause, remedy, .. } = found(Key::NODE_DIFFERS, Some(node), values).finding();
+        if let Some(Lead { node, source, description }) = &self.lead {
+            let of_lead = values!(difference = description, source = source, remedy = remedy);
+            Finding { cause, remedy, .. } = found(Key::NODE_DIFFERS, Some(node), of_lead).finding();
+            // A remedy that replaces this one is about the node that differs.
+            values.insert(0, ("node".to_owned(), node.to_string()));
+            values.insert(0, ("source".to_owned(), source.clone()));
         }
         if let Some(other) = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true)) {
-            remedy = fill(other.remedy, &in_remedy);
+            remedy = fill(other.remedy, &values);
         }
         says.extend((self.wording != Wording::Correction).then_some('.'));
         if let Some(effect) = &self.effect {
@@ -249,11 +260,9 @@ impl Diagnosis {
     }
 
     fn placeholders(&self) -> Captures {
-        // In a log line, `name` is whatever the pattern has captured.
-        let name = self.value(placeholder::name).filter(|_| self.wording != Wording::LogLine);
-        let cluster = self.value(placeholder::cluster_name).or(name);
+        let cluster = self.value(placeholder::cluster_name).unwrap_or(UNKNOWN_CLUSTER);
         let mut values = self.values.clone();
-        values.push((CLUSTER_VALUE.to_owned(), cluster.unwrap_or("CLUSTER").to_owned()));
+        values.push((CLUSTER_VALUE.to_owned(), cluster.to_owned()));
         values.extend(self.node.as_ref().map(|node| ("node".to_owned(), node.to_string())));
         for name in
             [AGAIN_VALUE, CONSENTING_VALUE].into_iter().filter(|n| self.value_by_name(n).is_none())

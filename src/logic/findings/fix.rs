@@ -80,24 +80,24 @@ impl Fix {
         }
     }
 
-    /// The command line. `FILE` and `NODE` are placeholders for unknown arguments.
-    pub fn command(&self, cluster: Option<&str>) -> String {
-        let cluster = cluster.map(|name| format!(" {name}")).unwrap_or_default();
+    /// The command line. `cluster` is quoted for a shell. `FILE` and `NODE` are placeholders for unknown
+    /// arguments.
+    pub fn command(&self, cluster: &str) -> String {
         match self {
-            Self::Up => format!("quorate up{cluster}"),
-            Self::Renew => format!("quorate certs renew{cluster}"),
-            Self::Recover => format!("quorate recover{cluster}"),
-            Self::Restore => format!("quorate restore FILE{cluster}"),
+            Self::Up => format!("quorate up {cluster}"),
+            Self::Renew => format!("quorate certs renew {cluster}"),
+            Self::Recover => format!("quorate recover {cluster}"),
+            Self::Restore => format!("quorate restore FILE {cluster}"),
             Self::RestoreWithout { file, gone } => {
-                format!("quorate restore {file}{cluster}{}", repeat_flag("--gone", gone))
+                format!("quorate restore {file} {cluster}{}", repeat_flag("--gone", gone))
             }
             Self::RecoverWithout { gone } => {
-                format!("quorate recover{cluster}{}", repeat_flag("--gone", gone))
+                format!("quorate recover {cluster}{}", repeat_flag("--gone", gone))
             }
-            Self::EnableTls => format!("quorate enable-tls{cluster}"),
-            Self::Compact => format!("quorate defrag{cluster} --compact"),
+            Self::EnableTls => format!("quorate enable-tls {cluster}"),
+            Self::Compact => format!("quorate defrag {cluster} --compact"),
             Self::TakeOver { nodes } | Self::MoveAside { nodes } => {
-                format!("quorate up{cluster}{}", repeat_flag("--move-aside", nodes))
+                format!("quorate up {cluster}{}", repeat_flag("--move-aside", nodes))
             }
         }
     }

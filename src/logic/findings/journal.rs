@@ -38,7 +38,13 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
         }
     }
     found.sort_by_key(|(rank, _)| *rank);
-    found.into_iter().map(|(_, finding)| finding).collect()
+    let mut distinct: Vec<Diagnosis> = Vec::new();
+    for (_, finding) in found {
+        if !distinct.iter().any(|earlier| finding.repeats(earlier)) {
+            distinct.push(finding);
+        }
+    }
+    distinct
 }
 
 fn is_from_systemd(line: &str) -> bool {
@@ -46,7 +52,7 @@ fn is_from_systemd(line: &str) -> bool {
 }
 
 /// Captured values that are safe to quote from the user's terminal. Anything else may be a secret.
-const SAFE_CAPTURES: [&str; 12] = [
+const SAFE_CAPTURES: [&str; 13] = [
     "etcd",
     "etcd-server",
     "etcd-client",
@@ -59,6 +65,7 @@ const SAFE_CAPTURES: [&str; 12] = [
     "/etc/etcd/etcd.pem",
     "/etc/etcd/etcd-key.pem",
     "/etc/etcd/kubernetes-key.pem",
+    "/var/lib/etcd",
 ];
 
 /// Like [`journal`], but for the user's terminal: drops the evidence and redacts the captures.
@@ -323,6 +330,16 @@ mod tests {
         let busy = journal(&node(), &[line]);
         assert_eq!(busy[0].says, "apt on icc-etcd-4 is busy: apt (process 1412) has locked it.");
         assert!(found[0].cause.contains("only for icc-etcd-4, 10.9.9.9,"), "{}", found[0].cause);
+    }
+
+    #[test]
+    fn two_messages_about_one_problem_are_one_finding() {
+        let lines = [
+            "E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another",
+            "E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 14 (apt)",
+        ];
+        let ids: Vec<_> = journal(&node(), &lines).into_iter().map(|found| found.id).collect();
+        assert_eq!(ids, ["apt-lock-held"]);
     }
 
     #[test]

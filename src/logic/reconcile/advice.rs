@@ -1,17 +1,15 @@
 //! Adapts a finding's remedy to the run: it suggests a complete command, and never one that has
 //! just been tried.
 
-use crate::{
-    cluster::ClusterName,
-    logic::{
-        findings::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, FindingId, Fix, Key},
-        plan::ChangeKind,
-        steps::{Operation, Request},
-    },
+use crate::logic::{
+    findings::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, FindingId, Fix, Key},
+    plan::ChangeKind,
+    steps::{Operation, Request},
 };
 
 pub struct Advice<'a> {
-    pub cluster: &'a ClusterName,
+    /// Names the cluster in a command, quoted for a shell.
+    pub cluster: &'a str,
     pub request: &'a Request,
     /// The changes that the run has finished.
     pub finished: Vec<ChangeKind>,
@@ -24,7 +22,7 @@ impl Advice<'_> {
     }
 
     pub fn adapt(&self, diagnosis: Diagnosis) -> Diagnosis {
-        let mut diagnosis = diagnosis.for_cluster(self.cluster.as_str());
+        let mut diagnosis = diagnosis.for_cluster(self.cluster);
         // The remedies in the catalog of findings already fit an `up` without flags.
         if *self.request == Request::default() {
             return diagnosis;
@@ -32,6 +30,10 @@ impl Advice<'_> {
         if self.finished.contains(&ChangeKind::Compact) && diagnosis.fixes().contains(&Fix::Compact)
         {
             diagnosis = diagnosis.with_remedy_of(Key::QUOTA_NEEDED);
+        }
+        // Only `replace` accepts another key for a known host.
+        if self.request.operation.replaced().is_some() && diagnosis.is(Key::HOST_KEY_UNKNOWN) {
+            diagnosis = diagnosis.with_remedy_of(Key::HOST_KEY_UNKNOWN_REPLACED);
         }
         let mut rest = self.remaining();
         // This finding names every member whose data differs. Earlier `--move-aside` consents are
@@ -67,17 +69,26 @@ mod tests {
     use super::*;
     use crate::logic::findings::{found, values};
 
+    fn remedy(operation: Operation, diagnosis: Diagnosis) -> String {
+        let advice = Advice { cluster: "../c2", request: &operation.into(), finished: Vec::new() };
+        advice.adapt(diagnosis).finding().remedy
+    }
+
     #[test]
-    fn a_remedy_names_the_cluster() {
-        let cluster = "pg".parse().unwrap();
-        let request = Request::default();
-        let advice = Advice { cluster: &cluster, request: &request, finished: Vec::new() };
-        let remedy = |diagnosis: Diagnosis| diagnosis.finding().remedy;
-        assert!(
-            remedy(advice.adapt(found(Key::OLDER_FILE, None, values!())))
-                .contains("quorate up pg --")
-        );
-        let by_path = found(Key::OLDER_FILE, None, values!(name = cluster)).for_cluster("../c2");
-        assert!(remedy(by_path).contains("quorate up ../c2 --"));
+    fn a_remedy_names_the_cluster_by_its_argument() {
+        for (operation, command) in
+            [(Operation::Apply, "quorate up ../c2 --"), (Operation::Recover, "recover ../c2 --")]
+        {
+            let remedy = remedy(operation, found(Key::OLDER_FILE, None, values!()));
+            assert!(remedy.contains(command), "{remedy}");
+        }
+    }
+
+    #[test]
+    fn the_key_of_a_replaced_machine_is_accepted_by_replace() {
+        let node = "n2".parse().unwrap();
+        let unknown = found(Key::HOST_KEY_UNKNOWN, Some(&node), values!(reason = "", command = ""));
+        let remedy = remedy(Operation::Replace(node), unknown);
+        assert!(remedy.ends_with("quorate replace n2 ../c2 --accept-new-host-keys"), "{remedy}");
     }
 }

@@ -217,14 +217,14 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
     {
         let key =
             if plan.has(ChangeKind::BackUp) { Key::NO_WAY_BACK } else { Key::NO_WAY_BACK_DENIED };
-        costs.push(found(key, None, values!(version = old, name = cluster.name)));
+        costs.push(found(key, None, values!(version = old)));
         costs.extend(
             (assessment.v2_api == V2Api::OnByDefault)
                 .then(|| found(Key::V2_API_ENDS, None, values!())),
         );
     }
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
-    costs.extend(firewall::cost(cluster, assessment, plan));
+    costs.extend(firewall::cost(assessment, plan));
     costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));
     costs.extend(
         plan.has(ChangeKind::Compact).then(|| found(Key::HISTORY_DISCARDED, None, values!())),
@@ -265,12 +265,7 @@ pub fn summary(
         "did not answer a consistent read"
     };
     // The screen builds its summary of the run from the values `done` and `members`.
-    let values = values!(
-        state = state,
-        name = cluster.name,
-        done = finished.len(),
-        members = groups.join("; ")
-    );
+    let values = values!(state = state, done = finished.len(), members = groups.join("; "));
     let key = match assessment.request.scope {
         Scope::Database => Key::UNFINISHED_DEFRAGMENT,
         _ if is_restore => Key::UNFINISHED_RESTORE,

@@ -45,9 +45,8 @@ pub fn findings(
     {
         findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
     }
-    findings.extend(
-        nodes().filter_map(|(m, node)| restore::missed_restore(cluster, assessment, &m.name, node)),
-    );
+    findings
+        .extend(nodes().filter_map(|(m, node)| restore::missed_restore(assessment, &m.name, node)));
     if !changes {
         let timers =
             nodes().filter_map(|(m, node)| Some((&m.name, node.facts.backup_timer.as_ref()?)));
@@ -60,7 +59,7 @@ pub fn findings(
         return findings;
     }
     findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
-    findings.extend(new_ca(cluster, surveys, existing));
+    findings.extend(new_ca(surveys, existing));
     if changes && plan.has(ChangeKind::Upgrade) {
         findings.extend(old_programs(surveys));
     }
@@ -77,7 +76,7 @@ pub fn findings(
         return findings;
     };
     for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
-        let finding = member_finding(cluster, m, &node.facts, existing.role(&m.name));
+        let finding = member_finding(m, &node.facts, existing.role(&m.name));
         // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
         let is_warning =
             |id: &str| changes || id == FindingId::NotAMember || id == FindingId::RemovedMember;
@@ -87,7 +86,7 @@ pub fn findings(
     }
     let staying =
         existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
-    findings.extend(staying.map(|other| unlisted_member(cluster, other, members)));
+    findings.extend(staying.map(|other| unlisted_member(other, members)));
     let observer = Observer { inputs, surveys, existing: Some(existing) };
     let unknown = inputs
         .request
@@ -116,10 +115,9 @@ pub fn reason(
 ) -> Diagnosis {
     let cluster = inputs.cluster;
     let existing = assessment.existing.as_deref();
-    let name = &cluster.name;
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
     let special = || match reason {
-        Reason::ConfirmCluster(_) => Some(unknown_cluster(cluster, existing?)),
+        Reason::ConfirmCluster(_) => Some(unknown_cluster(existing?)),
         Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
         Reason::IncompatibleVersion(has) => {
             Some(incompatible_version(surveys, has, assessment.observed.target_version?))
@@ -131,15 +129,11 @@ pub fn reason(
         }
         Reason::NotMounted(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
-            Some(found(
-                Key::NOT_MOUNTED,
-                Some(node),
-                values!(dir = facts.unmounted.as_ref()?, name = name),
-            ))
+            Some(found(Key::NOT_MOUNTED, Some(node), values!(dir = facts.unmounted.as_ref()?)))
         }
         Reason::Damaged(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
-            let differs = || divergence::compare(surveys).finding(name);
+            let differs = || divergence::compare(surveys).finding();
             damage(node, facts).or_else(differs)
         }
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
@@ -147,13 +141,13 @@ pub fn reason(
         }
         Reason::NeededForRestore(_) => restore::unreached(inputs, surveys),
         Reason::OlderFile if inputs.known.is_some_and(KnownCluster::lacks_tls) => {
-            Some(found(Key::OLDER_FILE_HAS_TLS, None, values!(name = name)))
+            Some(found(Key::OLDER_FILE_HAS_TLS, None, values!()))
         }
         Reason::NoTls if surveys.values().all(|node| node.facts.process.is_none()) => {
-            Some(found(Key::NO_TLS_STOPPED, None, values!(name = name)))
+            Some(found(Key::NO_TLS_STOPPED, None, values!()))
         }
         Reason::NoTls if !surveys.values().any(|node| node.facts.lacks_tls()) => {
-            Some(found(Key::NO_TLS_PARTIAL, None, values!(name = name)))
+            Some(found(Key::NO_TLS_PARTIAL, None, values!()))
         }
         Reason::OlderFile => {
             let evidence =
@@ -170,15 +164,14 @@ pub fn reason(
             let values = values!(
                 healthy = count(healthy, "healthy member"),
                 needed = needed,
-                members = down.join(", "),
-                name = name
+                members = down.join(", ")
             );
             (!down.is_empty()).then(|| found(Key::TOO_FEW_HEALTHY_NAMED, None, values))
         }
         Reason::RestoreInterrupted | Reason::NoCluster => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
         _ if assessment.request.tls.is_some() || assessment.is_in_tls_move() => None,
-        _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
+        _ if existing.is_none() => no_data_left(surveys).or_else(|| {
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
             let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
             Some(found(
@@ -208,20 +201,13 @@ fn incompatible_version(
         let next = format!("{}.{}", installed.major, installed.minor + 1);
         remedy = format!("To upgrade, start with a release of etcd {next}. {remedy}");
     }
-    if installed.minor >= 6 && wanted.minor + 1 == installed.minor {
-        let older = format!("{}.{}", wanted.major, wanted.minor);
-        let enable = format!("run `etcdctl downgrade enable {older}` on one node");
-        remedy = format!("To downgrade, {enable}, and then this command again. {remedy}");
-    }
-    found(Key::OTHER_VERSION, None, values!(has = has, wanted = wanted, remedy = remedy))
+    let is_downgrade = installed.minor >= 6 && wanted.minor + 1 == installed.minor;
+    let key = if is_downgrade { Key::OTHER_VERSION_DOWNGRADE } else { Key::OTHER_VERSION };
+    let series = format!("{}.{}", wanted.major, wanted.minor);
+    found(key, None, values!(has = has, wanted = wanted, series = series, remedy = remedy))
 }
 
-fn member_finding(
-    cluster: &Cluster,
-    member: &Member,
-    facts: &Facts,
-    role: Role,
-) -> Option<Diagnosis> {
+fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosis> {
     let (key, listed) = match role {
         Role::Member(id) if facts.runs_on_deleted_data() => (Key::DELETED_DATA, Some(id)),
         Role::Joining(_) if facts.data.is_some() => (Key::OLD_DATA, None),
@@ -235,23 +221,18 @@ fn member_finding(
     };
     let listed = listed.map(|id| id.to_string()).unwrap_or_default();
     let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
-    let name = &cluster.name;
-    Some(found(key, Some(&member.name), values!(id = listed, name = name, mount = mount)))
+    Some(found(key, Some(&member.name), values!(id = listed, mount = mount)))
 }
 
-fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
+fn unlisted_member(other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
     let url = other.peer_urls.join(", ");
     if !other.name.is_empty() {
         let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
         let address = host.map_or(url.as_str(), |(host, _)| host.trim_matches(['[', ']']));
-        return found(
-            Key::UNLISTED_MEMBER,
-            None,
-            values!(member = other.name, address = address, name = cluster.name),
-        );
+        return found(Key::UNLISTED_MEMBER, None, values!(member = other.name, address = address));
     }
     if other.learner {
-        return unstarted_learner(&cluster.name, other);
+        return unstarted_learner(other);
     }
     let voters = members.iter().filter(|member| !member.learner).count();
     let quorum = quorum(voters);
@@ -265,29 +246,18 @@ fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMembe
     found(
         Key::NEVER_STARTED,
         None,
-        values!(
-            url = url,
-            id = other.id,
-            name = cluster.name,
-            quorum = quorum,
-            count = voters,
-            spare = spare
-        ),
+        values!(url = url, id = other.id, quorum = quorum, count = voters, spare = spare),
     )
 }
 
 /// An unconfirmed cluster may be a different one that shares machines with this file.
-fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Diagnosis {
+fn unknown_cluster(existing: &ExistingCluster) -> Diagnosis {
     let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
     let listed: Vec<_> = listed.collect();
     let held = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
     let held: Vec<_> = held.map(|(name, _)| name.as_str()).collect();
     let members = if listed.is_empty() { held } else { listed }.join(", ");
-    found(
-        Key::UNKNOWN_CLUSTER,
-        None,
-        values!(cluster = existing.id, members = members, name = cluster.name),
-    )
+    found(Key::UNKNOWN_CLUSTER, None, values!(cluster = existing.id, members = members))
 }
 
 /// Reports a running etcd of another cluster, except the unused one that Debian's package starts.
@@ -305,11 +275,8 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     } else {
         Key::FOREIGN_ETCD
     };
-    let finding = found(
-        key,
-        Some(&member.name),
-        values!(cluster = running.cluster, dir = dir.display(), name = cluster.name),
-    );
+    let finding =
+        found(key, Some(&member.name), values!(cluster = running.cluster, dir = dir.display()));
     let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
     let mut evidence = vec![format!("its members: {}", names.join(", "))];
     evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));
@@ -347,7 +314,7 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Dia
 }
 
 /// Reports a member that rejects the local certificate, unless a CA rotation would fix that.
-fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
+fn new_ca(surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
     let gets_other_cas = |facts: &Facts| {
         let differs = |tls: &Tls| !tls.has_same_cas && !facts.is_foreign();
         facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty() || differs(tls))
@@ -359,7 +326,7 @@ fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> O
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
         .find_map(|etcd| etcd.tls_error.as_ref())?;
-    Some(found(Key::NEW_CA, None, values!(reason = reason, name = cluster.name)))
+    Some(found(Key::NEW_CA, None, values!(reason = reason)))
 }
 
 /// Reports the members of a stopped cluster that lost their data and will rejoin.
@@ -369,9 +336,8 @@ fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> V
     let others = others.join(", ");
     let removed = plan.changes.iter().filter(|change| change.kind == ChangeKind::Remove);
     let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
-    let missing = |member: &Member| {
-        found(Key::MISSING_DATA, Some(&member.name), values!(others = others, name = cluster.name))
-    };
+    let missing =
+        |member: &Member| found(Key::MISSING_DATA, Some(&member.name), values!(others = others));
     nodes.filter(|member| !has_data(member)).map(missing).collect()
 }
 
@@ -442,8 +408,7 @@ fn lost_quorum(
             all = voters(&members),
             quorum = quorum(voters(&members)),
             missing = names(missing).join(", "),
-            others = names(&with).join(", "),
-            name = cluster.name
+            others = names(&with).join(", ")
         ),
     );
     if survivor.is_some() || unread.is_empty() {
@@ -455,10 +420,7 @@ fn lost_quorum(
 
 /// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had
 /// joined.
-fn no_data_left(
-    cluster: &Cluster,
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Option<Diagnosis> {
+fn no_data_left(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosis> {
     let joined = |f: &Facts| {
         f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
     };
@@ -468,6 +430,5 @@ fn no_data_left(
         .map(|(name, _)| name.as_str())
         .collect();
     let nodes = nodes.join(", ");
-    (!nodes.is_empty())
-        .then(|| found(Key::NO_DATA_LEFT, None, values!(nodes = nodes, name = cluster.name)))
+    (!nodes.is_empty()).then(|| found(Key::NO_DATA_LEFT, None, values!(nodes = nodes)))
 }

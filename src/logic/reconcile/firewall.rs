@@ -77,7 +77,7 @@ pub(super) fn clients(name: &MemberName, node: &SurveyedNode) -> Vec<Difference>
 }
 
 /// Warns about the addresses that can no longer connect once the plan has removed stale rules.
-pub(super) fn cost(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Option<Diagnosis> {
+pub(super) fn cost(assessment: &Assessment, plan: &Plan) -> Option<Diagnosis> {
     let is_removed = |id| {
         plan.has(ChangeKind::ContinueAlone)
             || plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
@@ -85,7 +85,7 @@ pub(super) fn cost(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> O
     if !plan.has(ChangeKind::CloseFirewall) {
         return None;
     }
-    findings::shut_out(cluster, &assessment.firewalls, is_removed)
+    findings::shut_out(&assessment.firewalls, is_removed)
 }
 
 fn added(firewall: NodeFirewall<'_>) -> Vec<Difference> {

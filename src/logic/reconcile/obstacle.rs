@@ -60,7 +60,7 @@ pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
     };
     let wal = node.facts.data_dir(node.cluster).join("member/wal");
     let wal = wal.to_string_lossy();
-    let values = values!(why = why, subject = subject, wal = quote(&wal), name = node.cluster.name);
+    let values = values!(why = why, subject = subject, wal = quote(&wal));
     Some(found(key, Some(&node.member.name), values))
 }
 

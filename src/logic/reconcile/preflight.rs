@@ -48,7 +48,7 @@ fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
         (true, None) => Key::BACKUP_LOGIN_CERTIFICATE,
         (false, _) => Key::BACKUP_LOGIN,
     };
-    let finding = found(key, None, values!(name = node.cluster.name));
+    let finding = found(key, None, values!());
     Some(if node.facts.backup_timer.is_some() { finding.look() } else { finding })
 }
 
@@ -96,9 +96,8 @@ fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
 fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let previous = node.facts.previous_data_dir.as_ref()?;
     let name = Some(&node.member.name);
-    let cluster = &node.cluster.name;
     if let Some(dir) = &node.facts.unmounted {
-        return Some(found(Key::NOT_MOUNTED, name, values!(dir = dir, name = cluster)));
+        return Some(found(Key::NOT_MOUNTED, name, values!(dir = dir)));
     }
     let (free_kib, _) = node.facts.disk.as_ref()?;
     let needed_kib = previous.copy_kib? + MIN_FREE_KIB;
@@ -143,10 +142,6 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
         (Key::NAMES_NEEDED, needed)
     };
     let quoted: Vec<_> = names.iter().map(|name| format!("{name:?}")).collect();
-    let values = values!(
-        names = Vec::from_iter(names).join(", "),
-        list = quoted.join(", "),
-        name = members.first()?.cluster.name
-    );
+    let values = values!(names = Vec::from_iter(names).join(", "), list = quoted.join(", "));
     (!quoted.is_empty()).then(|| found(key, None, values))
 }

@@ -19,20 +19,18 @@ const UNKNOWN: &str = "…";
 pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
     let node_name = |index: NodeIndex| cluster.members.get(index).map(|member| &member.name);
     let subject = |index| node_name(index).map_or("a node", MemberName::as_str);
-    let name = &cluster.name;
-    let plain = |key| found(key, None, values!(name = name));
-    let about = |key, node| found(key, None, values!(subject = subject(node), name = name));
-    let about_member =
-        |key, member: MemberId| found(key, None, values!(member = member, name = name));
+    let plain = |key| found(key, None, values!());
+    let about = |key, node| found(key, None, values!(subject = subject(node)));
+    let about_member = |key, member: MemberId| found(key, None, values!(member = member));
     let about_both = |key, node, member: MemberId| {
-        found(key, None, values!(member = member, subject = subject(node), name = name))
+        found(key, None, values!(member = member, subject = subject(node)))
     };
     match reason {
         Reason::OlderFile => plain(Key::OLDER_FILE),
         Reason::NotMounted(node) => {
-            found(Key::NOT_MOUNTED, node_name(node), values!(dir = UNKNOWN, name = name))
+            found(Key::NOT_MOUNTED, node_name(node), values!(dir = UNKNOWN))
         }
-        Reason::Damaged(node) => found(Key::DAMAGED_DATA, node_name(node), values!(name = name)),
+        Reason::Damaged(node) => found(Key::DAMAGED_DATA, node_name(node), values!()),
         Reason::Corrupt => plain(Key::CORRUPT_ALARM),
         Reason::AccessDenied => plain(Key::ACCESS_DENIED),
         Reason::QuorumHasData => plain(Key::QUORUM_HAS_DATA),
@@ -44,19 +42,21 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::NoCluster => plain(Key::NO_CLUSTER),
         Reason::NoSpace => plain(Key::NO_SPACE_FOR_CHANGES),
         Reason::ForeignData { node, cluster } => {
-            let values = values!(cluster = cluster, subject = subject(node), name = name);
+            let values = values!(cluster = cluster, subject = subject(node));
             found(Key::NODE_IN_OTHER_CLUSTER, None, values)
         }
         Reason::ConfirmCluster(id) => {
-            found(Key::UNKNOWN_CLUSTER, None, values!(cluster = id, members = UNKNOWN, name = name))
+            found(Key::UNKNOWN_CLUSTER, None, values!(cluster = id, members = UNKNOWN))
         }
         Reason::DuplicateMember { node, other } => {
             let dir = cluster.data_dir.display();
-            let values = values!(other = subject(other), id = UNKNOWN, dir = dir, name = name);
+            let values = values!(other = subject(other), id = UNKNOWN, dir = dir);
             found(Key::SAME_MEMBER_TWICE, node_name(node), values)
         }
         Reason::CopyOfRunning { node, member } => {
-            about_both(Key::COPY_OF_RUNNING_MEMBER, node, member)
+            let dir = cluster.data_dir.display();
+            let values = values!(member = member, subject = subject(node), dir = dir);
+            found(Key::COPY_OF_RUNNING_MEMBER, None, values)
         }
         Reason::ConflictingMemberLists => plain(Key::MEMBER_LISTS_DIFFER),
         Reason::Disconnected => plain(Key::MEMBERS_DISCONNECTED),
@@ -72,24 +72,23 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         }
         Reason::TooFewHealthy { healthy, needed } => {
             let healthy = count(healthy, "healthy member");
-            let values = values!(healthy = healthy, needed = needed, name = name);
+            let values = values!(healthy = healthy, needed = needed);
             found(Key::TOO_FEW_HEALTHY, None, values)
         }
         Reason::DataInUse { node, member } => about_both(Key::DATA_IN_USE, node, member),
         Reason::NewerData { node, theirs, ours } => {
-            let values =
-                values!(theirs = theirs, ours = ours, subject = subject(node), name = name);
+            let values = values!(theirs = theirs, ours = ours, subject = subject(node));
             found(Key::NEWER_DATA, None, values)
         }
         Reason::MovedAway { node, member } => about_both(Key::MEMBER_MOVED_AWAY, node, member),
         Reason::IncompatibleVersion(version) => {
             let remedy = "Put that version into the cluster file.";
-            let values = values!(has = version, wanted = UNKNOWN, remedy = remedy, name = name);
+            let values = values!(has = version, wanted = UNKNOWN, remedy = remedy);
             found(Key::OTHER_VERSION, None, values)
         }
         Reason::PatchFirst(patch) => {
             let release = newest_release(patch).unwrap_or(patch);
-            let values = values!(patch = patch, release = release, name = name);
+            let values = values!(patch = patch, release = release);
             found(Key::PATCH_RELEASE_FIRST, None, values)
         }
         Reason::UpgradeWithAuth => plain(Key::UPGRADE_WITH_AUTHENTICATION),
@@ -100,7 +99,7 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::NeededForRestore(node) => about(Key::NEEDED_FOR_RESTORE, node),
         Reason::NotTakenOver(node) => about(Key::NOT_TAKEN_OVER, node),
         Reason::SnapshotVersion { node, version, snapshot } => {
-            snapshot_version(cluster, subject(node), version, snapshot)
+            snapshot_version(subject(node), version, snapshot)
         }
         Reason::RestoreInterrupted => plain(Key::RESTORE_INTERRUPTED),
         Reason::NoTls => plain(Key::NO_TLS),
@@ -127,20 +126,14 @@ pub(super) fn needs_version(node: &str, version: EtcdVersion, gets: &dyn Display
 }
 
 /// `node` has etcd `version`, which cannot restore a snapshot of etcd `snapshot`.
-fn snapshot_version(
-    cluster: &Cluster,
-    node: &str,
-    version: EtcdVersion,
-    snapshot: EtcdVersion,
-) -> Diagnosis {
+fn snapshot_version(node: &str, version: EtcdVersion, snapshot: EtcdVersion) -> Diagnosis {
     let known = newest_release(snapshot);
     let key = if known.is_some() { Key::SNAPSHOT_VERSION_KNOWN } else { Key::SNAPSHOT_VERSION };
     let values = values!(
         series = format!("{}.{}", snapshot.major, snapshot.minor),
         version = version,
         release = known.unwrap_or(snapshot),
-        subject = node,
-        name = cluster.name
+        subject = node
     );
     found(key, None, values)
 }
@@ -229,7 +222,7 @@ mod tests {
         assert_eq!(finding.says, "Too few members still have their data for a quorum.");
         assert_eq!(
             finding.remedy,
-            "Bring back their disks, or run `quorate restore FILE icc-etcd`."
+            "Bring back their disks, or run `quorate restore FILE CLUSTER`."
         );
     }
 }

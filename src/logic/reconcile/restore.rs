@@ -142,7 +142,7 @@ pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnos
     let names: Vec<_> = members.map(|member| member.name.to_string()).collect();
     let key =
         if names.len() == 1 { Key::NEEDED_FOR_RESTORE } else { Key::NEEDED_FOR_RESTORE_SEVERAL };
-    let diagnosis = found(key, None, values!(subject = list(&names), name = inputs.cluster.name));
+    let diagnosis = found(key, None, values!(subject = list(&names)));
     let file = quote(&snapshot.file.path.to_string_lossy()).into_owned();
     let gone = [inputs.request.consents.gone.clone(), names].concat();
     Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
@@ -263,7 +263,6 @@ fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
 
 /// Reports a node that came back with the data from before the last restore.
 pub(super) fn missed_restore(
-    cluster: &Cluster,
     assessment: &Assessment,
     name: &MemberName,
     node: &SurveyedNode,
@@ -274,5 +273,5 @@ pub(super) fn missed_restore(
     }
     let (_, owner) = node.facts.owner()?;
     (existing.id == record.cluster && record.replaces.contains(&owner))
-        .then(|| found(Key::MISSED_RESTORE, Some(name), values!(name = cluster.name)))
+        .then(|| found(Key::MISSED_RESTORE, Some(name), values!()))
 }

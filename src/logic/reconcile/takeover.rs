@@ -119,10 +119,12 @@ pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
 /// Asks once for all members that would be taken over, and lists what each would lose.
 pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     let foreign: Vec<_> = members.iter().filter(|node| node.facts.is_foreign()).collect();
-    let name = &foreign.iter().find(|node| !node.inputs.may_move_aside)?.cluster.name;
+    if foreign.iter().all(|node| node.inputs.may_move_aside) {
+        return None;
+    }
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
     let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
-    let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", "), name = name))
+    let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", ")))
         .with_fix(Fix::TakeOver { nodes });
     Some(Diagnosis { evidence: foreign.into_iter().filter_map(loss).collect(), ..finding })
 }

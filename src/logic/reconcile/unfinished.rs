@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Assessment, Inputs, refusal::newest_release};
 use crate::{
-    cluster::{ClusterName, EtcdVersion, MemberName},
+    cluster::{EtcdVersion, MemberName},
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::RestoreProgress,
@@ -21,10 +21,9 @@ pub(super) fn findings(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     changes: bool,
 ) -> Vec<Diagnosis> {
-    let name = &inputs.cluster.name;
     let observed = &assessment.observed;
     if inputs.request.operation.snapshot().is_some() {
-        return vec![found(Key::RESTORE_ONLY_FINISHED, None, values!(name = name))];
+        return vec![found(Key::RESTORE_ONLY_FINISHED, None, values!())];
     }
     // etcd reports a downgrade for some seconds after the last member has the older version, so it
     // counts as unfinished only while a member runs a newer one.
@@ -36,58 +35,45 @@ pub(super) fn findings(
         let key =
             if is_in_file { Key::DOWNGRADE_UNFINISHED } else { Key::DOWNGRADE_UNFINISHED_FILE };
         let release = newest_release(target).unwrap_or(target);
-        let values = values!(minor = target.minor, release = release, name = name);
+        let values = values!(minor = target.minor, release = release);
         return (!changes || !is_in_file).then(|| found(key, None, values)).into_iter().collect();
     }
     if changes {
         return Vec::new();
     }
-    let restore = (observed.restore == Some(RestoreProgress::Replaced))
-        .then(|| unfinished_restore(name, true));
+    let restore =
+        (observed.restore == Some(RestoreProgress::Replaced)).then(|| unfinished_restore(true));
     let members = observed.reports.iter().filter(|report| Some(report.cluster) == observed.cluster);
-    let upgrade =
-        unfinished_upgrade(name, observed.target_version, members.filter_map(|r| r.version));
+    let upgrade = unfinished_upgrade(observed.target_version, members.filter_map(|r| r.version));
     let restarts = surveys.iter().filter(|(_, node)| node.facts.interrupted);
-    let restarts =
-        restarts.map(|(node, _)| found(Key::RESTART_UNFINISHED, Some(node), values!(name = name)));
+    let restarts = restarts.map(|(node, _)| found(Key::RESTART_UNFINISHED, Some(node), values!()));
     restore.into_iter().chain(upgrade).chain(restarts).collect()
 }
 
 /// Reports an unfinished restore. `is_replaced`: the restored data is known to be in place, so that
 /// `up` can finish the restore.
-pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis {
+pub fn unfinished_restore(is_replaced: bool) -> Diagnosis {
     let key = if is_replaced { Key::RESTORE_UNFINISHED } else { Key::RESTORE_UNFINISHED_UNCHECKED };
-    found(key, None, values!(name = cluster))
+    found(key, None, values!())
 }
 
 /// Reports a move to TLS that is unfinished, or that another copy of the folder has made.
 /// `was_plain`: this folder's lock lists members without TLS.
-pub fn tls_move_finding(
-    cluster: &ClusterName,
-    recorded: RecordedState,
-    was_plain: bool,
-) -> Option<Diagnosis> {
-    let values = values!(name = cluster);
+pub fn tls_move_finding(recorded: RecordedState, was_plain: bool) -> Option<Diagnosis> {
     if recorded.is_in_tls_move {
-        return Some(found(Key::TLS_SWITCH_UNFINISHED, None, values));
+        return Some(found(Key::TLS_SWITCH_UNFINISHED, None, values!()));
     }
-    (recorded.is_managed && was_plain).then(|| found(Key::OLDER_FILE_HAS_TLS, None, values))
+    (recorded.is_managed && was_plain).then(|| found(Key::OLDER_FILE_HAS_TLS, None, values!()))
 }
 
 /// Reports members that run different versions, if the file names a release. Without one, the
 /// members use their distributions' packages, whose versions may differ permanently.
 pub fn unfinished_upgrade(
-    cluster: &ClusterName,
     target: Option<EtcdVersion>,
     running: impl Iterator<Item = EtcdVersion>,
 ) -> Option<Diagnosis> {
     let versions: BTreeSet<_> = running.collect();
     let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
-    (target.is_some() && versions.len() > 1).then(|| {
-        found(
-            Key::UPGRADE_UNFINISHED,
-            None,
-            values!(versions = versions.join(" and "), name = cluster),
-        )
-    })
+    (target.is_some() && versions.len() > 1)
+        .then(|| found(Key::UPGRADE_UNFINISHED, None, values!(versions = versions.join(" and "))))
 }

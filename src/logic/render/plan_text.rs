@@ -62,6 +62,8 @@ impl fmt::Display for Basis {
 #[derive(Clone, Debug)]
 pub struct PlanText<'a> {
     cluster: &'a Cluster,
+    /// Names the cluster in a command, quoted for a shell.
+    argument: String,
     basis: Basis,
     steps: Vec<(Step, Vec<(&'a Member, Task)>)>,
     moved_aside: Vec<String>,
@@ -141,6 +143,7 @@ impl<'a> PlanText<'a> {
         let operation = request.map_or(OperationKind::Apply, |request| request.operation.kind());
         Self {
             cluster,
+            argument: cluster.name.to_string(),
             basis,
             steps,
             moved_aside: aside,
@@ -154,6 +157,12 @@ impl<'a> PlanText<'a> {
             used_for: None,
             changes: None,
         }
+    }
+
+    /// Makes the commands in the text name the cluster by `argument`, instead of by its name.
+    #[must_use]
+    pub fn for_cluster(self, argument: &str) -> Self {
+        Self { argument: argument.to_owned(), ..self }
     }
 
     /// Shows the planner's changes instead of the steps, unless the cluster is new.
@@ -242,12 +251,12 @@ impl<'a> PlanText<'a> {
              Changes to files, line by line (+ added, - removed)\n\n\
              {files}\n\
              To run this plan:\n\n    \
-             quorate up {name} --plan {number}\n\n\
+             quorate up {argument} --plan {number}\n\n\
              It runs only if the machines, the cluster file and the certificates have not changed\n\
              since this review. Otherwise it tells you what has, and changes nothing.\n",
             text = self.text(&self.table(), false),
             files = files::render(&self.files),
-            name = self.cluster.name,
+            argument = self.argument,
             number = self.number(),
         )
     }
@@ -334,7 +343,7 @@ impl<'a> PlanText<'a> {
             Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
             None => format!(
                 "Tasks that are already done are skipped. To start over: quorate reset {}",
-                cluster.name
+                self.argument
             ),
         };
         let result = if is_restore || moves_to_tls {
@@ -380,7 +389,7 @@ impl<'a> PlanText<'a> {
         let costs = changes
             .costs
             .iter()
-            .map(Diagnosis::finding)
+            .map(|cost| cost.clone().for_cluster(&self.argument).finding())
             .map(|cost| format!("{} {}\n", cost.says, cost.remedy));
         format!(
             "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",

@@ -49,6 +49,7 @@ impl Decoder {
                     is_for_kubeadm: false,
                     student: None,
                     course: None,
+                    argument: None,
                 })
             }
             RunEvent::Seen { what: Observation::Quorum { node, answers, decided } } => {

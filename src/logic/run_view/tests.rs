@@ -30,6 +30,7 @@ fn check() -> RunView {
                 is_for_kubeadm: false,
                 student: None,
                 course: None,
+                argument: None,
             },
         ),
     ));
@@ -113,7 +114,7 @@ fn up_is_offered_only_for_problems_that_it_fixes() {
     let down = found(Key::NO_ANSWER_FAILED, Some(&node), values!(reason = "timed out", ago = ""));
     let repairable = down.clone().with_remedy_of(Key::NO_ANSWER_REPAIRABLE);
     let consequence = found(Key::NO_READ, Some(&node), values!());
-    let takeover = found(Key::TAKEOVER, None, values!(nodes = node, name = "lab"));
+    let takeover = found(Key::TAKEOVER, None, values!(nodes = node));
     for (problems, expected) in [
         (vec![], Repair::Complete),
         (vec![takeover], Repair::NeedsConsent),

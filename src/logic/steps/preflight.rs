@@ -256,7 +256,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
         logged.find(|line| line.id() == FindingId::MemberWasWiped)
         && data == Data::Unknown
     {
-        let finding = node_finding(node, Key::DAMAGED_DATA, values!(name = node.cluster.name));
+        let finding = node_finding(node, Key::DAMAGED_DATA, values!());
         return Some(Diagnosis { evidence, ..finding });
     }
     let owner = match data {
@@ -274,7 +274,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
             state.to_owned(),
             format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
         ],
-        ..node_finding(node, key, values!(owner = owner, dir = dir, name = node.cluster.name))
+        ..node_finding(node, key, values!(owner = owner, dir = dir))
     })
 }
 
@@ -301,7 +301,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
         return None;
     }
     let files = others.join(", ");
-    Some(node_finding(node, Key::FILE_IN_THE_WAY, values!(files = files, name = node.cluster.name)))
+    Some(node_finding(node, Key::FILE_IN_THE_WAY, values!(files = files)))
 }
 
 /// Returns the paths that `--move-aside` would rename, the data directory first.

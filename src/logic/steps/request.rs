@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::backup::snapshot::Snapshot;
 use crate::{
-    cluster::{ClusterId, ClusterName, MemberName},
+    cluster::{ClusterId, MemberName},
     logic::script::quote,
 };
 
@@ -89,8 +89,8 @@ impl From<Operation> for Request {
 }
 
 impl Request {
-    /// The command line that makes this request.
-    pub fn command(&self, cluster: &ClusterName) -> String {
+    /// The command line that makes this request. `cluster` is quoted for a shell.
+    pub fn command(&self, cluster: &str) -> String {
         let Consents { move_aside, remove, adopt, gone, accept_older_file } = &self.consents;
         let mut words = vec![match &self.operation {
             Operation::Apply => format!("up {cluster}"),

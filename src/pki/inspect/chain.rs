@@ -34,13 +34,13 @@ impl Bundle {
                 fail(
                     format!("signed through more intermediate CAs than {issuer} allows: {refusal}"),
                     format!(
-                        "have {issuer} sign it directly, or use a CA with a larger path length"
+                        "Have {issuer} sign it directly, or use a CA with a larger path length."
                     ),
                 )
             } else if signed {
                 fail(
                     format!("signed by {issuer}, which is not allowed to sign it: {refusal}"),
-                    "use a CA certificate with CA:TRUE and Certificate Sign".to_owned(),
+                    "Use a CA certificate with CA:TRUE and Certificate Sign.".to_owned(),
                 )
             } else {
                 fail(
@@ -49,7 +49,7 @@ impl Bundle {
                          the one in the CA file starts with {}",
                         describe::short_fingerprint(root)
                     ),
-                    "use the CA file of the CA that signed it; compare the SHA-256 fingerprints"
+                    "Use the CA file of the CA that signed it; compare the SHA-256 fingerprints."
                         .to_owned(),
                 )
             };
@@ -57,7 +57,7 @@ impl Bundle {
         if self.roots.is_empty() {
             return fail(
                 format!("signed by {issuer}, but there is no CA certificate"),
-                format!("add the CA certificate of {issuer}"),
+                format!("Add the CA certificate of {issuer}."),
             );
         }
         let known: Vec<_> = self.roots.iter().map(describe::subject).collect();
@@ -67,7 +67,7 @@ impl Bundle {
         if describe::self_issued(top) || forbids_intermediates {
             fail(
                 format!("signed by the wrong CA: {issuer}, but the CA file contains {known}"),
-                format!("use the CA file with {issuer}, or have {known} sign it"),
+                format!("Use the CA file with {issuer}, or have {known} sign it."),
             )
         } else {
             fail(
@@ -76,8 +76,8 @@ impl Bundle {
                      ({known})"
                 ),
                 format!(
-                    "add the intermediate certificate of {issuer} to the end of the certificate \
-                     file"
+                    "Add the intermediate certificate of {issuer} to the end of the certificate \
+                     file."
                 ),
             )
         }
@@ -146,7 +146,7 @@ impl Bundle {
             return CheckResult::problem(
                 Verdict::Wrong,
                 "the node's clock is wrong",
-                "set it with `timedatectl set-ntp true`",
+                "On that node: timedatectl set-ntp true",
             );
         };
         let now: &Asn1TimeRef = &clock;
@@ -154,7 +154,7 @@ impl Bundle {
             return CheckResult::problem(
                 Verdict::Wrong,
                 format!("is valid only from {}; the node's clock says {now}", cert.not_before()),
-                "the clock is probably slow; set it with `timedatectl set-ntp true`",
+                "The clock is probably slow. On that node: timedatectl set-ntp true",
             )
             .about(describe::subject(cert))
             .brief("not yet");
@@ -166,17 +166,17 @@ impl Bundle {
         let end = first_to_expire.not_after();
         let is_ca = *first_to_expire != self.leaf;
         let name = if is_ca { format!("the CA {name}") } else { name };
-        let action = if is_ca { "replace the CA" } else { "issue it again" };
+        let action = if is_ca { "Replace the CA" } else { "Issue it again" };
         let left = days_until(now, end);
         let brief = format!("{left} d");
         if *end < *now {
             let message = format!("expired at {end}; the node's clock says {now}");
             let remedy =
-                format!("{action}; if the clock is fast, set it with `timedatectl set-ntp true`");
+                format!("{action}. If the clock is fast, on that node: timedatectl set-ntp true");
             CheckResult::problem(Verdict::Wrong, message, remedy).about(name).brief("expired")
         } else if left < soon_days {
             let message = format!("expires in {left} days, at {end}");
-            CheckResult::problem(Verdict::Look, message, format!("{action} before then"))
+            CheckResult::problem(Verdict::Look, message, format!("{action} before then."))
                 .about(name)
                 .brief(brief)
         } else {

@@ -17,9 +17,9 @@ const MIN_RSA_BITS: u32 = 2048;
 /// The result for a key whose certificate has `position` others before it in the file.
 pub(super) fn misplaced(position: usize) -> CheckResult {
     let (place, remedy) = if position == 1 {
-        ("second".to_owned(), "move the first one to the end: sed -i '1,/END CERT/{H;d}; $G' FILE")
+        ("second".to_owned(), "Move the first one to the end: sed -i '1,/END CERT/{H;d}; $G' FILE")
     } else {
-        (format!("number {}", position + 1), "move it to the top of the file")
+        (format!("number {}", position + 1), "Move it to the top of the file.")
     };
     let message = format!("your certificate is {place} in the file, but must come first");
     CheckResult::problem(Verdict::Wrong, message, remedy)
@@ -43,7 +43,7 @@ impl Bundle {
             return CheckResult::problem(
                 Verdict::Wrong,
                 message,
-                "add the key that was created with it, or request a new certificate",
+                "Add the key that was created with it, or request a new certificate.",
             );
         };
         if self.leaf.public_key().is_ok_and(|key| key.public_eq(private_key)) {
@@ -53,7 +53,7 @@ impl Bundle {
             CheckResult::problem(
                 Verdict::Wrong,
                 message,
-                "use the key that was created with this certificate",
+                "Use the key that was created with this certificate.",
             )
         }
     }
@@ -61,7 +61,7 @@ impl Bundle {
     pub(super) fn check_address(&self, need: &Need) -> CheckResult {
         let names = describe::names(&self.leaf);
         let Need { name, address, .. } = need;
-        let remedy = format!("DNS:{name}, IP:{address}");
+        let remedy = format!("Issue it again with the names DNS:{name} and IP:{address}.");
         if names.ips.contains(address) {
             if names.dns.iter().any(|dns| matches_name(dns, name.as_str())) {
                 return CheckResult::ok(format!("valid for {name} and {address}"));
@@ -70,6 +70,8 @@ impl Bundle {
                 "valid for {address}, but not for {name}; etcd needs only the \
                                 address"
             );
+            let remedy =
+                format!("If clients connect by that name, issue it again with DNS:{name}.");
             return CheckResult::problem(Verdict::Look, message, remedy);
         }
         if names.dns.contains(&address.to_string()) {
@@ -99,7 +101,11 @@ impl Bundle {
             "not valid for {}, which etcdctl uses on the node itself",
             missing.join(" and ")
         );
-        CheckResult::problem(Verdict::Look, message, "DNS:localhost, IP:127.0.0.1")
+        CheckResult::problem(
+            Verdict::Look,
+            message,
+            "Issue it again with the names DNS:localhost and IP:127.0.0.1.",
+        )
     }
 
     /// Like Go, requires Server or Client Authentication in every certificate up to the CA's.
@@ -109,7 +115,7 @@ impl Bundle {
             Some(cert) => CheckResult::problem(
                 Verdict::Wrong,
                 format!("lacks {role} Authentication; a member {does} the others with it"),
-                "extended key usage: both Server and Client Authentication",
+                "Issue it again with the extended key usages Server and Client Authentication.",
             )
             .about(describe::subject(cert)),
         }
@@ -122,7 +128,7 @@ impl Bundle {
             Some(cert) => CheckResult::problem(
                 Verdict::Wrong,
                 format!("{} lacks Client Authentication", describe::subject(cert)),
-                "extended key usage: Client Authentication",
+                "Issue it again with the extended key usage Client Authentication.",
             ),
         }
     }
@@ -133,8 +139,12 @@ impl Bundle {
 
     pub(super) fn check_strength(&self) -> CheckResult {
         let fail = |message: String, brief: &str| {
-            CheckResult::problem(Verdict::Wrong, message, "a P-256 key, signed with SHA-256")
-                .brief(brief)
+            CheckResult::problem(
+                Verdict::Wrong,
+                message,
+                "Issue it again with a P-256 key, signed with SHA-256.",
+            )
+            .brief(brief)
         };
         let Ok(key) = self.leaf.public_key() else {
             return fail("its public key cannot be read".to_owned(), "other");

@@ -27,12 +27,12 @@ pub enum BackupError {
     Node(NodeError),
     #[error(
         "etcd's authentication denies the snapshot on {0}; set ETCDCTL_USER and ETCDCTL_PASSWORD \
-         to a user with the role root, or run `quorate certs issue --root-user` and then `quorate up`"
+         to a user with the role root"
     )]
     Denied(MemberName),
     #[error(transparent)]
     Login(LoginError),
-    #[error("no reachable node has readable data of this cluster; `quorate check` shows why")]
+    #[error("no reachable node has readable data of this cluster")]
     NoData,
     #[error("no reachable node has an etcd that can read a snapshot from etcd {}.{}", .0.major, .0.minor)]
     NoEtcd(EtcdVersion),

@@ -45,7 +45,8 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
     let stat = fs::metadata(path).map_err(BackupError::io(path))?;
     if !stat.is_file() {
         return Err(invalid(
-            "is not a file; name a snapshot, as `quorate backup --list` shows them".to_owned(),
+            "is not a file; name a snapshot, as `quorate backup CLUSTER --list` shows them"
+                .to_owned(),
         ));
     }
     let file = File::open(path).map_err(BackupError::io(path))?;

@@ -18,6 +18,8 @@ use crate::{
 pub struct RunConfig {
     /// The desired cluster.
     pub cluster: Arc<Cluster>,
+    /// Names the cluster in an advised command, quoted for a shell.
+    pub argument: String,
     pub vault: Arc<Vault>,
     pub intent: Intent,
     /// The nodes may be broken for teaching: practice machines, or confirmed disposable ones.

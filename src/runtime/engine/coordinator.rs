@@ -147,8 +147,10 @@ impl Coordinator {
         let student = self.config.student.clone();
         let course = self.config.course.map(|course| Box::new(course.syllabus.clone()));
         let is_for_kubeadm = self.config.vault.spec().used_for == Some(Application::Kubernetes);
+        let argument = Some(self.config.argument.clone())
+            .filter(|argument| argument != self.config.cluster.name.as_str());
         let operation =
-            Detail::Operation { kind, installs_release, is_for_kubeadm, student, course };
+            Detail::Operation { kind, installs_release, is_for_kubeadm, student, course, argument };
         self.emit(Entry::new(RunEvent::RunStarted(started), operation));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });

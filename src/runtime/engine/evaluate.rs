@@ -5,6 +5,7 @@ mod root_user;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::Path,
     sync::Arc,
 };
 
@@ -20,6 +21,7 @@ use crate::{
         reconcile::{self, Assessment, Inputs, KnownCluster},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
+        script::quote,
         steps::{self, NodeContext, Operation, OperationKind, SurveyedNode, preflight, verify},
         survey::records::FileVersion,
     },
@@ -100,7 +102,14 @@ impl Overview {
             Reason::DataUnknown(Some(_)) => {
                 self.assessment.existing.is_none() || !config.is_mutating()
             }
-            Reason::ConfirmCluster(_) | Reason::Disconnected => !config.is_mutating(),
+            // A check reports the alarm, or why the member is down. These refusals would repeat that,
+            // or advise a check.
+            Reason::ConfirmCluster(_)
+            | Reason::Disconnected
+            | Reason::NoSpace
+            | Reason::DataInUse { .. }
+            | Reason::TooFewHealthy { .. }
+            | Reason::WaitsFor { node: Some(_), .. } => !config.is_mutating(),
             _ => false,
         };
         let finding = (!is_reported).then(|| self.explain(config, reason))?;
@@ -202,7 +211,7 @@ pub fn before_run(
 
 /// The findings that make all others pointless, if there are any.
 fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
-    let report = |key| findings::found(key, None, values!(name = config.cluster.name));
+    let report = |key| findings::found(key, None, values!());
     let blocker = overview.plan.blocker;
     if overview.assessment.is_in_tls_move() {
         let unfinished = (!config.is_mutating()).then_some(Reason::TlsMoveUnfinished);
@@ -234,7 +243,9 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
             return Some(vec![report(Key::HAS_TLS)]);
         }
         _ if config.vault.lacks_certificates() => {
-            found.push(report(Key::NO_CERTIFICATES));
+            let folder = config.cluster.tls.ca.parent().unwrap_or(Path::new("."));
+            let values = values!(folder = quote(&folder.to_string_lossy()));
+            found.push(findings::found(Key::NO_CERTIFICATES, None, values));
         }
         _ => {}
     }
@@ -304,8 +315,7 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Di
                 vec![format!("There is no {file}, so quorate cannot show what has changed.")]
             }
         };
-        let name = &config.cluster.name;
-        let values = values!(number = number, reviewed = reviewed.number, name = name);
+        let values = values!(number = number, reviewed = reviewed.number);
         Some(Diagnosis { evidence, ..findings::found(Key::PLAN_CHANGED, None, values) })
     })
 }
@@ -326,6 +336,7 @@ fn with_plan_text<T>(
     }
     let materials = config.vault.node_files();
     let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed)
+        .for_cluster(&config.argument)
         .used_for(config.vault.spec().used_for);
     read(&text.with_changes(materials, &surveys, &overview.assessment, overview.plan.clone()))
 }
@@ -354,7 +365,7 @@ pub fn after_run(
     }
     if verified && config.intent != Intent::Members {
         found.extend(application_findings(config, run));
-        found.extend(verify::gateway::finding(&config.cluster, facts()));
+        found.extend(verify::gateway::finding(facts()));
     }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
@@ -377,11 +388,7 @@ pub fn after_run(
     let mut outcomes = run.nodes.values().flat_map(|node| node.ended.values());
     let differs = !run.defers_changes && outcomes.any(|outcome| *outcome == StepOutcome::Differs);
     if differs && run.reconciles() && agree && completed {
-        found.push(findings::found(
-            Key::UNPLANNED_DIFFERENCE,
-            None,
-            values!(name = config.cluster.name),
-        ));
+        found.push(findings::found(Key::UNPLANNED_DIFFERENCE, None, values!()));
     }
     let ended = match config.intent {
         _ if !run.preflight_passed() && config.is_mutating() && !state.stopping => Ended::Refused,
@@ -406,12 +413,7 @@ pub fn after_run(
     // During a fault, this advice to restart every member would compete with the remedy.
     if config.intent == Intent::Check && ended == Ended::Well {
         let has_name = || certificates::disallowed::all_have_peer_name(config);
-        found.extend(verify::peer_port::open(
-            &config.cluster,
-            config.vault.etcd(),
-            facts(),
-            has_name,
-        ));
+        found.extend(verify::peer_port::open(config.vault.etcd(), facts(), has_name));
     }
     (found, ended)
 }

@@ -479,11 +479,8 @@ impl Worker {
         } else {
             format!("the command failed with status {}", change.status)
         };
-        if let Some(finding) = diagnose::task_output::announced_failure(
-            &self.config.cluster.name,
-            &self.member.name,
-            &output,
-        ) {
+        if let Some(finding) = diagnose::task_output::announced_failure(&self.member.name, &output)
+        {
             self.emit(finding);
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
@@ -545,7 +542,8 @@ impl Worker {
             &output,
             &mistake_probe,
         );
-        let mistakes = self.last_probe.update_findings(step, mistakes);
+        let mistakes = mistakes.into_iter().map(|found| found.for_cluster(&self.config.argument));
+        let mistakes = self.last_probe.update_findings(step, mistakes.collect());
         // In the other steps, the probes themselves tell a mistake from a task that is still open.
         if step == Step::Start {
             for found in mistakes.iter().flatten() {

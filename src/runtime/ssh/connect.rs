@@ -123,7 +123,7 @@ pub enum ConnectError {
     /// The machine is up, but nothing listens on the port.
     #[error("{address} refused the connection; make sure that sshd runs on that port")]
     Refused { address: SocketAddr },
-    #[error("{endpoint} did not answer within {} s; is the machine on, and is the address right?", after.as_secs())]
+    #[error("{endpoint} did not answer within {} s; the machine may be off, or the address wrong", after.as_secs())]
     TimedOut { endpoint: String, after: Duration },
     #[error("{address} cannot be reached: {reason}")]
     Unreachable {
@@ -145,7 +145,9 @@ pub enum ConnectError {
         message: String,
     },
     /// The server keeps sending unsolicited data.
-    #[error("{endpoint} keeps sending data that quorate did not ask for; is it the right machine?")]
+    #[error(
+        "{endpoint} keeps sending data that quorate did not ask for; it may be the wrong machine"
+    )]
     Flooded { endpoint: String },
     /// The SSH protocol negotiation failed.
     #[error("cannot open an SSH session with {endpoint}: {reason}")]

@@ -82,6 +82,12 @@ pub fn fingerprint(key: &PublicKey) -> String {
     key.fingerprint(HashAlg::Sha256).to_string()
 }
 
+/// The command that prints a machine's fingerprint on its console. `key_type` is such as `ssh-ed25519`.
+pub fn fingerprint_command(key_type: &str) -> String {
+    let kind = ["ecdsa", "rsa"].into_iter().find(|kind| key_type.contains(kind));
+    format!("ssh-keygen -lf /etc/ssh/ssh_host_{}_key.pub", kind.unwrap_or("ed25519"))
+}
+
 impl KnownHosts {
     /// Reads the files. A missing one counts as empty.
     ///

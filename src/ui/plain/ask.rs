@@ -10,7 +10,10 @@ use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
 
 use crate::{
     cluster::Secret,
-    runtime::ssh::prompt::{Prompt, Prompter, Reply},
+    runtime::ssh::{
+        host_keys::fingerprint_command,
+        prompt::{Prompt, Prompter, Reply},
+    },
 };
 
 /// Prompts on `/dev/tty`.
@@ -34,8 +37,9 @@ impl Prompter for TerminalPrompter {
                          {key_type} {fingerprint}\n  The old machine had {known}.\n"
                     ),
                 };
-                text += "Compare this fingerprint with the one on the machine's own console. ";
-                text += "Do they match? (yes or no) ";
+                text += "On the machine's own console, run: ";
+                text += &fingerprint_command(key_type);
+                text += "\nDo they match? (yes or no) ";
                 let yes = line(&text)?.trim() == "yes";
                 Some(if yes { Reply::Yes } else { Reply::No })
             }

@@ -140,7 +140,8 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         RunEvent::Offered { remedy, .. } => {
             let title = remedy.title();
             let cost = remedy.cost();
-            vec![format!("    option    {title} ({cost}); run `quorate up` without --plain")]
+            let up = format!("quorate up {}", state.cluster_argument());
+            vec![format!("    option    {title} ({cost}); run `{up}` without --plain")]
         }
         RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
         _ => Vec::new(),

@@ -75,11 +75,12 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     let members: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let answered = members.len();
     let is_fresh = |n: &NodeState| n.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
+    let up = Fix::Up.command(state.cluster_argument());
     if state.stopping {
         return format!("The check of {name} was stopped.");
     }
     if answered == 0 && state.nodes.iter().all(is_fresh) {
-        return format!("{name} is not set up yet. To set it up: quorate up {name}");
+        return format!("{name} is not set up yet. To set it up: {up}");
     }
     let is_alarm = |found: &Diagnosis| found.is(Key::ALARM_NOSPACE) || found.is(Key::ALARM_CORRUPT);
     if stall::blocks_all_writes(members.iter().copied()) || state.diagnoses().iter().any(is_alarm) {
@@ -110,9 +111,7 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
         ),
     };
     match state.repair() {
-        Repair::Complete => {
-            format!("{headline} To repair: {}", Fix::Up.command(Some(name.as_str())))
-        }
+        Repair::Complete => format!("{headline} To repair: {up}"),
         Repair::Partial | Repair::NeedsConsent | Repair::Nothing => headline,
     }
 }
@@ -290,7 +289,7 @@ fn describe_unfinished(
     let command = match &state.continue_with {
         Some(command) => command.clone(),
         None if state.is_restore() => "the same `quorate restore` again".to_owned(),
-        None => format!("quorate {verb} {}", started.cluster),
+        None => format!("quorate {verb} {}", state.cluster_argument()),
     };
     // Until then, the same command would fail in the same way.
     let after = if problems.is_empty() { "" } else { "once that is fixed: " };

@@ -422,10 +422,9 @@ impl Context {
         open.filter(|step| is_setup && *step > Step::Certificates)
     }
 
-    /// The command-line argument that identifies this cluster: its name or its folder.
+    /// Names the cluster in an advised command, quoted for a shell.
     pub fn cluster_arg(&self) -> String {
-        let name = || self.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
-        self.practice_dir.as_ref().map_or_else(name, |dir| dir.display().to_string())
+        self.run.cluster_argument().to_owned()
     }
 
     /// Whether the run succeeded, with or without findings.

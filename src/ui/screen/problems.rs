@@ -155,8 +155,8 @@ pub fn describe_changes(cx: &Context) -> String {
 pub fn headline(cx: &Context) -> String {
     match cx.run.ended {
         Some(Ended::Stopped) => format!(
-            "You stopped the run. `quorate {}` continues from here.",
-            cx.run.operation_kind().subcommand()
+            "You stopped the run. `{}` continues from here.",
+            super::operations::command(cx)
         ),
         Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.".to_owned(),
         _ => "Not every node finished.".to_owned(),

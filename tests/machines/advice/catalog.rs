@@ -15,11 +15,15 @@ pub(crate) struct Wording {
     pub(crate) remedy: String,
     /// Whether only `quorate explain` prints it.
     pub(crate) is_explanation: bool,
-    /// Whether the remedy is the entry's, which this variant does not replace.
-    pub(crate) is_inherited: bool,
+    /// The key that defines the remedy: this one, a variant's entry, or the one in `remedy_of`.
+    pub(crate) owner: String,
 }
 
 impl Wording {
+    pub(crate) fn is_inherited(&self) -> bool {
+        self.owner != self.key
+    }
+
     pub(crate) fn commands(&self) -> Vec<String> {
         commands(&self.remedy)
     }
@@ -48,6 +52,14 @@ pub(crate) fn wordings() -> Vec<Wording> {
         let file: Table = text.parse().expect("TOML");
         wordings.extend(file["finding"].as_array().expect("entries").iter().flat_map(of_entry));
     }
+    for wording in wordings.clone() {
+        // The first wording of a key is its report, which is the one that is lent.
+        let borrows = |other: &&mut Wording| other.owner == wording.key && other.remedy.is_empty();
+        wordings
+            .iter_mut()
+            .filter(borrows)
+            .for_each(|other| other.remedy.clone_from(&wording.remedy));
+    }
     wordings.sort_by(|one, other| one.key.cmp(&other.key));
     wordings
 }
@@ -57,9 +69,16 @@ fn of_entry(entry: &Value) -> Vec<Wording> {
     let report = entry.get("report");
     let wording = |key: String, layers: &[Option<&Value>]| {
         let message = |field| layers.iter().flatten().find_map(|layer| layer.get(field)?.as_str());
-        let [says, remedy] =
-            ["says", "remedy"].map(|field| message(field).expect(field).to_owned());
-        Wording { key, says, remedy, is_explanation: false, is_inherited: false }
+        let says = message("says").expect("a headline").to_owned();
+        let source = layers.iter().enumerate().find_map(|(depth, layer)| {
+            let text = |field| (*layer)?.get(field)?.as_str();
+            let own = if depth == 0 { key.as_str() } else { id };
+            let borrowed = || text("remedy_of").map(|lender| (lender, ""));
+            text("remedy").map(|remedy| (own, remedy)).or_else(borrowed)
+        });
+        let (owner, remedy) = source.expect("a remedy");
+        let (owner, remedy) = (owner.to_owned(), remedy.to_owned());
+        Wording { key, says, remedy, is_explanation: false, owner }
     };
     let mut wordings = vec![wording(id.to_owned(), &[report, Some(entry)])];
     if report.is_some() {
@@ -68,7 +87,6 @@ fn of_entry(entry: &Value) -> Vec<Wording> {
     }
     for (name, variant) in entry.get("variants").and_then(Value::as_table).into_iter().flatten() {
         let mut wording = wording(format!("{id}/{name}"), &[Some(variant), report, Some(entry)]);
-        wording.is_inherited = variant.get("remedy").is_none();
         // It has the headline of any other variant.
         if variant.get("combines").is_some() && variant.get("says").is_none() {
             wording.says.clear();

@@ -52,7 +52,7 @@ pub(crate) fn every_command_of_a_remedy_or_the_manual_is_followed() {
 fn remedies() -> BTreeMap<String, Option<&'static str>> {
     let mut remedies = BTreeMap::new();
     let wordings = catalog::wordings().into_iter();
-    for wording in wordings.filter(|wording| !wording.is_explanation && !wording.is_inherited) {
+    for wording in wordings.filter(|wording| !wording.is_explanation && !wording.is_inherited()) {
         let commands = wording.commands();
         if commands.iter().any(|command| !inspection::only_inspects(command)) {
             remedies.insert(wording.key, None);
@@ -130,11 +130,10 @@ fn followed_by(script: &Script) -> (Vec<String>, Vec<String>) {
     (followed, open.into_iter().map(|(key, _)| key).collect())
 }
 
-/// The key itself, or its entry if the variant has no remedy of its own.
+/// The key itself, or the one from which it inherits or borrows its remedy.
 fn owner_of_remedy(wordings: &[Wording], key: &str) -> String {
     let wording = wordings.iter().find(|wording| wording.key == key);
-    let wording = wording.unwrap_or_else(|| panic!("the catalog has no {key}"));
-    key.split_once('/').filter(|_| wording.is_inherited).map_or(key, |(id, _)| id).to_owned()
+    wording.unwrap_or_else(|| panic!("the catalog has no {key}")).owner.clone()
 }
 
 /// The entries of all `others.toml`.

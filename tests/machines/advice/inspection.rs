@@ -77,7 +77,7 @@ pub(crate) fn commands_that_inspect_run(lab: &Lab) {
             ("{cluster_name}", "icc-etcd/"),
             ("{dir}", "/var/lib/etcd"),
             ("{path}", "/var/lib/etcd"),
-            ("ADDRESS", &workplace.variables["N2"]),
+            ("{address}", &workplace.variables["N2"]),
         ];
         let command =
             values.iter().fold(template.clone(), |text, (name, value)| text.replace(name, value));

@@ -179,7 +179,7 @@ pub(crate) fn follow_advice(world: &mut World, operator: &mut Operator) {
 fn obey(operator: &mut Operator, advice: &str) -> bool {
     let Some((edits, command)) = advice.split_once("quorate ") else { return false };
     let command = command.split('`').next().unwrap_or(command);
-    if edits.contains("Raise quota-backend-bytes") && !edits.contains(", or run") {
+    if edits.contains("Raise quota-backend-bytes") {
         raise_quota(operator);
     }
     let operation = &mut operator.request.operation;

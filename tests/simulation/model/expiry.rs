@@ -26,7 +26,7 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
         apply_event(world, operator, Some("power cut"));
     }
     let node = "n0".parse::<MemberName>().ok();
-    let values = values!(day = "that day", name = "prod");
+    let values = values!(day = "that day");
     let diagnosis = if has_ca_expired {
         found(Key::CA_EXPIRED, node.as_ref(), values)
     } else {

@@ -189,7 +189,7 @@ impl Operator {
     fn advice(&self, world: &mut World, ended: RunOutcome) -> String {
         let (cluster, digest) = (&self.cluster(), &self.digest());
         let finished = self.report.finished.clone();
-        let advice = Advice { cluster: &cluster.name, request: &self.request, finished };
+        let advice = Advice { cluster: cluster.name.as_str(), request: &self.request, finished };
         let (RunOutcome::Blocked(reason) | RunOutcome::Refused(reason)) = ended else {
             return advice.command();
         };

@@ -165,7 +165,8 @@ impl Test<'_> {
     fn restore_request(&self) -> crate::app::Result<Request> {
         let loaded = &self.trial.loaded;
         let nodes = backups::nodes(loaded, Arc::clone(&self.trial.connector))?;
-        let saved = backups::save(&nodes, &backup::default_dir(&loaded.file), &mut |_, _| ())?;
+        let saved =
+            backups::save(&loaded, &nodes, &backup::default_dir(&loaded.file), &mut |_, _| ())?;
         Ok(Operation::Restore(backup::open(&saved.path)?).into())
     }
 

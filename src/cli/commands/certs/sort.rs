@@ -73,8 +73,8 @@ pub(crate) fn sort(
     if !columns.iter().all(Column::serves) {
         writeln!(
             io::stderr(),
-            "quorate: to ask your CA team for what is missing: quorate certs \
-                                request"
+            "quorate: to ask your CA team for what is missing: quorate certs request {}",
+            loaded.argument()
         )?;
         return Ok(Exit::Incomplete);
     }

@@ -5,8 +5,10 @@ use super::Case;
 use crate::{
     cluster::MemberName,
     logic::{
-        diagnose::evidence::{Evidence, Scope, UnitState},
-        findings::{Diagnosis, FindingId, Key, Lead, diagnosis::CLUSTER_VALUE, placeholder},
+        diagnose::evidence::{Evidence, FIREWALL, Scope, UnitState},
+        findings::{Diagnosis, FindingId, Key, Lead, Wording, placeholder},
+        plan::ChangeKind,
+        steps::configure::env_file,
     },
 };
 
@@ -36,13 +38,29 @@ impl Case<'_> {
         let Some(evidence) = self.evidence.get(name) else { return Vec::new() };
         let error =
             if evidence.state() == UnitState::Failed { evidence.decisive_line() } else { None };
-        let lines = evidence.properties.differences(&references, scope, &error.unwrap_or_default());
+        let (error, old_addresses) = (error.unwrap_or_default(), self.old_addresses());
+        let lines = evidence.properties.differences(&references, scope, &error, &old_addresses);
         let shorten = |(source, line): &(String, String)| Lead {
             node: name.clone(),
             source: source.clone(),
             description: line.chars().take(MAX_DIFFERENCE_CHARS).collect(),
         };
         lines.iter().take(MAX_DIFFERENCES).map(shorten).collect()
+    }
+
+    /// The addresses that members still use, although the cluster file has new ones.
+    fn old_addresses(self) -> Vec<String> {
+        let old = self.cluster.members.iter().filter_map(|member| {
+            let facts = self.facts.get(&member.name)?;
+            let used = facts.advertised_address().or_else(|| env_file::address(facts))?;
+            (used != member.address).then(|| used.ip().to_string())
+        });
+        old.collect()
+    }
+
+    /// Whether `up` would add rules to the firewall of `name`.
+    pub(super) fn opens_firewall(self, name: &MemberName) -> bool {
+        self.planned_changes(name).any(|kind| kind == ChangeKind::OpenFirewall)
     }
 
     /// Replaces a finding's presumed cause with an observed difference, if there is one.
@@ -54,7 +72,19 @@ impl Case<'_> {
         let differences = self.differences(name);
         let Some((first, rest)) = differences.split_first() else { return finding };
         finding.evidence.extend(as_evidence(rest));
-        Diagnosis { lead: Some(first.clone()), ..finding }
+        // A restart costs nothing if the member does not serve. A known cause keeps its own remedy.
+        let needs_restart = self.differences_in(name, Scope::Process).first() == Some(first)
+            && self.state.node(name).is_some_and(|node| !self.serves(node))
+            && finding.wording != Wording::LogLine
+            && finding.fixes().is_empty();
+        let finding = Diagnosis { lead: Some(first.clone()), ..finding };
+        if first.source == FIREWALL && self.opens_firewall(name) {
+            finding.with_remedy_of(Key::PATH_FIREWALL)
+        } else if needs_restart {
+            finding.with_remedy_of(Key::NODE_DIFFERS_RESTART)
+        } else {
+            finding
+        }
     }
 
     /// Returns the deferred findings that no cause covers. If a failure's leading difference is in an
@@ -63,9 +93,16 @@ impl Case<'_> {
         let mut unrelated = Vec::new();
         let (edited, blocked): (Vec<_>, Vec<_>) =
             self.deferred.iter().partition(|finding| finding.id() == FindingId::FileInTheWay);
+        let network = [FindingId::Path, FindingId::PeerPortClosed, FindingId::WrongRoute];
+        let has_network_cause =
+            causes.iter().any(|cause| network.iter().any(|id| cause.id() == *id));
         for blocked in blocked {
             let mut leads = causes.iter().filter_map(|cause| cause.lead.as_ref());
-            if !leads.any(|lead| blocked.node.as_ref() == Some(&lead.node)) {
+            let is_own = |name: &MemberName| blocked.node.as_ref() == Some(name);
+            let is_covered = leads.any(|lead| is_own(&lead.node))
+                || has_network_cause
+                    && self.broken_pairs().iter().any(|(from, _)| is_own(&from.name));
+            if !is_covered {
                 unrelated.push(blocked.clone());
             }
         }
@@ -78,10 +115,7 @@ impl Case<'_> {
                 })
             };
             match causes.iter_mut().find(is_about_file) {
-                Some(cause) => {
-                    cause.values.push((CLUSTER_VALUE.to_owned(), self.cluster.name.to_string()));
-                    *cause = cause.clone().with_remedy_of(Key::NODE_DIFFERS_EDITED);
-                }
+                Some(cause) => *cause = cause.clone().with_remedy_of(Key::NODE_DIFFERS_EDITED),
                 None => unrelated.push(edited.clone()),
             }
         }

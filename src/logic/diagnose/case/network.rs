@@ -57,15 +57,20 @@ impl<'a> Case<'a> {
         let suspects: Vec<_> = self.cluster.members.iter().filter(is_suspect).collect();
         let differing = suspects.iter().find(|member| !self.differences(&member.name).is_empty());
         let sole_suspect = if suspects.len() == 1 { suspects.first() } else { None };
-        if let Some(suspect) = differing.or(sole_suspect) {
-            let mut paths = paths.into_iter();
-            if let Some(mut first) = paths.next() {
-                first.evidence.extend(paths.map(|other| other.finding().says));
-                causes.push(self.lead_with_difference(&suspect.name, first));
-            }
-            return causes;
+        let suspect = differing.or(sole_suspect);
+        let up_opens_all = !unexplained.is_empty()
+            && unexplained.iter().all(|(_, to)| self.opens_firewall(&to.name));
+        if suspect.is_none() && !up_opens_all {
+            return causes.into_iter().chain(paths).collect();
         }
-        causes.into_iter().chain(paths).collect()
+        let mut paths = paths.into_iter();
+        let Some(mut first) = paths.next() else { return causes };
+        first.evidence.extend(paths.map(|other| other.finding().says));
+        if let Some(suspect) = suspect {
+            first = self.lead_with_difference(&suspect.name, first);
+        }
+        causes.push(if up_opens_all { first.with_remedy_of(Key::PATH_FIREWALL) } else { first });
+        causes
     }
 
     fn has_wrong_address(self, member: &Member) -> bool {

@@ -101,9 +101,16 @@ impl Case<'_> {
     ) -> Diagnosis {
         if self.up_helps(name, evidence, &finding) {
             finding.with_remedy_of(Key::NO_ANSWER_REPAIRABLE)
+        } else if finding.id() == FindingId::DataDiskFull && self.has_full_apt_cache(name) {
+            finding.with_remedy_of(Key::APT_CACHE_FULL)
         } else {
             finding
         }
+    }
+
+    fn has_full_apt_cache(self, name: &MemberName) -> bool {
+        let mut on_node = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
+        on_node.any(|finding| finding.id == FindingId::AptCacheFull)
     }
 
     /// Whether the member only lacks a quorum: it runs as the others do, or cannot connect to them.

@@ -26,6 +26,7 @@ struct Scene {
     evidence: BTreeMap<MemberName, Evidence>,
     plan: Plan,
     deferred: Vec<Diagnosis>,
+    facts: BTreeMap<MemberName, Facts>,
 }
 
 impl Scene {
@@ -87,7 +88,15 @@ impl Scene {
         }
         let start = (!answers).then(|| Change::for_nodes(ChangeKind::Start, vec![2]));
         let plan = Plan { changes: start.into_iter().collect(), blocker: None };
-        Self { cluster, state, measurements, evidence, plan, deferred: Vec::new() }
+        Self {
+            cluster,
+            state,
+            measurements,
+            evidence,
+            plan,
+            deferred: Vec::new(),
+            facts: BTreeMap::new(),
+        }
     }
 
     fn break_path(&mut self, from: usize, to: usize) {
@@ -111,7 +120,7 @@ impl Scene {
             state: &self.state,
             measurements: &self.measurements,
             evidence: &self.evidence,
-            facts: &BTreeMap::new(),
+            facts: &self.facts,
             plan: Some(&self.plan),
             deferred: &self.deferred,
         };
@@ -201,7 +210,7 @@ fn the_decisive_line_is_quoted_instead_of_systemds_last_ones() {
 #[test]
 fn up_is_recommended_only_if_a_planned_change_would_help() {
     let killed = "unit ActiveState=failed\nlog etcd.service: code=killed, status=9/KILL\n";
-    let recommends = |scene: &Scene| scene.finding().contains("\nRun `quorate up`");
+    let recommends = |scene: &Scene| scene.finding().contains("\nRun `quorate up CLUSTER`");
     let mut stopped = Scene::new("unit ActiveState=inactive\n", false);
     assert!(recommends(&stopped) && recommends(&Scene::new(killed, false)));
     stopped.plan.changes.clear();
@@ -229,6 +238,50 @@ fn a_finding_leads_with_the_difference_and_its_file() {
     let finding = Scene::new(&output, false).finding();
     let cause = "icc-etcd-3 differs from the other nodes: /etc/a.conf has LimitNOFILE=9.";
     assert_eq!(finding.lines().nth(1), Some(cause), "{finding}");
+}
+
+#[test]
+fn the_remedy_for_a_difference_names_its_place_and_ends_with_the_restart() {
+    let output = format!("{FAILED}fatal odd\ndirective /etc/a.conf LimitNOFILE=9\n");
+    let finding = Scene::new(&output, false).finding();
+    assert!(finding.contains("make /etc/a.conf on icc-etcd-3 match"), "{finding}");
+    assert!(finding.ends_with("systemctl restart --no-block etcd"), "{finding}");
+}
+
+#[test]
+fn a_firewall_that_up_would_open_is_one_finding_that_advises_up() {
+    for (output, closed) in [("filter firewall :INPUT DROP\n", vec![2]), ("", vec![1, 2, 3])] {
+        let mut scene = Scene::new(output, true);
+        for node in &closed {
+            scene.break_path(0, *node);
+            scene.break_path(4, *node);
+        }
+        assert!(scene.explain().iter().all(|found| found.fixes().is_empty()));
+        scene.plan.changes.push(Change::for_nodes(ChangeKind::OpenFirewall, closed));
+        assert!(scene.finding().ends_with("firewall: quorate up CLUSTER"), "{}", scene.finding());
+    }
+}
+
+#[test]
+fn the_old_address_of_a_member_that_moves_is_no_difference() {
+    let url = "https://10.9.9.9:2380";
+    let setting = format!("ETCD_INITIAL_ADVERTISE_PEER_URLS={url}");
+    let mut scene = Scene::new(&format!("{FAILED}fatal odd\nvariable /a {setting}\n"), false);
+    assert!(scene.finding().contains(url));
+    let mut facts = Facts::default();
+    facts.settings_lines.extend([setting]);
+    scene.facts.insert(scene.cluster.members[2].name.clone(), facts);
+    assert!(!scene.finding().contains("differs"), "{}", scene.finding());
+}
+
+#[test]
+fn a_full_disk_that_preflight_has_reported_is_not_reported_again() {
+    let mut scene = Scene::new(&format!("{FAILED}fatal no space left on device\n"), false);
+    assert!(scene.finding().starts_with("The disk of icc-etcd-3 is full"));
+    let node = Some(&scene.cluster.members[2].name);
+    let full = found(Key::DISK_FULL, node, values!(space = "no disk space left", dir = "/srv"));
+    scene.state.apply(&Record::new(2, full));
+    assert_eq!(scene.explain(), []);
 }
 
 #[test]
@@ -264,8 +317,7 @@ fn an_edited_file_that_stops_etcd_is_one_finding() {
     let output = format!("{FAILED}fatal odd\nvariable /etc/default/etcd ETCD_CERT_FILE=/a\n");
     let mut scene = Scene::new(&output, false);
     let node = Some(&scene.cluster.members[2].name);
-    let edited =
-        found(Key::FILE_IN_THE_WAY, node, values!(files = "/etc/default/etcd", name = "c"));
+    let edited = found(Key::FILE_IN_THE_WAY, node, values!(files = "/etc/default/etcd"));
     scene.deferred.push(edited);
     let finding = scene.finding();
     assert!(finding.contains("ETCD_CERT_FILE=/a") && finding.ends_with("--move-aside icc-etcd-3"));

@@ -9,6 +9,8 @@ use super::redact::{HIDDEN, directive, variable};
 use crate::cluster::{Cluster, Member};
 
 const PERMISSIONS: &str = "owner and mode ";
+/// The source of a difference in the firewall's rules.
+pub const FIREWALL: &str = "the firewall";
 const ROUTE: &str = "the route to another member";
 /// A shorter name or value could occur in an error by chance, so it does not count as mentioned.
 const MIN_MENTION_CHARS: usize = 5;
@@ -110,7 +112,7 @@ impl Properties {
             }
             ("filter", ..) => {
                 let (source, noun) = match first {
-                    "firewall" => ("the firewall".to_owned(), "rule"),
+                    "firewall" => (FIREWALL.to_owned(), "rule"),
                     "neighbor" => ("`ip neighbor`".to_owned(), "static entry"),
                     "qdisc" => ("`tc qdisc`".to_owned(), "entry"),
                     "xfrm" => ("`ip xfrm policy`".to_owned(), "entry"),
@@ -145,12 +147,14 @@ impl Properties {
     }
 
     /// Describes where all of `others` agree and this node differs: each source, with one
-    /// line. What `error` mentions comes first.
+    /// line. What `error` mentions comes first. A value with one of the `old_addresses` is left out:
+    /// quorate keeps such an address in use until its member has moved.
     pub fn differences(
         &self,
         others: &[&Self],
         scope: Scope,
         error: &str,
+        old_addresses: &[String],
     ) -> Vec<(String, String)> {
         if self.values.is_empty() {
             return Vec::new();
@@ -168,6 +172,10 @@ impl Properties {
                 continue;
             }
             let (ours, theirs) = (self.values.get(key), first.values.get(key));
+            let mut values = [ours, theirs].into_iter().flatten().map(|property| &property.value);
+            if values.any(|value| old_addresses.iter().any(|old| has_address(value, old))) {
+                continue;
+            }
             let text = match (ours, theirs) {
                 (Some(ours), Some(theirs)) => format!("{ours}, elsewhere {}", theirs.value),
                 // For these kinds, a missing property does not count as different: only a node with
@@ -198,6 +206,10 @@ impl Properties {
     fn comparable(&self, key: &Key) -> Option<&str> {
         self.values.get(key).map(|property| property.comparable.as_str())
     }
+}
+
+fn has_address(text: &str, address: &str) -> bool {
+    text.split(address).skip(1).any(|after| !after.starts_with(|c: char| c.is_ascii_hexdigit()))
 }
 
 impl Property {

@@ -28,8 +28,7 @@ pub(in crate::logic::reconcile) fn of_plan(
         format!("Afterwards, clients connect to {}", urls.join(", ")),
         format!("They trust {}, and present a certificate from it", cluster.tls.ca.display()),
     ];
-    let outage =
-        Diagnosis { evidence, ..found(Key::TLS_OUTAGE, None, values!(name = cluster.name)) };
+    let outage = Diagnosis { evidence, ..found(Key::TLS_OUTAGE, None, values!()) };
     let v2 = assessment.v2_api.is_on().then(|| found(Key::V2_KEYS_LOST, None, values!()));
     [outage].into_iter().chain(v2).collect()
 }

@@ -20,7 +20,7 @@ pub fn differences(reviewed: &str, current: &str, numbers: [&str; 2]) -> Vec<Str
         });
     let lines: Vec<_> = lines.collect();
     if lines.is_empty() {
-        return vec!["Only the commands have changed: `quorate plan -v` shows them.".to_owned()];
+        return vec!["Only the commands have changed: a plan with -v shows them.".to_owned()];
     }
     lines
 }

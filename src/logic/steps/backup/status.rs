@@ -8,7 +8,6 @@ use crate::{
     event::words::{count, list},
     logic::{
         findings::{Diagnosis, Key, found, values},
-        script::quote,
         survey::records::TimerState,
     },
 };
@@ -182,9 +181,8 @@ impl BackupStatus {
         self.schedules.iter().filter_map(|schedule| schedule.due_unix).min()
     }
 
-    /// A warning for each reason why nodes could not be asked about their schedule. `cluster` is
-    /// the cluster's argument in a command.
-    pub fn unreachable_warnings(&self, cluster: &str) -> Vec<Diagnosis> {
+    /// A warning for each reason why nodes could not be asked about their schedule.
+    pub fn unreachable_warnings(&self) -> Vec<Diagnosis> {
         let mut reasons: Vec<(&String, Vec<&MemberName>)> = Vec::new();
         for (node, reason) in &self.unreachable {
             match reasons.iter_mut().find(|(known, _)| *known == reason) {
@@ -193,7 +191,7 @@ impl BackupStatus {
             }
         }
         let warning = |(reason, nodes): (&String, Vec<_>)| {
-            let values = values!(nodes = list(&nodes), reason = reason, name = quote(cluster));
+            let values = values!(nodes = list(&nodes), reason = reason);
             found(Key::BACKUPS_NOT_SEEN, None, values)
         };
         reasons.into_iter().map(warning).collect()

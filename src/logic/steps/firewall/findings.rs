@@ -39,7 +39,7 @@ pub(in crate::logic::steps) fn of_cluster(cluster: &Cluster, surveys: &Surveys) 
     let plan = surveys.values().next().map(|node| &node.inputs.firewalls);
     let no_port = plan.filter(|plan| plan.lacks_metrics_port).map(|_| {
         let urls = side_ports::metrics_urls(cluster);
-        found(Key::NO_METRICS_PORT, None, values!(urls = urls, name = cluster.name))
+        found(Key::NO_METRICS_PORT, None, values!(urls = urls))
     });
     announcement(surveys).into_iter().chain(no_port).collect()
 }
@@ -80,7 +80,7 @@ pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis>
         let stopped = node.facts.firewall.iter().filter(|firewall| firewall.is_stopped);
         let stopped = stopped.filter(|_| node.inputs.existing.is_some());
         let findings = stopped.map(|firewall| {
-            let values = values!(tool = firewall.tool, name = node.cluster.name);
+            let values = values!(tool = firewall.tool);
             found(Key::FIREWALL_STOPPED, Some(name), values)
         });
         return findings.collect();
@@ -119,8 +119,7 @@ pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis>
             firewall = describe(&[rule_set].into()),
             zone = zone(rule_set).unwrap_or_default(),
             sources = sources_with_ports(&rules),
-            commands = commands.join(" && "),
-            name = node.cluster.name
+            commands = commands.join(" && ")
         );
         let finding = found(key, Some(name), values);
         if stops { finding } else { finding.look() }
@@ -173,11 +172,7 @@ fn admit_first(rule_set: &str, rule: Rule) -> String {
 
 /// Reports the sources that can no longer connect once the old rules are gone, and the lines in the
 /// cluster file that would admit them.
-pub fn shut_out(
-    cluster: &Cluster,
-    plan: &FirewallPlan,
-    leaves: impl Fn(MemberId) -> bool,
-) -> Option<Diagnosis> {
+pub fn shut_out(plan: &FirewallPlan, leaves: impl Fn(MemberId) -> bool) -> Option<Diagnosis> {
     let gone = Some(plan.shut_out(leaves)).filter(|gone| !gone.is_empty())?;
     let line = |key: &str, fits: fn(Rule) -> bool| {
         let rules = plan.in_file.union(&gone).filter(|rule| fits(**rule));
@@ -200,7 +195,7 @@ pub fn shut_out(
         let port = rule.port();
         lines = format!("{lines}, and port {port} in `{flag}`");
     }
-    let values = values!(sources = sources_with_ports(&gone), lines = lines, name = cluster.name);
+    let values = values!(sources = sources_with_ports(&gone), lines = lines);
     Some(found(Key::FIREWALL_SHUTS_OUT, None, values))
 }
 
@@ -208,7 +203,7 @@ pub fn shut_out(
 pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
     let plan = &surveys.values().next()?.inputs.firewalls;
     if let Some(node) = &plan.unverified_node {
-        let finding = found(Key::FIREWALL_RULES_KEPT, Some(node), values!(name = cluster.name));
+        let finding = found(Key::FIREWALL_RULES_KEPT, Some(node), values!());
         return plan.awaits_verification().then_some(finding);
     }
     let mut addresses = Vec::<&IpAddr>::new();
@@ -235,8 +230,7 @@ pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
             addresses.extend(old.into_iter().map(|(address, _)| address));
         }
     }
-    let values =
-        values!(addresses = words::list(&addresses), steps = steps.join(" "), name = cluster.name);
+    let values = values!(addresses = words::list(&addresses), steps = steps.join(" "));
     (!steps.is_empty()).then(|| found(Key::OLD_ADDRESSES, None, values))
 }
 

@@ -62,12 +62,7 @@ fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;
     let source = if node.release().is_some() { "quorate" } else { "the package" };
     (has_conflicting_unit(node) && is_foreign && !node.inputs.may_move_aside).then(|| {
-        let name = &node.cluster.name;
-        node_finding(
-            node,
-            Key::OTHER_UNIT,
-            values!(source = source, path = LOCAL_UNIT_PATH, name = name),
-        )
+        node_finding(node, Key::OTHER_UNIT, values!(source = source, path = LOCAL_UNIT_PATH))
     })
 }
 

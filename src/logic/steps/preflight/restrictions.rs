@@ -24,7 +24,7 @@ fn check_etc(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_set_up = node.is_member() && !node.facts.is_foreign();
     // A disk that is read-only as a whole has its own finding.
     (obstacles.restrictions.has_read_only_etc && obstacles.read_only.is_none() && !is_set_up)
-        .then(|| node_finding(node, Key::ETC_READ_ONLY, values!()))
+        .then(|| node_finding(node, Key::ETC_READ_ONLY, values!(path = "/etc/systemd")))
 }
 
 fn check_packages(node: &NodeContext<'_>) -> Option<Diagnosis> {

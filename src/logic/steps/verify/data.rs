@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::stall::Position;
 use crate::{
-    cluster::{ClusterName, MemberName, quorum},
+    cluster::{MemberName, quorum},
     event::words::list,
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
@@ -54,7 +54,7 @@ impl<'a> Comparison<'a> {
 
     /// The finding for an outvoted member with more revisions than the quorum. `up` refuses to move
     /// such data aside.
-    fn newer_data(&self, cluster: &ClusterName) -> Option<Diagnosis> {
+    fn newer_data(&self) -> Option<Diagnosis> {
         let positions =
             self.hashes.iter().filter_map(|(name, _)| Some((*name, *self.positions.get(name)?)));
         let outvoted = self.outvoted();
@@ -64,23 +64,22 @@ impl<'a> Comparison<'a> {
             at.revision > ours.revision && quorum.iter().any(|(_, theirs)| at.is_ahead_of(*theirs))
         };
         let (node, theirs) = odd.iter().find(|(_, at)| is_ahead(at))?;
-        let values =
-            values!(theirs = theirs.revision, ours = ours.revision, other = other, name = cluster);
+        let values = values!(theirs = theirs.revision, ours = ours.revision, other = other);
         Some(found(Key::DATA_DIFFERS_NEWER, Some(node), values))
     }
 
     /// Returns `None` if all hashes are equal.
-    pub fn finding(&self, cluster: &ClusterName) -> Option<Diagnosis> {
+    pub fn finding(&self) -> Option<Diagnosis> {
         let (_, first) = self.hashes.first()?;
         self.hashes.iter().find(|(_, hash)| hash != first)?;
         let odd = self.outvoted();
         let key = if odd.is_empty() { Key::DATA_DIFFERS_NO_MAJORITY } else { Key::DATA_DIFFERS };
         let node = odd.first().copied().filter(|_| odd.len() == 1);
-        let finding = found(key, node, values!(nodes = list(&odd), name = cluster));
+        let finding = found(key, node, values!(nodes = list(&odd)));
         let nodes: Vec<_> = odd.into_iter().cloned().collect();
         let finding =
             if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };
-        let finding = self.newer_data(cluster).unwrap_or(finding);
+        let finding = self.newer_data().unwrap_or(finding);
         let line = |(name, data): &(&MemberName, DataHash)| {
             format!("{name}: hash {} at revision {}", data.hash, data.revision)
         };
@@ -110,7 +109,7 @@ mod tests {
         });
         let comparison = Comparison::new(names.iter().zip(hashes), members)
             .with_positions(names.iter().filter_map(|name| Some((name, position(name)?))));
-        comparison.finding(&"prod".parse().unwrap()).map(|finding| finding.finding().remedy)
+        comparison.finding().map(|finding| finding.for_cluster("prod").finding().remedy)
     }
 
     #[test]

@@ -57,7 +57,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     found.extend(no_leader);
     found.extend(check_auth(state, &found));
     if any_member_reports(state, OLD_CA) {
-        found.push(findings::found(Key::OLD_CA, None, values!(name = started.cluster)));
+        found.push(findings::found(Key::OLD_CA, None, values!()));
     }
     found
 }
@@ -133,8 +133,7 @@ fn alarms(state: &RunState) -> Vec<Diagnosis> {
     for (node, kind) in errors.filter_map(|(name, e)| parse_alarm(state, name, e)) {
         alarms.entry(kind).or_default().extend(node);
     }
-    let cluster = state.started.as_ref().map_or("", |started| started.cluster.as_str());
-    alarms.into_iter().map(|(kind, nodes)| alarm_finding(cluster, &nodes, &kind)).collect()
+    alarms.into_iter().map(|(kind, nodes)| alarm_finding(&nodes, &kind)).collect()
 }
 
 /// Parses the member and kind from an error such as `memberID:1240489986 alarm:NOSPACE`.
@@ -158,7 +157,7 @@ fn parse_alarm<'a>(
     Some((name.or_else(|| state.name_of(id)), kind))
 }
 
-fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
+fn alarm_finding(nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
     let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
     let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
     let key = match kind {
@@ -167,7 +166,7 @@ fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Di
         _ => Key::ALARM,
     };
     let node = nodes.first().copied().filter(|_| nodes.len() == 1);
-    findings::found(key, node, values!(members = members, alarm = kind, name = cluster))
+    findings::found(key, node, values!(members = members, alarm = kind))
 }
 
 /// Whether the node's fsync latency is provably above etcd's limit.

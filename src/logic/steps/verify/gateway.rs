@@ -3,21 +3,18 @@
 
 use std::collections::BTreeMap;
 
-use crate::{
-    cluster::Cluster,
-    logic::{
-        findings::{Diagnosis, Key, found, values},
-        plan::Access,
-        script::quote,
-        survey::{
-            Facts,
-            gateway_user::{self, GatewayUser, delete_commands},
-        },
+use crate::logic::{
+    findings::{Diagnosis, Key, found, values},
+    plan::Access,
+    script::quote,
+    survey::{
+        Facts,
+        gateway_user::{self, GatewayUser, delete_commands},
     },
 };
 
 /// Reports the gateways' users that have a role, while authentication is on.
-pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> {
+pub fn finding<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> {
     let shares_user = |facts: &&Facts| {
         facts.process.as_ref().is_some_and(gateway_user::is_shared_with_clients)
             && facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open)
@@ -42,7 +39,7 @@ pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) ->
         Key::GATEWAY_ROLE
     };
     let commands = delete_commands(with_roles.keys().copied());
-    let values = values!(commands = commands, name = cluster.name);
+    let values = values!(commands = commands);
     let evidence = with_roles.iter().map(|(name, roles)| {
         format!("the gateway's user {name} has the role {}", roles.join(", "))
     });
@@ -52,12 +49,9 @@ pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        cluster::file::tests::lab,
-        logic::{
-            script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
-            survey::{local_etcd, process::Process},
-        },
+    use crate::logic::{
+        script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
+        survey::{local_etcd, process::Process},
     };
 
     fn member(name: &str, roles: Result<&[&str], &str>) -> Facts {
@@ -79,7 +73,7 @@ mod tests {
     }
 
     fn key(facts: &Facts) -> Option<String> {
-        finding(&lab(), [facts].into_iter()).map(|finding| finding.key)
+        finding([facts].into_iter()).map(|finding| finding.key)
     }
 
     #[test]
@@ -108,7 +102,7 @@ mod tests {
     #[test]
     fn one_finding_deletes_each_user_once_whatever_its_name() {
         let nodes = ["n1", "n1", "a b; id"].map(|name| member(name, Ok(&["root"])));
-        let remedy = finding(&lab(), nodes.iter()).unwrap().finding().remedy;
+        let remedy = finding(nodes.iter()).unwrap().finding().remedy;
         let commands = ": etcdctl user delete 'a b; id'; etcdctl user delete n1";
         assert!(remedy.ends_with(commands), "{remedy}");
     }

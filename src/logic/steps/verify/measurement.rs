@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     base::units::age,
-    cluster::{ClusterName, EtcdVersion, MemberName},
+    cluster::{EtcdVersion, MemberName},
     event::{
         Intent, RunState,
         observation::{KnownMember, MemberSeen},
@@ -96,21 +96,31 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let restart = (is_complete && started.intent == Intent::Check && !started.practice)
         .then(|| check_restart(&members, measurements, now_unix))
         .flatten();
-    let data = check_data(&started.cluster, &members, measurements, is_complete);
-    let space = check_space(&started.cluster, &members, measurements);
+    let data = check_data(&members, measurements, is_complete);
+    let space = check_space(&members, measurements);
     let learners = members
         .iter()
         .filter(|seen| started.intent == Intent::Check && seen.is_learner())
-        .map(|seen| found(Key::LEARNER, Some(&seen.node), values!(name = started.cluster)));
+        .map(|seen| found(Key::LEARNER, Some(&seen.node), values!()));
     let loops = measurements.iter().filter_map(|(name, measured)| {
         Some(found(Key::RESTART_LOOP, Some(name), values!(count = measured.recent_restarts?)))
     });
-    let stall = stall::finding(&started.cluster, &members);
+    let stall = stall::finding(&members);
     let inspected = inspected_members(state, measurements);
     // A connection that is broken now has its own finding.
     let network = is_complete.then(|| strain::network_finding(&inspected)).flatten();
     let found = [stall, data, space, restart, network].into_iter().flatten();
-    found.chain(strain::machine_findings(&inspected)).chain(loops).chain(learners).collect()
+    // A disk that is slow all the time has its own finding.
+    let is_known_as_slow = |found: &Diagnosis| {
+        let node = found.node.as_ref().and_then(|name| state.node(name));
+        found.is(Key::DISK_STALLS) && node.is_some_and(super::findings::has_slow_disk)
+    };
+    let machines = strain::machine_findings(&inspected).into_iter();
+    found
+        .chain(machines.filter(|found| !is_known_as_slow(found)))
+        .chain(loops)
+        .chain(learners)
+        .collect()
 }
 
 pub(super) fn inspected_members<'a>(
@@ -132,7 +142,6 @@ pub(super) fn inspected_members<'a>(
 
 /// Unless the cluster `is_complete`, other findings explain why a hash is missing.
 fn check_data(
-    cluster: &ClusterName,
     members: &[&MemberSeen],
     measurements: &Measurements,
     is_complete: bool,
@@ -144,7 +153,7 @@ fn check_data(
         measurements.iter().filter_map(|(name, measured)| Some((name, measured.position?)));
     let comparison =
         Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size).with_positions(positions);
-    comparison.finding(cluster).or_else(|| {
+    comparison.finding().or_else(|| {
         // Most releases before 3.4 have no hash on their peer port.
         let missing = members.iter().filter(|seen| {
             !comparison.includes(&seen.node) && seen.version >= EtcdVersion::new(3, 4, 0)
@@ -155,32 +164,28 @@ fn check_data(
     })
 }
 
-fn check_space(
-    cluster: &ClusterName,
-    members: &[&MemberSeen],
-    measurements: &Measurements,
-) -> Option<Diagnosis> {
+fn check_space(members: &[&MemberSeen], measurements: &Measurements) -> Option<Diagnosis> {
     let quota = |seen: &MemberSeen| measurements.get(&seen.node)?.quota_bytes;
     let unalarmed = members.iter().filter(|seen| !seen.has_alarm("NOSPACE"));
     let full = unalarmed.clone().filter(|seen| is_at_quota(seen.db_bytes, quota(seen)));
     let full: Vec<_> = full.map(|seen| &seen.node).collect();
     if !full.is_empty() {
-        let values = values!(members = list(&full), name = cluster);
+        let values = values!(members = list(&full));
         let finding = found(Key::ALARM_NOSPACE, None, values);
         return Some(finding.with_variant(Variant::ALARM_NOT_RAISED, values!()));
     }
     let usage = unalarmed.filter_map(|seen| nearly_full(seen.db_bytes, quota(seen)));
-    Some(nearly_full_finding(cluster, usage.max()?))
+    Some(nearly_full_finding(usage.max()?))
 }
 
-pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Diagnosis {
-    found(Key::DATABASE_NEARLY_FULL, None, values!(percent = percent, name = cluster))
+pub fn nearly_full_finding(percent: u64) -> Diagnosis {
+    found(Key::DATABASE_NEARLY_FULL, None, values!(percent = percent))
 }
 
 /// The finding for a learner that was added, but has never run.
-pub fn unstarted_learner(cluster: &ClusterName, learner: &KnownMember) -> Diagnosis {
+pub fn unstarted_learner(learner: &KnownMember) -> Diagnosis {
     let url = learner.peer_urls.join(", ");
-    found(Key::LEARNER_NEVER_STARTED, None, values!(url = url, id = learner.id, name = cluster))
+    found(Key::LEARNER_NEVER_STARTED, None, values!(url = url, id = learner.id))
 }
 
 fn check_restart(

@@ -1,7 +1,7 @@
 //! Notices a peer port that accepts the certificates of applications.
 
 use crate::{
-    cluster::{Cluster, Etcd, etcd::variable},
+    cluster::{Etcd, etcd::variable},
     logic::{
         findings::{Diagnosis, Key, found, values},
         side_ports::{PEER_CN_FLAG, PEER_NAME, PEER_NAME_FLAG, PEER_NAME_SINCE},
@@ -12,7 +12,6 @@ use crate::{
 /// Reports that the members set up by quorate accept any certificate of their CA on the peer port.
 /// `have_name` returns whether all their certificates have [`PEER_NAME`].
 pub fn open<'a>(
-    cluster: &Cluster,
     etcd: &Etcd,
     nodes: impl Iterator<Item = &'a Facts>,
     have_name: impl FnOnce() -> bool,
@@ -37,7 +36,7 @@ pub fn open<'a>(
         Key::PEER_PORT_OPEN_NO_NAME
     };
     let line = format!("{PEER_NAME_FLAG} = \"{PEER_NAME}\"");
-    let values = values!(line = line, version = oldest, cluster = cluster.name);
+    let values = values!(line = line, version = oldest);
     Some(found(key, None, values))
 }
 
@@ -45,7 +44,7 @@ pub fn open<'a>(
 mod tests {
     use super::*;
     use crate::{
-        cluster::{EtcdVersion, file::tests::lab},
+        cluster::EtcdVersion,
         logic::{findings::Tag, script::layout::PROFILE, survey::process::Process},
     };
 
@@ -64,7 +63,7 @@ mod tests {
     #[test]
     fn the_advice_is_a_line_that_the_cluster_can_start_with() {
         let advice = |etcd: &Etcd, facts: Facts, have_name: bool| {
-            let finding = open(&lab(), etcd, [facts].iter(), || have_name)?;
+            let finding = open(etcd, [facts].iter(), || have_name)?;
             assert!(finding.has_tag(Tag::Informational));
             let remedy = finding.finding().remedy;
             assert!(remedy.ends_with(": peer-cert-allowed-hostname = \"localhost\""), "{remedy}");

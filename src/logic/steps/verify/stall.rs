@@ -5,7 +5,6 @@
 //! write. `etcdctl endpoint health` makes the same request.
 
 use crate::{
-    cluster::ClusterName,
     event::{observation::MemberSeen, words::list},
     logic::findings::{Diagnosis, Key, found, values},
 };
@@ -62,12 +61,12 @@ impl Stall {
 }
 
 /// The finding for the members that are stalled, among all `members` that have answered.
-pub fn finding(cluster: &ClusterName, members: &[&MemberSeen]) -> Option<Diagnosis> {
+pub fn finding(members: &[&MemberSeen]) -> Option<Diagnosis> {
     let stalled: Vec<_> = members.iter().filter(|seen| Stall::of(seen).is_some()).collect();
     let names: Vec<_> = stalled.iter().map(|seen| &seen.node).collect();
     let is_behind = stalled.iter().any(|seen| Stall::of(seen) == Some(Stall::LogBehindDatabase));
     let key = if is_behind { Key::LOG_BEHIND_DATABASE } else { Key::WRITES_TIME_OUT };
-    (!names.is_empty()).then(|| found(key, None, values!(nodes = list(&names), name = cluster)))
+    (!names.is_empty()).then(|| found(key, None, values!(nodes = list(&names))))
 }
 
 /// Whether no member that serves reads completes a write.

@@ -255,7 +255,10 @@ pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
         None => list(&others),
     };
     evidence.truncate(3);
-    Some(Diagnosis { evidence, ..found(Key::SLOW_NETWORK, None, values!(nodes = between)) })
+    let [source, target] = *pairs.first()?;
+    let address = calm.iter().find(|member| member.name == target)?.ip;
+    let values = values!(nodes = between, source = source, address = address);
+    Some(Diagnosis { evidence, ..found(Key::SLOW_NETWORK, None, values) })
 }
 
 #[cfg(test)]

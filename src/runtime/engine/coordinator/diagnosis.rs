@@ -5,7 +5,7 @@ use crate::{
     event::Intent,
     logic::{
         diagnose::case::{Case, failed_task, needs_evidence},
-        findings::{Diagnosis, Fix},
+        findings::{Diagnosis, FindingId, Fix},
         plan::Reason,
     },
     runtime::engine::{evaluate::Overview, job::Job},
@@ -64,8 +64,16 @@ impl Coordinator {
         };
         let Some(overview) = self.overview.as_ref().filter(is_lost) else { return causes };
         let count = causes.len();
-        causes
-            .retain(|cause| !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. })));
+        let has_no_data = |cause: &Diagnosis| {
+            let node = cause.node.as_ref().and_then(|name| overview.surveys.get(name));
+            node.is_some_and(|node| node.facts.data.is_none())
+        };
+        let symptoms =
+            [FindingId::NoAnswer, FindingId::ExistingButFresh, FindingId::MemberWasWiped];
+        causes.retain(|cause| {
+            let is_symptom = has_no_data(cause) && symptoms.iter().any(|id| cause.id() == *id);
+            !is_symptom && !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. }))
+        });
         let lost = overview.explain(&self.config, reason);
         if causes.len() < count && self.state.findings.iter().all(|earlier| earlier.id != lost.id())
         {

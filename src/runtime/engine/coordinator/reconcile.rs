@@ -74,8 +74,7 @@ impl Coordinator {
         self.report_progress(overview);
         if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
             self.run.defers_changes = true;
-            let finding =
-                found(Key::PENDING_CHANGES, None, values!(name = self.config.cluster.name));
+            let finding = found(Key::PENDING_CHANGES, None, values!());
             self.emit(Diagnosis {
                 evidence: deferred.iter().map(ToString::to_string).collect(),
                 ..finding
@@ -239,7 +238,7 @@ impl Coordinator {
             reconciler.finished().iter().chain(reconciler.current().filter(is_over))
         });
         let finished = changes.map(|change| change.kind).collect();
-        Advice { cluster: &self.config.cluster.name, request: &self.config.request, finished }
+        Advice { cluster: &self.config.argument, request: &self.config.request, finished }
     }
 
     /// Who serves and what was done, for a run that did not finish.

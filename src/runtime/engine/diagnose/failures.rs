@@ -3,12 +3,12 @@
 use crate::{
     cluster::MemberName,
     logic::{
-        findings::{Diagnosis, Has, Key, found, placeholder, values},
+        findings::{Diagnosis, Key, found, values},
         steps::node_lock::{Holder, NodeLock},
     },
     runtime::{
         engine::connector::ConnectFailure,
-        ssh::{connect::ConnectError, etcd_login::LoginError},
+        ssh::{connect::ConnectError, etcd_login::LoginError, host_keys::fingerprint_command},
     },
 };
 
@@ -20,24 +20,32 @@ pub(crate) fn peer_copy_failed(node: &MemberName, source: &MemberName, reason: &
 /// Connecting or logging in to the node failed.
 pub(crate) fn connect_failed(node: &MemberName, error: &ConnectError) -> ConnectFailure {
     let reason = error.to_string();
-    let finding =
-        found(login_key(error, false), Some(node), values!(reason = reason.trim_end_matches('?')));
+    let finding = login_finding(node, error, &reason, false);
     ConnectFailure { reason, retryable: error.is_transient(), finding }
 }
 
-fn login_key<V: Has<placeholder::reason>>(error: &ConnectError, is_jump_host: bool) -> Key<V> {
-    match error {
-        ConnectError::HostKeyUnknown { .. } => Key::HOST_KEY_UNKNOWN,
+fn login_finding(
+    node: &MemberName,
+    error: &ConnectError,
+    reason: &str,
+    is_jump_host: bool,
+) -> Diagnosis {
+    let key = match error {
+        ConnectError::HostKeyUnknown { key_type, .. } => {
+            let values = values!(reason = reason, command = fingerprint_command(key_type));
+            return found(Key::HOST_KEY_UNKNOWN, Some(node), values);
+        }
         ConnectError::HostKeyChanged { .. } if is_jump_host => Key::HOST_KEY_CHANGED_JUMP_HOST,
         ConnectError::HostKeyChanged { .. } => Key::HOST_KEY_CHANGED,
         ConnectError::HostKeyRevoked { .. } => Key::HOST_KEY_REVOKED,
         ConnectError::KnownHosts { .. } => Key::KNOWN_HOSTS,
         ConnectError::LoginRefused { .. } | ConnectError::Key { .. } => Key::LOGIN_REFUSED,
         ConnectError::Sudo(_) if !error.is_transient() => Key::NO_ROOT,
-        ConnectError::Jump { error, .. } => login_key(error, true),
+        ConnectError::Jump { error, .. } => return login_finding(node, error, reason, true),
         ConnectError::Busy { .. } => Key::NO_WAY_IN_BUSY,
         _ => Key::NO_WAY_IN,
-    }
+    };
+    found(key, Some(node), values!(reason = reason))
 }
 
 /// The node is a practice machine that is not running.

@@ -9,7 +9,7 @@ use crate::{
     cluster::{Member, MemberName},
     event::{Severity, words::all},
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, Variant, found, values},
         steps::SurveyedNode,
     },
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
@@ -88,7 +88,7 @@ fn ca_expiry(config: &RunConfig, bundles: &[MemberBundle<'_>]) -> Option<Diagnos
     let day = utc_time(jiff::Timestamp::from_second(end).ok()?, TimeStyle::IsoDay);
     let key = if days < 0 { Key::CA_EXPIRED } else { Key::CA_EXPIRES };
     let is_due = days < i64::from(config.expiry_warning_days);
-    is_due.then(|| found(key, None, values!(day = day, name = config.cluster.name)))
+    is_due.then(|| found(key, None, values!(day = day)))
 }
 
 /// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
@@ -102,14 +102,14 @@ fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
     } else {
         Key::EXTRA_NAMES_MISSING
     };
-    let values = values!(names = names.join(", "), cluster = config.cluster.name);
+    let values = values!(names = names.join(", "));
     (!names.is_empty()).then(|| found(key, None, values))
 }
 
 /// A member must not advertise an address at which its clients would refuse it.
 fn missing_client_addresses(config: &RunConfig) -> Option<Diagnosis> {
     let addresses = config.vault.uncertified_client_addresses()?;
-    let values = values!(addresses = addresses, cluster = config.cluster.name);
+    let values = values!(addresses = addresses);
     let finding = found(Key::CLIENT_ADDRESS_NOT_CERTIFIED, None, values);
     Some(if config.is_mutating() { finding } else { finding.look() })
 }
@@ -126,14 +126,15 @@ fn member_problems(
     let soon_days = config.expiry_warning_days;
     let need = Need { soon_days, ..Need::member(member.name.clone(), member.address.ip()) };
     let mut requirements = bundle.inspect(&need, now_unix);
-    let addresses =
-        requirements.iter_mut().filter(|requirement| requirement.check == Check::Address);
-    for names in addresses.filter_map(|requirement| requirement.remedy.as_mut()) {
-        let cluster = &config.cluster.name;
-        *names =
-            format!("It needs the names {names}. With the CA's key: quorate certs renew {cluster}");
+    for requirement in &mut requirements {
+        requirement.name_file(&config.cluster.tls.cert_of(&member.name));
     }
-    requirements.into_iter().filter_map(Problem::unmet).collect()
+    // By this computer's clock, so that a node's wrong clock is no reason to renew.
+    let is_due = bundle
+        .ends()
+        .is_some_and(|end| (end - config.started_unix).div_euclid(86_400) < i64::from(soon_days));
+    let problems = requirements.into_iter().filter_map(Problem::unmet);
+    problems.map(|problem| Problem { is_due, ..problem }).collect()
 }
 
 /// Checks the nodes' client certificate, if clients have a separate CA.
@@ -165,6 +166,8 @@ struct Problem {
     reason: String,
     remedy: String,
     is_warning: bool,
+    /// The certificate has expired, or soon will.
+    is_due: bool,
 }
 
 impl Problem {
@@ -176,12 +179,18 @@ impl Problem {
             Verdict::Wrong => false,
         };
         let remedy = requirement.remedy.unwrap_or_default();
-        Some(Self { check: Some(requirement.check), reason: requirement.says, remedy, is_warning })
+        Some(Self {
+            check: Some(requirement.check),
+            reason: requirement.says,
+            remedy,
+            is_warning,
+            is_due: false,
+        })
     }
 
     /// The files cannot be parsed. The catalog has the remedy.
     fn unreadable(reason: String) -> Self {
-        Self { check: None, reason, remedy: String::new(), is_warning: false }
+        Self { check: None, reason, remedy: String::new(), is_warning: false, is_due: false }
     }
 
     /// Only the finding about a member's certificate names the `owners`.
@@ -203,8 +212,11 @@ impl Problem {
             Usage::Member => member_key,
             Usage::Client => client_key,
         };
-        let finding =
+        let mut finding =
             found(key, node, values!(owners = owners, reason = self.reason, remedy = self.remedy));
+        if self.is_due && self.check == Some(Check::Dates) {
+            finding = finding.with_variant(Variant::CERTIFICATE_DATES_DUE, values!());
+        }
         if self.is_warning { finding.look() } else { finding }
     }
 }
@@ -235,7 +247,7 @@ mod tests {
             });
         let unreadable = (
             Problem::unreadable("it is bad".to_owned()),
-            "Run `quorate certs inspect` to see what each file is.",
+            "Run `quorate certs inspect CLUSTER` to see what each file is.",
         );
         for (problem, remedy) in failed.into_iter().chain([unreadable]) {
             for (usage, owner, cause) in [
@@ -247,10 +259,8 @@ mod tests {
                     finding.finding().says,
                     format!("The certificate for {owner}: it is bad.")
                 );
-                assert_eq!(
-                    (&*finding.finding().cause, &*finding.finding().remedy),
-                    (cause, remedy)
-                );
+                assert_eq!(finding.finding().cause, cause);
+                assert!(finding.finding().remedy.starts_with(remedy), "{finding:?}");
                 assert_eq!(finding.severity, Severity::Stop);
                 assert!(explain(finding.id()).is_some());
             }
@@ -266,7 +276,7 @@ mod tests {
         let [finding] = &check(&config, &bundles(&config), &BTreeMap::new())[..] else {
             panic!("one")
         };
-        let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew icc-etcd";
+        let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew CLUSTER";
         assert!(finding.finding().remedy.ends_with(remedy), "{}", finding.finding().remedy);
     }
 

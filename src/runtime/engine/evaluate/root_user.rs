@@ -28,9 +28,7 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
 /// Checks the pair on this computer.
 fn unusable(config: &RunConfig) -> Option<Diagnosis> {
     let (ca, files, key) = config.vault.root_user()?;
-    let report = |reason: &str| {
-        found(Key::ROOT_USER_UNUSABLE, None, values!(reason = reason, name = config.cluster.name))
-    };
+    let report = |reason: &str| found(Key::ROOT_USER_UNUSABLE, None, values!(reason = reason));
     let bundle = match Bundle::read(ca.as_bytes(), files.cert.as_bytes(), key) {
         Ok(bundle) => bundle,
         Err(error) => return Some(report(&error.to_string())),
@@ -65,7 +63,7 @@ fn changed_user(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
             |_| facts.running.as_ref().is_some_and(|etcd| etcd.access == Access::Granted),
             |roles| roles.iter().any(|role| role == "root"),
         );
-        let values = values!(old = old.name, name = config.cluster.name);
+        let values = values!(old = old.name);
         (is_root && new.as_ref() != Some(&old.name))
             .then(|| found(Key::ROOT_ROLE_LOST, None, values))
     })

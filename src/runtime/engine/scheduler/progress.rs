@@ -389,7 +389,7 @@ impl RunProgress {
             JobResult::Probed(completed) => {
                 progress.tasks.probed = true;
                 progress.tasks.todo.retain(|task| !completed.contains(&task.id));
-                self.refuse_unreviewed_tasks(config, node)
+                self.refuse_unreviewed_tasks(node)
             }
             JobResult::Locked | JobResult::Unlocked => Vec::new(),
             JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
@@ -436,7 +436,7 @@ impl RunProgress {
     }
 
     /// Fails the step before its first task, if the node has changed since the review.
-    fn refuse_unreviewed_tasks(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+    fn refuse_unreviewed_tasks(&mut self, node: &MemberName) -> Vec<Entry> {
         let in_round = self.nodes.get(node).filter(|_| self.round().is_some());
         let tasks = in_round.iter().flat_map(|progress| &progress.tasks.todo);
         let unreviewed = tasks.filter(|task| !self.approval.covers(node, &task.id));
@@ -445,7 +445,7 @@ impl RunProgress {
         if evidence.is_empty() {
             return Vec::new();
         }
-        let finding = found(Key::NOT_REVIEWED, None, values!(name = config.cluster.name));
+        let finding = found(Key::NOT_REVIEWED, None, values!());
         let finding = Entry::from(Diagnosis { evidence, ..finding });
         [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
     }

@@ -150,6 +150,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     set.write_set(dir).unwrap();
     RunConfig {
         vault: Arc::new(Vault::open(&Spec::new(cluster.clone(), Etcd::default())).unwrap()),
+        argument: cluster.name.to_string(),
         cluster: Arc::new(cluster),
         intent: Intent::Up,
         practice: false,

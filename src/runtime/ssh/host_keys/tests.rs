@@ -140,3 +140,24 @@ fn a_file_that_cannot_be_read_is_an_error_and_a_missing_one_is_not() {
     let error = KnownHosts::read(&[dir.path().to_owned()]).unwrap_err();
     assert!(error.to_string().contains("cannot be read"), "{error}");
 }
+
+#[test]
+fn the_advised_command_prints_the_fingerprint_that_is_shown() {
+    let root = tempfile::tempdir().unwrap();
+    let dir = root.path().join("etc/ssh");
+    std::fs::create_dir_all(&dir).unwrap();
+    let shell = |command: &str| {
+        let output = std::process::Command::new("sh").args(["-c", command]).output().unwrap();
+        assert!(output.status.success(), "{command}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    // ssh-keygen chooses the names of the files, as it does on a new machine.
+    shell(&format!("ssh-keygen -A -f {}", root.path().display()));
+    for kind in ["ed25519", "ecdsa", "rsa"] {
+        let text = std::fs::read_to_string(dir.join(format!("ssh_host_{kind}_key.pub"))).unwrap();
+        let key = PublicKey::from_openssh(&text).unwrap();
+        let command = fingerprint_command(key.algorithm().as_str());
+        let printed = shell(&command.replace("/etc/ssh", &dir.to_string_lossy()));
+        assert!(printed.contains(&fingerprint(&key)), "{command}: {printed}");
+    }
+}

@@ -156,8 +156,8 @@ impl Page for Access {
         "Is it the right key?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &view::key_help());
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::key_help(cx));
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

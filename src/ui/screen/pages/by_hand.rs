@@ -208,6 +208,7 @@ impl ByHand {
 
     /// Records a mistake found in the shell's output: through the engine, or locally after the run.
     pub(crate) fn on_finding(&mut self, cx: &mut Context, found: &Diagnosis) -> Vec<Effect> {
+        let found = &found.clone().for_cluster(&cx.cluster_arg());
         let entry = Entry::overheard(found);
         self.shell_mistake = if found.has_tag(Tag::Symptom) { None } else { Some(found.finding()) };
         if !cx.running() {

@@ -13,8 +13,11 @@ use crate::{
     cluster::MemberName,
     event::{Remedy, words::list},
     logic::steps::install::peer_copy,
-    runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
-    ui::screen::{Dialog, DialogKind, Model, input::mouse::Target},
+    runtime::ssh::{
+        host_keys::fingerprint_command,
+        prompt::{HostKeyStatus, PresentedHostKey, Prompt},
+    },
+    ui::screen::{Dialog, DialogKind, Model, input::mouse::Target, operations},
 };
 
 const MAX_WIDTH: u16 = 60;
@@ -80,7 +83,7 @@ fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>
 }
 
 fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
-    let subcommand = model.run.operation_kind().subcommand();
+    let command = operations::command(model);
     match dialog {
         Dialog::Choose { kind: DialogKind::StartRun, .. } => (
             "Change these machines now?",
@@ -88,7 +91,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
                  the date added."
                     .to_owned(),
-                format!("q stops safely at any time. `quorate {subcommand}` continues."),
+                format!("q stops safely at any time. `{command}` continues."),
             ],
         ),
         Dialog::Choose { kind: DialogKind::Undo { node, step }, .. } => (
@@ -107,7 +110,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             vec![
                 format!(
                     "\"Stop after this change\" is always safe: nothing is left half done, and \
-                     `quorate {subcommand}` continues from there."
+                     `{command}` continues from there."
                 ),
                 "\"Stop now\" leaves the current command running on the node; the next run checks \
                  how it ended."
@@ -294,11 +297,8 @@ fn prompt_text(model: &Model, request: &Prompt) -> (&'static str, Vec<String>) {
                 },
                 fingerprint.clone(),
             ];
-            paragraphs.push(
-                "On its console, ssh-keygen -lf /etc/ssh/ssh_host_*.pub prints the same. Paste that \
-                 here to compare."
-                    .to_owned(),
-            );
+            paragraphs.push("On its console, run this, and paste the output here:".to_owned());
+            paragraphs.push(fingerprint_command(key_type));
             paragraphs.push(match replaces {
                 None => {
                     format!("A machine posing as {host} would receive the cluster's private keys.")

@@ -5,6 +5,7 @@ use crate::{
     base::units,
     cluster::ClusterName,
     event::{Intent, words::number},
+    logic::script::quote,
     ui::screen::{
         Model, RunMode, live, operations, problems,
         verification::{VerificationLevel, verification_level},
@@ -20,7 +21,7 @@ pub fn lines(model: &Model) -> Vec<String> {
         return vec![
             format!("The plan for {name} is saved. Nothing was changed."),
             format!("  Plan          {file}"),
-            format!("  To run it     quorate up {name} --plan {plan}"),
+            format!("  To run it     quorate up {} --plan {plan}", model.cluster_arg()),
         ];
     }
     if model.live.exam().is_some() {
@@ -63,7 +64,10 @@ pub fn lines(model: &Model) -> Vec<String> {
     lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
     lines.push(format!("  Check again   quorate check {cluster_arg}"));
     if model.mode == RunMode::Practice && !model.is_disposable {
-        let dir = model.practice_dir.as_ref().map(|dir| format!(" --dir {}", dir.display()));
+        let dir = model
+            .practice_dir
+            .as_ref()
+            .map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
         let dir = dir.unwrap_or_default();
         lines.push(format!("The {} practice machines are still running.", number(total)));
         lines.push(format!("  Shut down     quorate practice stop{dir}"));

@@ -38,7 +38,7 @@ const COMMAND_ROWS: u16 = 8;
 const ROLLING_CHANGE: [Block<'static>; 1] = [Block::Text(
     "Members change one at a time. Each stops only while the others can spare it. A restarted member \
      has to serve before the next one stops, and the leader is last. If the run is interrupted, \
-     `quorate up` continues it.",
+     the same command continues it.",
 )];
 
 /// The explanation shown while an existing cluster is checked, where a setup's lessons do not

@@ -85,7 +85,7 @@ pub(super) fn on_nodes(
                 .then(|| format!("the certificate on {member} has {}", names.join(", ")))
         });
         let evidence: Vec<_> = refused.collect();
-        let values = values!(flag = flag, value = value, cluster = config.cluster.name);
+        let values = values!(flag = flag, value = value);
         let finding = || found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values);
         (!evidence.is_empty()).then(|| Diagnosis { evidence, ..finding() })
     })

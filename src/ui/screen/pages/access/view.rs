@@ -2,6 +2,8 @@
 
 mod login;
 
+use std::collections::BTreeSet;
+
 use ratatui::{
     style::Style,
     text::{Line, Span},
@@ -10,7 +12,7 @@ use ratatui::{
 use crate::{
     event::words::number,
     logic::steps::preflight::cross_node::NEW_HOST_KEYS,
-    runtime::ssh::prompt::HostKeyStatus,
+    runtime::ssh::{host_keys::fingerprint_command, prompt::HostKeyStatus},
     ui::screen::{
         Context,
         answers::{
@@ -240,13 +242,21 @@ fn unconfirmed_status(key: &HostKeyState, theme: &Theme) -> RowStatus {
     RowStatus { symbol: None, text: key.presented.fingerprint.clone(), style: Style::new() }
 }
 
-/// Sidebar text on verifying a host key.
-pub(super) fn key_help() -> Vec<String> {
-    [
-        "Run this on the machine's own console, or ask the person who set it up:",
-        "",
-        "  ssh-keygen -lf \\",
-        "   /etc/ssh/ssh_host_ed25519_key.pub",
+/// Sidebar text on verifying host keys, with a command for each type that the machines have shown.
+pub(super) fn key_help(cx: &Context) -> Vec<String> {
+    let rows = rows(cx);
+    let types = rows.iter().filter_map(|row| Some(row.key?.presented.key_type.as_str()));
+    let mut commands: BTreeSet<_> = types.map(fingerprint_command).collect();
+    if commands.is_empty() {
+        commands.insert(fingerprint_command("ssh-ed25519"));
+    }
+    // On one line, a command is wider than the sidebar.
+    let commands: Vec<_> = commands
+        .iter()
+        .map(|command| format!("  {}", command.replace(" /", " \\\n   /")))
+        .collect();
+    let intro = ["Run this on the machine's own console, or ask the person who set it up:", ""];
+    let rest = [
         "",
         "Then paste the output here, for all machines at once. quorate compares the keys.",
         "",
@@ -254,7 +264,7 @@ pub(super) fn key_help() -> Vec<String> {
         "",
         "A key that has CHANGED is never accepted here. Press Enter on it to see both keys, and the \
          command that removes the old one.",
-    ]
-    .map(str::to_owned)
-    .into()
+    ];
+    let commands = commands.iter().flat_map(|command| command.lines());
+    intro.into_iter().chain(commands).chain(rest).map(str::to_owned).collect()
 }

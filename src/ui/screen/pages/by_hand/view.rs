@@ -329,7 +329,7 @@ pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &
     }
     paragraph(" ", Style::new());
     paragraph("To work in a terminal of your own:", Style::new());
-    paragraph(&format!("quorate shell {node}"), theme.strong);
+    paragraph(&format!("quorate shell {node} {}", cx.cluster_arg()), theme.strong);
     paragraph(" ", Style::new());
 }
 

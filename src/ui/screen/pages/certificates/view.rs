@@ -245,7 +245,7 @@ fn draw_explanation(cx: &Context, contents: &FolderContents, writer: &mut RowWri
             column.member
         )),
         Some((_, Some(cell))) if cell.verdict != Verdict::Ok => {
-            let remedy = cell.remedy.as_deref().map(|text| format!(" It needs {text}."));
+            let remedy = cell.remedy.as_deref().map(|text| format!(" {text}"));
             lines.push(format!("{}.{}", cell.says, remedy.unwrap_or_default()));
         }
         Some(_) | None => {}

@@ -241,7 +241,8 @@ fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), Str
     match name {
         "" => Err("Type the name of the member to remove.".to_owned()),
         _ if is_listed && members.len() == 1 => {
-            Err("The last member cannot be removed. `quorate reset` ends the cluster.".to_owned())
+            let reset = format!("quorate reset {}", cx.cluster_arg());
+            Err(format!("The last member cannot be removed. `{reset}` ends the cluster."))
         }
         _ if is_listed || unlisted_names(cx, file).any(|unlisted| unlisted == name) => Ok(()),
         _ => Err(format!("The cluster has no member {name}.")),

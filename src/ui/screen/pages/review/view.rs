@@ -382,6 +382,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         ];
     }
     let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
+    let cluster = cx.cluster_arg();
     let plan = cx.run.plan.clone().unwrap_or_default();
     let unchecked = unchecked_nodes(cx);
     let describe = |p: &Problem| [format!("{} {}", p.message, p.remedy), String::new()];
@@ -402,7 +403,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
             format!("  {name}/cluster.toml"),
             format!("  {name}/plan-{plan}.txt"),
             "and quits. In your maintenance window, run:".to_owned(),
-            format!("  quorate up {name} \\"),
+            format!("  quorate up {cluster} \\"),
             format!("    --plan {plan}"),
             "It runs only if nothing has changed since this review; otherwise it tells you what \
              has."
@@ -422,13 +423,13 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         String::new(),
         "The same plan as a shell script:".to_owned(),
         "  quorate plan --live --as sh \\".to_owned(),
-        format!("    {name}"),
+        format!("    {cluster}"),
         String::new(),
         "quorate calculates the IDs from the addresses and the token, exactly as etcd does."
             .to_owned(),
         String::new(),
         format!(
-            "To start over: `quorate reset {name}` moves data and files aside, and keeps the packages."
+            "To start over: `quorate reset {cluster}` moves data and files aside, and keeps the packages."
         ),
     ]);
     lines
