@@ -45,7 +45,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
-        plan::{self, Observed, Plan, Rules, Situation},
+        plan::{self, Observed, Plan, Rules, Situation, Trust},
         record::change::Difference,
         steps::{
             ExistingCluster, Operation, Request, SurveyedNode, backup::v2::V2Api,
@@ -64,6 +64,8 @@ pub struct KnownCluster {
     pub index: Option<u64>,
     /// The version of the local cluster file at its last run.
     pub file: Option<FileVersion>,
+    /// Whether a move to a new CA was unfinished at that run.
+    pub accepts_old_ca: bool,
 }
 
 impl KnownCluster {
@@ -177,6 +179,11 @@ impl Assessment {
             members: etcd.members.clone(),
             index: Some(etcd.index),
             file: seen,
+            accepts_old_ca: inputs.applications.iter().any(|known| known.kept_ca.is_some())
+                || all
+                    .values()
+                    .flat_map(|node| &node.facts.tls)
+                    .any(|tls| tls.trust == Trust::Both),
         });
         let (file, replaced) = file_version::next_record(inputs.digest, all, &differences);
         Self {

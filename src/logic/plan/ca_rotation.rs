@@ -13,7 +13,8 @@ use crate::cluster::quorum;
 /// The stage of a CA rotation, which determines a node's certificate files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum CaStage {
-    /// Trust both CAs, and keep the old certificate while it is valid.
+    /// Trust both CAs, and keep the old certificate while it is valid. This also applies with one
+    /// CA, while a member would refuse the names in the new certificates.
     AcceptBoth,
     /// Trust both CAs, and use the new certificate.
     Replace,
@@ -26,6 +27,9 @@ pub enum CaStage {
 
 /// The stage that all members have to reach next.
 pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStage {
+    if situation.is_restricted() {
+        return CaStage::AcceptBoth;
+    }
     let is_done = |node: &Node| {
         node.trust == Trust::New
             && node.runs_with_new_ca

@@ -22,6 +22,8 @@ pub struct Change {
     pub ca_stage: CaStage,
     /// Whether writes pause during the change, as they do with only one or two voters.
     pub pauses_writes: bool,
+    /// The members keep their certificates only because of a restriction on names, and have one CA.
+    pub lifts_restriction: bool,
 }
 
 /// What a change does. Run logs store the variants' names, so they must not change.
@@ -59,6 +61,8 @@ pub enum ChangeKind {
     Repair,
     /// Clear the NOSPACE alarm.
     Disarm,
+    /// Clear the CORRUPT alarm, once all members have the same data.
+    ClearCorruptAlarm,
     /// Give the change's first node its old address as a second one, and restart the others, which
     /// still dial that address.
     BringBackAddress,
@@ -305,7 +309,7 @@ impl ChangeKind {
             // The backup script contains the data directory's path, so it is written again.
             Self::MoveData => &[&[SetPermissions, Rehearse, Switch], &[ScheduleBackups]],
             Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Action::CreateDataDir, Rehearse, Switch]],
-            Self::Disarm => &[&[Disarm]],
+            Self::Disarm | Self::ClearCorruptAlarm => &[&[Disarm]],
             Self::BackUp => &[&[SaveSnapshot]],
             // No member stops until every node has the restored data.
             Self::Restore => &[&[InstallTools], &[Rehearse, StageRestore], &[ReplaceData], &[
@@ -340,6 +344,7 @@ impl Change {
             version: None,
             ca_stage: CaStage::OnlyNew,
             pauses_writes: false,
+            lifts_restriction: false,
         }
     }
 

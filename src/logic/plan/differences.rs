@@ -20,7 +20,7 @@ use crate::cluster::EtcdVersion;
 /// Each function proposes the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[MemberEntry], &mut NextChange);
 
-const DIFFERENCES: [Difference; 17] = [
+const DIFFERENCES: [Difference; 18] = [
     old_cluster,
     stopped_members,
     unfinished_restore,
@@ -31,6 +31,7 @@ const DIFFERENCES: [Difference; 17] = [
     rotate_ca,
     unfinished_joins,
     dead_and_missing_members,
+    corrupt_alarm,
     extra_members,
     changed_certificates,
     changed_settings,
@@ -340,6 +341,12 @@ fn defragmentation(situation: Situation<'_>, members: &[MemberEntry], next: &mut
         {
             next.offer(situation, Change::for_nodes(ChangeKind::Defragment, vec![index]));
         }
+    }
+}
+
+fn corrupt_alarm(situation: Situation<'_>, _: &[MemberEntry], next: &mut NextChange) {
+    if situation.observed.corrupt {
+        next.offer(situation, Change::for_nodes(ChangeKind::ClearCorruptAlarm, Vec::new()));
     }
 }
 

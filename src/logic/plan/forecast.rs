@@ -143,8 +143,8 @@ impl Forecast<'_> {
     fn after(situation: Situation<'_>, change: &Change) -> Observed {
         let members = situation.members_or_last_known().into_owned();
         let cluster = situation.cluster().unwrap_or(situation.observed.bootstrap_id);
-        let mut expected =
-            Forecast { change, observed: situation.observed.clone(), cluster, members };
+        let observed = situation.observed.clone();
+        let mut expected = Forecast { change, observed, cluster, members };
         let rounds =
             change.kind.rounds().iter().filter(|round| !is_redundant(situation, change, round));
         let outside_before = expected.members_outside_file();
@@ -210,6 +210,9 @@ impl Forecast<'_> {
             }
             Action::AddFirewallRules => self.observed.firewalls.with_missing_rules.clear(),
             Action::RemoveFirewallRules => self.observed.firewalls.with_stale_rules.clear(),
+            Action::Disarm if change.kind == ChangeKind::ClearCorruptAlarm => {
+                self.observed.corrupt = false;
+            }
             Action::Disarm => self.observed.space = Space::Enough,
             // Only the next observation can tell whether enough space was freed.
             Action::Defragment if self.observed.space == Space::Full => {
@@ -238,7 +241,9 @@ impl Forecast<'_> {
                         change_node(node, action, change);
                         // If the local CA file has both CAs, a node that trusts both matches that
                         // file, which is what `Trust::New` means.
-                        if self.observed.keeps_old_ca && node.trust == Trust::Both {
+                        if (self.observed.keeps_old_ca || change.lifts_restriction)
+                            && node.trust == Trust::Both
+                        {
                             node.trust = Trust::New;
                         }
                     }
@@ -339,7 +344,10 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
             }
         }
         Action::StartAlone => node.data = node.data.map(|data| Data { damaged: false, ..data }),
-        Action::MoveAside => (node.data, node.unit, node.moves_data) = (None, Unit::Stopped, false),
+        Action::MoveAside => {
+            (node.data, node.unit, node.moves_data) = (None, Unit::Stopped, false);
+            node.refuses_new_certificates = false;
+        }
         Action::ScheduleBackups => node.needs_housekeeping = false,
         Action::Install => {
             install(node, change);
@@ -352,6 +360,7 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
         Action::MarkJoined => node.settings.initial = InitialState::Joined,
         Action::Start => {
             node.unit = Unit::Running;
+            node.refuses_new_certificates = false;
             node.runs_with_new_ca = node.trust != Trust::Old;
             node.settings = Settings { initial: InitialState::Joined, up_to_date: true };
         }

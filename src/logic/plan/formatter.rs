@@ -40,6 +40,9 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::ContinueAlone => {
                 format!("Continue with the data of {nodes}; what it lacks is lost")
             }
+            ChangeKind::Restart if change.lifts_restriction => {
+                format!("Restart {nodes}, so that it accepts the new certificates")
+            }
             ChangeKind::Restart if accepts => {
                 format!("Restart {nodes}, so that it accepts the new CA")
             }
@@ -57,6 +60,9 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::MoveData => format!("Restart {nodes}, and move its data"),
             ChangeKind::TakeOver => format!("Take over {nodes}, with its data and settings"),
             ChangeKind::Repair => format!("Update {nodes} without a restart"),
+            ChangeKind::ClearCorruptAlarm => {
+                "Clear the alarm CORRUPT, as all members have the same data".to_owned()
+            }
             ChangeKind::Disarm => "Let clients write again, as there is space".to_owned(),
             ChangeKind::BackUp => format!("Save a backup on {nodes}"),
             ChangeKind::Restore => format!("Restore the snapshot on {nodes}"),

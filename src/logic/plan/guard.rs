@@ -44,8 +44,14 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         return Err(Reason::NoSpace);
     }
     // Until the corrupt member is gone, its data could spread to others.
-    if situation.observed.corrupt && !matches!(change.kind, ChangeKind::Start | ChangeKind::Remove)
-    {
+    let is_safe_under_alarm = match change.kind {
+        ChangeKind::Start | ChangeKind::Remove => true,
+        ChangeKind::ClearCorruptAlarm => {
+            members.iter().all(|member| situation.observed.agreeing.contains(&member.id))
+        }
+        _ => false,
+    };
+    if situation.observed.corrupt && !is_safe_under_alarm {
         return Err(Reason::Corrupt);
     }
     if situation.observed.access == Some(Access::Denied)
@@ -263,7 +269,8 @@ fn check_move_aside(
             Err(Reason::NewerData { node: index, theirs, ours })
         }
         None if !situation.request.move_aside.contains(&index) => {
-            Err(Reason::UnknownRevision(index))
+            // Stopping etcd does not make a damaged database readable.
+            Err(if data.damaged { Reason::Damaged(index) } else { Reason::UnknownRevision(index) })
         }
         _ => Ok(()),
     }

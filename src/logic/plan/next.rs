@@ -10,7 +10,7 @@ use super::{
     guard,
     maintenance::back_up_first,
     observed::{
-        CertificateState, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Scope, Unit,
+        CertificateState, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Scope, Trust, Unit,
     },
     reason::Reason,
     reconnect, restore,
@@ -48,7 +48,9 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         Some(_) if change.kind.joins() => CaStage::OnlyNew,
         Some(_) => CaStage::Keep,
     };
-    Ok(Some(Change { ca_stage, pauses_writes, ..change }))
+    let lifts_restriction =
+        situation.is_restricted() && situation.nodes().all(|(_, node)| node.trust == Trust::New);
+    Ok(Some(Change { ca_stage, pauses_writes, lifts_restriction, ..change }))
 }
 
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
@@ -132,7 +134,7 @@ fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
         .copied()
         .filter(|index| situation.node(*index).is_some_and(only_expired));
     let nodes: Vec<_> = nodes.collect();
-    if change.kind.starts() && !nodes.is_empty() {
+    if change.kind.starts() && !nodes.is_empty() && !situation.is_restricted() {
         Change::for_nodes(ChangeKind::RenewCertificates, nodes)
     } else {
         change
@@ -173,6 +175,7 @@ fn newest_survivor(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
     let can_continue = |data: &Data| {
         (situation.is_accepted(data) || data.revision.is_some())
             && data.revision != Some(1)
+            && !data.unused
             && !listed(data).is_some_and(|member| member.learner)
     };
     let left = situation

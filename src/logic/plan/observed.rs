@@ -33,6 +33,9 @@ pub struct Observed {
     pub downgrade: Option<EtcdVersion>,
     /// A member reports the CORRUPT alarm.
     pub corrupt: bool,
+    /// The members that share their revision and the hash of their data with a quorum. Data is
+    /// hashed only during that alarm, or before a serving member's data is moved aside.
+    pub agreeing: Vec<MemberId>,
     /// `None` if no member answered a consistent read.
     pub access: Option<Access>,
     /// The running members whose nodes lack the local certificate for etcd's user `root`.
@@ -116,6 +119,8 @@ pub struct Node {
     pub trust: Trust,
     /// The running etcd accepts the local CA. etcd reads its CA file only at startup.
     pub runs_with_new_ca: bool,
+    /// The running etcd allows only certain names, which the local certificates lack.
+    pub refuses_new_certificates: bool,
     pub install_source: InstallSource,
     /// The installed etcd version; `None` if etcd is missing or its version is unknown.
     pub installed_version: Option<EtcdVersion>,

@@ -102,7 +102,9 @@ fn to_restart(
             .chain(&down)
             .any(|voter| serves_at_listed_address(voter) || voter.1.second_address);
         let mut exposed = nodes.iter().filter(|member| !is_hub || may_be_older(&anchor, member));
-        if !exposed.any(|member| can_outvote(&active, member, needed)) {
+        // If one of two moved members leads, the other cannot reach it, and would never be ready.
+        let may_wait_forever = is_hub && missing == 1;
+        if !may_wait_forever && !exposed.any(|member| can_outvote(&active, member, needed)) {
             break;
         }
         down.pop();

@@ -85,6 +85,9 @@ rules! {
     BringBackAddress,
     /// All members accept a new CA before any uses it. Otherwise, they refuse each other.
     AcceptNewCaFirst,
+    /// Members restart without a restriction on names before any gets a certificate that it
+    /// refuses. Otherwise, the cluster works only over its open connections.
+    LiftRestrictionFirst,
     /// Dead members are removed before any is added. Otherwise, etcd rejects the addition, or the
     /// quorum grows while members are missing.
     DeadLeaveFirst,

@@ -112,6 +112,12 @@ impl<'a> Situation<'a> {
         members.iter().any(|m| !m.learner && self.is_healthy(m.id) && self.data_of(m).is_some())
     }
 
+    /// Whether a member has to restart before it accepts the names in the local certificates.
+    pub(super) fn is_restricted(self) -> bool {
+        let refuses = |node: &Node| node.data.is_some() && node.refuses_new_certificates;
+        self.rules.has(Rule::LiftRestrictionFirst) && self.nodes().any(|(_, node)| refuses(node))
+    }
+
     /// Whether etcd would start with this data.
     pub(super) fn is_accepted(self, data: &Data) -> bool {
         !data.damaged || !self.rules.has(Rule::DamagedIsLost)

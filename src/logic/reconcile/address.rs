@@ -1,11 +1,14 @@
 //! Helpers for members whose address has changed in the cluster file.
 
+use std::collections::BTreeMap;
+
 use crate::{
-    cluster::{Address, Cluster, Member, PEER_PORT},
+    cluster::{Address, Cluster, Member, MemberName, PEER_PORT},
     event::{Step, observation::KnownMember},
     logic::{
+        plan::{Change, ChangeKind},
         script::{Script, Task, task_name},
-        steps::configure::env_file,
+        steps::{Assignment, NodeContext, SurveyedNode, configure::env_file},
         survey::{CONNECT, Facts},
     },
 };
@@ -48,4 +51,47 @@ pub fn second_address(cluster: &Cluster, old: Address) -> Task {
         Script::new(probe),
         change.build(),
     )
+}
+
+/// The old and the new address of each member that has its old one back, or gets it in `change`.
+pub(super) fn second_addresses(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    change: &Change,
+) -> Vec<(Address, Address)> {
+    let anchor = change.nodes.first().filter(|_| change.kind == ChangeKind::BringBackAddress);
+    let members = cluster.members.iter().enumerate().filter_map(|(index, member)| {
+        let facts = &surveys.get(&member.name)?.facts;
+        let old = old_address(member, facts)?;
+        let is_lent =
+            facts.interfaces.get(&old.ip()).is_some_and(|interface| interface.is_deprecated);
+        (is_lent || anchor == Some(&index)).then_some((old, member.address))
+    });
+    members.collect()
+}
+
+/// The tasks that let a node reach the second addresses of other members, which may be in a subnet
+/// that nothing routes any more.
+pub(super) fn routes<'a>(
+    assignment: &'a Assignment,
+    node: &'a NodeContext<'_>,
+) -> impl Iterator<Item = Task> {
+    let others = assignment
+        .second_addresses
+        .iter()
+        .filter(|(old, new)| ![*old, *new].contains(&node.member.address));
+    others.map(|(old, new)| {
+        let functions = Script::builder()
+            .var("old", old)
+            .var("new", new)
+            .var("lifetime", ADDRESS_LIFETIME_SECS)
+            .include(include_str!("route_to_old_address.sh"));
+        let probe =
+            functions.clone().line(r#"is_routed || { echo "no route leads to $old"; exit 1; }"#);
+        let (name, title) = (
+            task_name::with_target(task_name::ROUTE, old),
+            format!("Route {old} to {new} for an hour"),
+        );
+        Task::new(Step::Start, &name, &title, probe.build(), functions.line("add_route").build())
+    })
 }

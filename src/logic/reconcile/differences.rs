@@ -159,7 +159,8 @@ fn changed_settings(
     let wanted = wanted.map(|(key, new)| (key, new.filter(|new| !is_running || !new.is_empty())));
     let dropped = env_file::removed_keys(facts, inputs).map(|key| (key.as_str(), None));
     // Some differences are not listed: bootstrap settings, the managed settings that every takeover
-    // replaces, and three of the four URLs that change with a new address.
+    // replaces, three of the four URLs that change with a new address, and the paths of the pair that
+    // comes with a CA for clients.
     let has_moved = super::address::old_address(member, facts).is_some();
     let has_client_address = inputs.client_address.or(client_address::on_node(facts)).is_some();
     let is_implied = |key: &str| {
@@ -167,6 +168,8 @@ fn changed_settings(
             return false;
         }
         settings::is_bootstrap_setting(key)
+            || matches!(key, "ETCD_CLIENT_CERT_FILE" | "ETCD_CLIENT_KEY_FILE")
+                && inputs.etcd.client_ca.is_some()
             || facts.is_foreign() && settings::is_managed(key)
             || has_moved
                 && key.ends_with("_URLS")
@@ -255,7 +258,11 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
 pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
     let is_explained = |task: &TaskId| {
         let Some(action) = corrective_action(task) else { return true };
-        facts.is_foreign() && !TASKS_AFTER_TAKEOVER.contains(&task.name.as_str())
+        // This probe also fails for a key that is not on the node yet.
+        let awaits_key =
+            facts.drift.iter().flatten().any(|(other, _)| other.name == task_name::CLIENT_KEY);
+        awaits_key && action == Action::SetPermissions && task.name == task_name::KEY
+            || facts.is_foreign() && !TASKS_AFTER_TAKEOVER.contains(&task.name.as_str())
             || !CLIENT_FILE_TASKS.contains(&task.name.as_str())
                 && values.iter().any(|value| action_for(&value.subject) == Some(action))
     };
@@ -264,6 +271,18 @@ pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
 }
 
 pub(super) fn failed_probe(task: &TaskId, lines: &[String]) -> Difference {
-    let line = lines.first().cloned().unwrap_or_else(|| format!("{task} differs"));
+    // A certificate and its key get the same words, which a plan shows once.
+    let words = match (task.step, task.name.as_str()) {
+        (Step::Certificates, task_name::CLIENT_CA) => Some("writes the clients' CA file"),
+        (Step::Certificates, task_name::CLIENT_CERT | task_name::CLIENT_KEY) => {
+            Some("writes the operator's certificate")
+        }
+        (Step::Certificates, task_name::ROOT_USER_CERT | task_name::ROOT_USER_KEY) => {
+            Some("writes the root user's certificate")
+        }
+        _ => None,
+    };
+    let line = words.map(str::to_owned).or_else(|| lines.first().cloned());
+    let line = line.unwrap_or_else(|| format!("{task} differs"));
     Difference::new(Subject::Task { task: task.clone() }, Some(line), None)
 }

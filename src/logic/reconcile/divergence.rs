@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cluster::MemberName,
+    cluster::{MemberId, MemberName},
     logic::{
         steps::{
             SurveyedNode,
@@ -34,4 +34,13 @@ pub(super) fn position(etcd: &RunningEtcd) -> Option<Position> {
 /// The members whose data hash differs from the one that a quorum shares.
 pub fn outvoted(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<&MemberName> {
     compare(surveys).outvoted()
+}
+
+/// The members with the hash that a quorum shares, and with the highest revision among those.
+pub(super) fn agreeing(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<MemberId> {
+    let names = compare(surveys).majority();
+    let members = || names.iter().filter_map(|name| surveys.get(*name)?.facts.running.as_ref());
+    let revision = members().filter_map(|etcd| etcd.revision).max();
+    let newest = members().filter(|etcd| revision.is_some() && etcd.revision == revision);
+    newest.map(|etcd| etcd.id).collect()
 }

@@ -84,6 +84,10 @@ pub fn findings(
             finding.map(|finding| if is_warning(finding.id()) { finding.look() } else { finding }),
         );
     }
+    // A copy has the ID of another member, so the entry of its own node would look unlisted.
+    if duplicate_member(cluster, existing).is_some() {
+        return findings;
+    }
     let staying =
         existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
     findings.extend(staying.map(|other| unlisted_member(other, members)));

@@ -58,12 +58,14 @@ impl<'a> Observer<'a> {
             has_member_list: self.member_list().is_some(),
             older_file: undoes_changes
                 || file_version::is_older(self.inputs, self.surveys)
+                || self.drops_unseen_ca()
                 || self.has_missed_takeover(),
             kept_trust,
             keeps_old_ca: self.keeps_old_ca(),
             target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
             downgrade: self.running().find_map(|etcd| etcd.downgrade),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
+            agreeing: divergence::agreeing(self.surveys),
             access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
             lacking_root_user: self
                 .indexes(|member| self.facts(member).is_some_and(lacks_root_user)),
@@ -76,6 +78,12 @@ impl<'a> Observer<'a> {
             serving_old_data: self.indexes(|member| self.serves_old_data(member)),
             firewalls: firewall::observe(self.inputs.cluster, self.surveys),
         }
+    }
+
+    /// Whether this folder would drop a CA, although it has missed the run that may have brought it.
+    fn drops_unseen_ca(self) -> bool {
+        file_version::is_behind(self.inputs, self.surveys)
+            && self.nodes().any(|(_, facts)| trust(facts) != Trust::New)
     }
 
     /// Whether a run from another cluster folder has set the members up with another CA, while this
@@ -154,7 +162,8 @@ impl<'a> Observer<'a> {
 
     fn keeps_old_ca(self) -> bool {
         let all = || self.nodes().filter_map(|(_, facts)| facts.tls.as_ref());
-        all().any(|tls| tls.keeps_old_ca) && all().all(|tls| tls.other_cas.is_empty())
+        all().any(|tls| tls.keeps_old_ca)
+            && all().all(|tls| tls.other_cas.is_empty() && tls.other_client_cas.is_empty())
     }
 
     fn restored(self) -> Option<&'a RestoreRecord> {
@@ -516,6 +525,7 @@ impl<'a> Observer<'a> {
             certificate: if keeps_ca { CertificateState::Current } else { certificate(facts) },
             trust: if keeps_ca { Trust::New } else { trust(facts) },
             runs_with_new_ca: keeps_ca || runs_with_new_ca(facts),
+            refuses_new_certificates: facts.refuses_local_certificates,
             install_source: match facts.upstream {
                 _ if facts.is_foreign() => InstallSource::Foreign,
                 Some(_) => InstallSource::Release,

@@ -122,7 +122,9 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
             listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
         let urls = node_entries.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
         let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();
-        for name in node.facts.tls.iter().flat_map(|tls| &tls.other_names) {
+        // A certificate without names, such as a CA that comes first in the file, has its own finding.
+        let named = node.facts.tls.iter().filter(|tls| !tls.local_names.is_empty());
+        for name in named.flat_map(|tls| &tls.other_names) {
             let covers = |host: &&str| {
                 *host == name || name.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
             };

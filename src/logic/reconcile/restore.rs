@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     base::units::age,
-    cluster::{Cluster, ClusterId, EtcdVersion, Identity, MemberName},
+    cluster::{Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName},
     event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
@@ -21,7 +21,7 @@ use crate::{
                 snapshot::{Alarm, Snapshot, SnapshotMember, is_database_copy},
             },
         },
-        survey::records::RestoreRecord,
+        survey::{endpoint::Url, records::RestoreRecord},
     },
 };
 
@@ -238,12 +238,7 @@ fn other_cluster(
 /// Reports members that the restore does not reach.
 fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
     let is_restored = |entry: &&KnownMember| {
-        observer
-            .inputs
-            .cluster
-            .members
-            .iter()
-            .any(|m| entry.peer_urls.contains(&m.address.peer_url()))
+        observer.inputs.cluster.members.iter().any(|member| is_on_node(entry, member))
             || observer
                 .surveys
                 .values()
@@ -259,6 +254,14 @@ fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
     names.dedup();
     (!names.is_empty())
         .then(|| found(Key::MEMBERS_LEFT_BEHIND, None, values!(members = names.join(", "))))
+}
+
+/// An imported cluster's URLs can have another scheme, another port, or a host name.
+fn is_on_node(entry: &KnownMember, member: &Member) -> bool {
+    entry.peer_urls.iter().any(|url| match Url::parse(url).and_then(Url::ip) {
+        Some(ip) => ip == member.address.ip(),
+        None => entry.name == member.name.as_str(),
+    })
 }
 
 /// Reports a node that came back with the data from before the last restore.

@@ -2,7 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Assessment, address::needs_restart_at_new_address, restore};
+use super::{
+    Assessment,
+    address::{self, needs_restart_at_new_address},
+    restore,
+};
 use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName},
     event::observation::KnownMember,
@@ -34,7 +38,10 @@ pub fn assignments(
         .filter(|(name, _)| existing.is_some_and(|e| matches!(e.role(name), Role::Member(_))));
     let tls = members.filter_map(|(_, node)| node.facts.tls.as_ref());
     let tls = tls.filter(|_| matches!(change.ca_stage, CaStage::AcceptBoth | CaStage::Replace));
-    let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
+    let old_cas: BTreeSet<_> =
+        tls.clone().flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
+    let old_client_cas: BTreeSet<_> =
+        tls.flat_map(|tls| &tls.other_client_cas).map(String::as_str).collect();
     let is_last =
         change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
     let is_request = round.actions.iter().any(|action| action.is_request());
@@ -52,6 +59,8 @@ pub fn assignments(
         (is_last || replaces) && !is_undecided && assessment.request.scope != Scope::Database;
     let assignment = |actions| Assignment {
         old_cas: old_cas.iter().copied().collect(),
+        old_client_cas: old_client_cas.iter().copied().collect(),
+        second_addresses: address::second_addresses(cluster, surveys, change),
         file: records_file.then(|| assessment.file.clone()),
         replaced: assessment.replaced.clone(),
         restore: restore::record(cluster, assessment, surveys, change),
@@ -151,6 +160,7 @@ fn request(
             members::update_peer_url(&host, id, &id.to_string(), &members::placeholder_url(id))
         }
         ChangeKind::Disarm => members::disarm(&host),
+        ChangeKind::ClearCorruptAlarm => members::clear_corrupt_alarm(&host),
         // This request names no member, so the node builds the task like any other.
         ChangeKind::Compact => return Some((host.member.name.clone(), Vec::new())),
         _ => return None,

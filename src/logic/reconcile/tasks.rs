@@ -12,7 +12,7 @@ use crate::{
             task_name,
         },
         steps::{
-            Assignment, NodeContext, NodeFiles, NodeInputs,
+            Assignment, NodeContext, NodeInputs,
             assignment::step_of,
             backup::{restore, save, schedule},
             certificates,
@@ -44,7 +44,11 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     }
     let mut inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
     inputs.follow_renames(node.facts, assignment.version);
-    let files = NodeFiles { ca: node.files.ca.clone() + &assignment.old_cas, ..node.files.clone() };
+    let mut files = node.files.clone();
+    files.ca.push_str(&assignment.old_cas);
+    if let Some(client) = &mut files.client {
+        client.ca.push_str(&assignment.old_client_cas);
+    }
     let gets_old_address = assignment.actions.contains(&Action::AddSecondAddress);
     let old = address::old_address(node.member, node.facts).filter(|_| gets_old_address);
     let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
@@ -148,11 +152,13 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
             vec![address::second_address(node.cluster, node.member.address)]
         }
         Action::Start => {
-            start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
+            let tasks = address::routes(assignment, node).chain(start::tasks(node));
+            tasks.chain(restart_member::finish(node.facts)).collect()
         }
         Action::StartAlone => vec![recover::force_new_cluster(node, assignment)],
         Action::Switch => {
-            vec![start::reload_units(node.facts), restart_member::task(assignment, node)]
+            let tasks = [start::reload_units(node.facts), restart_member::task(assignment, node)];
+            address::routes(assignment, node).chain(tasks).collect()
         }
         // A switch has reloaded the unit already.
         Action::Enable if assignment.kind.switches() => vec![start::enable_etcd(node.facts)],
@@ -190,6 +196,15 @@ fn certificate_action(
         // members' certificates do.
         task_name::ROOT_USER_CERT | task_name::ROOT_USER_KEY if node.files.client.is_none() => {
             ROOT_USER_CERT
+        }
+        // The other members do not accept certificates from a new CA for clients yet.
+        task_name::CLIENT_CERT
+        | task_name::CLIENT_KEY
+        | task_name::ROOT_USER_CERT
+        | task_name::ROOT_USER_KEY
+            if facts.has_client_ca() =>
+        {
+            CERT
         }
         task_name::DIRECTORY if assignment.actions.contains(&Action::WriteCaFiles) => {
             return Some(Action::WriteCaFiles);

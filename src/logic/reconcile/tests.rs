@@ -52,6 +52,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
             certificate: CertificateState::Current,
             has_same_cas: true,
             keeps_old_ca: false,
+            other_client_cas: [].into(),
             other_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
@@ -152,6 +153,14 @@ impl World {
     }
 
     /// The cluster file has certificates from a new CA.
+    fn set_hashes(&mut self, hashes: [u64; 5]) {
+        for (facts, hash) in self.nodes().zip(hashes) {
+            let hash =
+                crate::logic::survey::response::DataHash { revision: 7, compacted: -1, hash };
+            facts.data_hash = Some(hash);
+        }
+    }
+
     fn change_ca(&mut self) {
         for tls in self.nodes().filter_map(|facts| facts.tls.as_mut()) {
             (tls.trust, tls.certificate) = (Trust::Old, CertificateState::OldCa);
@@ -578,6 +587,7 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
             members: Vec::new(),
             index: None,
             file: None,
+            accepts_old_ca: false,
         });
         let digest = Digest::of(b"file");
         let inputs = Inputs { request: &request, known: known.as_ref(), ..world.inputs(&digest) };

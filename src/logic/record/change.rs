@@ -117,7 +117,9 @@ impl Difference {
 impl PlannedChange {
     /// The differences in one line; empty if the title says it all.
     pub fn details(&self) -> String {
-        self.differences.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+        let mut all: Vec<_> = self.differences.iter().map(ToString::to_string).collect();
+        all.dedup();
+        all.join("; ")
     }
 }
 

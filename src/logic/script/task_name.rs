@@ -52,6 +52,8 @@ pub const SETTINGS: &str = "settings";
 pub const BLANKS: &str = "blanks";
 pub const ETCDCTL: &str = "etcdctl";
 pub const SECOND_ADDRESS: &str = "second-address";
+/// Followed by the address.
+pub const ROUTE: &str = "route";
 pub const REHEARSE: &str = "rehearse";
 pub const DEFRAGMENT: &str = "defragment";
 pub const BACKUP: &str = "backup";

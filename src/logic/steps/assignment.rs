@@ -1,7 +1,7 @@
 //! A node's part in a change to an existing cluster.
 
 use crate::{
-    cluster::EtcdVersion,
+    cluster::{Address, EtcdVersion},
     event::Step,
     logic::{
         plan::{Action, CaStage, Change, ChangeKind},
@@ -18,6 +18,10 @@ pub struct Assignment {
     pub ca_stage: CaStage,
     /// The CA certificates that members accept beside the new one, as PEM.
     pub old_cas: String,
+    /// The same for the separate CA of the clients.
+    pub old_client_cas: String,
+    /// The old and the new address of each member that has its old one back.
+    pub second_addresses: Vec<(Address, Address)>,
     /// The release to install. `None`: the node keeps its etcd.
     pub version: Option<EtcdVersion>,
     /// The tasks that send a request, such as `member add`, from this node to the cluster, and
@@ -44,6 +48,8 @@ impl Assignment {
             actions,
             ca_stage,
             old_cas: String::new(),
+            old_client_cas: String::new(),
+            second_addresses: Vec::new(),
             version,
             request: Vec::new(),
             file: None,

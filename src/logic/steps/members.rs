@@ -158,6 +158,15 @@ pub fn disarm(host: &Host<'_>) -> Task {
     host.task(task_name::DISARM, "Clear the alarm NOSPACE", Script::builder(), probe, change)
 }
 
+/// Lets clients write again after a member had different data. etcdctl clears NOSPACE too, which
+/// etcd raises again at the next write if the database is still full.
+pub fn clear_corrupt_alarm(host: &Host<'_>) -> Task {
+    let probe = "alarms=$(ctl \"$own\" alarm list) || exit 1\n\
+                 case $alarms in *CORRUPT*) echo 'the alarm CORRUPT is set'; exit 1 ;; esac\n";
+    let change = "ctl \"$own\" alarm disarm\n";
+    host.task(task_name::DISARM, "Clear the alarm CORRUPT", Script::builder(), probe, change)
+}
+
 #[cfg(test)]
 mod tests {
     use std::{fs, os::unix::fs::PermissionsExt, process::Command};

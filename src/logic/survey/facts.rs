@@ -158,7 +158,11 @@ pub struct Facts {
     /// certificates that the running gateway may still present. Fetched only if authentication is
     /// on, or the user is about to change.
     pub gateway_users: Vec<GatewayUser>,
-    /// Fetched only if the user has named a serving member whose data may be moved aside.
+    /// Whether the running etcd allows only certain names, which a certificate on this computer
+    /// lacks.
+    pub refuses_local_certificates: bool,
+    /// Fetched only during the alarm CORRUPT, or if the user has named a serving member whose data
+    /// may be moved aside.
     pub data_hash: Option<DataHash>,
     /// The members that an etcd without a quorum lists on its peer port.
     pub peer_members: Option<Vec<KnownMember>>,
@@ -181,6 +185,8 @@ pub struct Tls {
     pub keeps_old_ca: bool,
     /// The CA certificates that only the node has, as PEM.
     pub other_cas: BTreeSet<String>,
+    /// The same for the node's separate CA for clients, if the cluster file has one too.
+    pub other_client_cas: BTreeSet<String>,
     /// The names and addresses in the local certificate.
     pub local_names: BTreeSet<String>,
     /// The names and addresses that only the node's certificate has.
@@ -592,6 +598,12 @@ impl Facts {
     /// Whether the node has the certificate and key of etcd's user root.
     pub fn has_root_user(&self) -> bool {
         self.has_file(layout::ROOT_USER_CERT) && self.has_file(layout::ROOT_USER_KEY)
+    }
+
+    /// Whether quorate has given the member a separate CA for clients.
+    pub fn has_client_ca(&self) -> bool {
+        let line = format!("ETCD_TRUSTED_CA_FILE={}", layout::CLIENT_CA);
+        !self.is_foreign() && self.settings_lines.contains(&line)
     }
 
     /// Whether `/etc/default/etcd` sets anything.

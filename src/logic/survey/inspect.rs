@@ -71,13 +71,15 @@ pub fn script(
     let dir = layout::quoted_data_dir(cluster);
     let seconds = timeout.as_secs();
     let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
+    let clients_ca =
+        if facts.has_client_ca() { (CLIENTS_CA.0, layout::CLIENT_CA) } else { CLIENTS_CA };
     let files =
-        [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
+        [PEER_CA, PEER_CERT, clients_ca, SERVER_CERT].into_iter().filter(|_| reads_certificates);
     let pem = |(setting, default_path): (&str, &str)| {
         let path = foreign.and_then(|process| Some(process.path(process.setting(setting)?)));
         format!("pem {setting} {}", quote(path.as_deref().unwrap_or(default_path)))
     };
-    let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
+    let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 3 }).map(pem).collect();
     match &facts.process {
         _ if has_failed_without_data(facts) => calls.push(format!("last_failure {dir}")),
         _ if facts.data.is_none() => {}

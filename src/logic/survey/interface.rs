@@ -8,8 +8,10 @@ pub struct Interface {
     pub device: String,
     pub prefix_len: u8,
     /// The kernel does not choose a deprecated address as the source of new connections. quorate
-    /// marks its temporary addresses that way.
+    /// marks a member's old address that way.
     pub is_deprecated: bool,
+    /// IPv6's privacy extensions replace such an address daily, and at each boot.
+    pub is_temporary: bool,
 }
 
 impl Interface {
@@ -21,6 +23,10 @@ impl Interface {
         let address: IpAddr = address.parse().ok()?;
         let prefix_len = length.parse().unwrap_or(if address.is_ipv6() { 128 } else { 32 });
         let is_deprecated = flags.contains(&"deprecated");
-        Some((address, Self { device: (*device).to_owned(), prefix_len, is_deprecated }))
+        let is_temporary = flags.contains(&"temporary");
+        Some((
+            address,
+            Self { device: (*device).to_owned(), prefix_len, is_deprecated, is_temporary },
+        ))
     }
 }

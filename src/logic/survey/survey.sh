@@ -65,7 +65,9 @@ for f in /etc/ssh/ssh_host_*_key.pub; do
 done 2>/dev/null
 ip -o addr show scope global 2>/dev/null | while read -r _ link _ address flags; do
   echo "address ${address%/*}"
-  case $flags in *deprecated*) echo "interface $link $address deprecated" ;; *) echo "interface $link $address" ;; esac
+  marks=
+  for flag in deprecated temporary; do case $flags in *"$flag"*) marks="$marks $flag" ;; esac; done
+  echo "interface $link $address$marks"
 done
 at=$data
 until [ -d "$at" ]; do at=${at%/*}; at=${at:-/}; done

@@ -105,6 +105,7 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
         }
         ChangeKind::Compact => "Compact",
         ChangeKind::Defragment => "Defragment",
+        ChangeKind::ClearCorruptAlarm => "Clear CORRUPT",
         ChangeKind::Disarm => "Disarm",
         ChangeKind::OpenFirewall | ChangeKind::CloseFirewall => "Firewall",
     };

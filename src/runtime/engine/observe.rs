@@ -2,6 +2,8 @@
 
 pub(super) mod examine;
 #[warn(clippy::disallowed_methods)] // pure
+pub(super) mod restriction;
+#[warn(clippy::disallowed_methods)] // pure
 pub(super) mod tls;
 
 use std::{collections::BTreeMap, sync::Arc};

@@ -82,7 +82,10 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     if answered == 0 && state.nodes.iter().all(is_fresh) {
         return format!("{name} is not set up yet. To set it up: {up}");
     }
-    let is_alarm = |found: &Diagnosis| found.is(Key::ALARM_NOSPACE) || found.is(Key::ALARM_CORRUPT);
+    let is_alarm = |found: &Diagnosis| {
+        let found = found.effect.as_deref().unwrap_or(found);
+        found.is(Key::ALARM_NOSPACE) || found.is(Key::ALARM_CORRUPT)
+    };
     if stall::blocks_all_writes(members.iter().copied()) || state.diagnoses().iter().any(is_alarm) {
         return format!("{name} accepts no writes: see above.");
     }

@@ -192,14 +192,31 @@ fn damaged_data_is_replaced_only_once_its_node_is_named() {
 }
 
 #[test]
+fn the_alarm_corrupt_is_cleared_only_once_all_members_are_proved_to_agree() {
+    use ChangeKind::{ClearCorruptAlarm, JoinAsLearner, Promote, Remove};
+    let alarmed = |hashes| {
+        serving(|w| {
+            w.etcd(3).is_corrupt = true;
+            w.set_hashes(hashes);
+        })
+    };
+    assert_eq!(alarmed([1; 5]).changes(), [(ClearCorruptAlarm, Vec::new())]);
+    assert_eq!(refusal(&mut alarmed([1, 2, 2, 1, 3])), Some(Reason::Corrupt));
+    let mut behind = alarmed([1; 5]);
+    behind.etcd(2).revision = Some(6);
+    assert_eq!(refusal(&mut behind), Some(Reason::Corrupt));
+    let mut world = alarmed([1, 2, 1, 1, 1]);
+    assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
+    world.request.consents.move_aside.insert("icc-etcd-2".parse().unwrap());
+    let kinds: Vec<_> = world.changes().into_iter().map(|(kind, _)| kind).collect();
+    assert_eq!(kinds, [Remove, ClearCorruptAlarm, JoinAsLearner, Promote]);
+}
+
+#[test]
 fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data() {
     let with_hashes = |hashes: [u64; 5], named: &str| {
         serving(|w| {
-            for (facts, hash) in w.nodes().zip(hashes) {
-                let hash =
-                    crate::logic::survey::response::DataHash { revision: 7, compacted: -1, hash };
-                facts.data_hash = Some(hash);
-            }
+            w.set_hashes(hashes);
             w.request.consents.move_aside.insert(named.parse().unwrap());
         })
     };

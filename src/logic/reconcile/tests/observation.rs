@@ -27,7 +27,7 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
-        has_member_list target_version downgrade corrupt access lacking_root_user space unmounted restore
+        has_member_list target_version downgrade corrupt agreeing access lacking_root_user space unmounted restore
         unrecorded_restore serving_old_data; nodes reports firewalls);
     add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_after_removal);
     if let Some(lock) = lock {
@@ -37,7 +37,7 @@ fn fields(world: &mut World) -> Fields {
     fields.insert("Observed.reports", reports.len().to_string());
     if let Some(node) = nodes[0] {
         add!(fields, node, Node: old_address second_address unit data certificate trust
-            runs_with_new_ca install_source installed_version candidate_version needs_repair
+            runs_with_new_ca refuses_new_certificates install_source installed_version candidate_version needs_repair
             needs_housekeeping moves_data awaits_mount needs_tls tls_move; settings);
         add!(fields, settings, Settings: initial up_to_date);
         if let Some(data) = data {
@@ -133,6 +133,8 @@ fn cases() -> Vec<Case> {
         case("Observed.target_version", |w| w.set_target_version("3.6.17"), Some(V)),
         case("Observed.downgrade", |w| w.etcd(2).downgrade = Some(V), Some(V)),
         case("Observed.corrupt", |w| w.etcd(2).is_corrupt = true, true),
+        case("Observed.agreeing", |w| w.set_hashes([1, 2, 1, 1, 2]), [0, 2, 3].map(|at| serving(|_| ()).list()[at].id)),
+        case("Node.refuses_new_certificates", |w| w.node(1).refuses_local_certificates = true, true),
         case("Observed.access", |w| w.etcd(2).access = Access::Denied, Some(Access::Denied)),
         case("Observed.access", |w| w.stop(1..=5), NONE),
         case("Observed.lacking_root_user", |w| drifts(w, task_name::ROOT_USER_CERT), [0]),

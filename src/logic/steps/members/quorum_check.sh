@@ -35,6 +35,6 @@ url_of() {
 answers() {
   accepts "$1" || return 1
   said=$(ctl "$1" endpoint health 2>&1 </dev/null) && return
-  # From 3.5 on, a member with a full database counts as unhealthy. It has a quorum all the same.
-  case $said in *'Alarm(s): NOSPACE'*) ;; *) return 1 ;; esac
+  # From 3.5 on, a member counts as unhealthy during an alarm, which it lists after a successful read.
+  case $said in *'Alarm(s): '*) ;; *) return 1 ;; esac
 }

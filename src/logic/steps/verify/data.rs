@@ -42,14 +42,19 @@ impl<'a> Comparison<'a> {
         self.hashes.iter().any(|(member, _)| *member == name)
     }
 
+    /// The members that have the same hash, if they are a quorum.
+    pub fn majority(&self) -> Vec<&'a MemberName> {
+        let sharing = |(_, hash): &(_, DataHash)| -> Vec<_> {
+            self.hashes.iter().filter(|(_, other)| other == hash).map(|(name, _)| *name).collect()
+        };
+        let mut groups = self.hashes.iter().map(sharing);
+        groups.find(|group| group.len() >= quorum(self.members)).unwrap_or_default()
+    }
+
     /// The members whose hash differs from one that a quorum shares.
     pub fn outvoted(&self) -> Vec<&'a MemberName> {
-        let votes = |hash| self.hashes.iter().filter(|(_, other)| *other == hash).count();
-        let mut hashes = self.hashes.iter().map(|(_, hash)| *hash);
-        let Some(majority) = hashes.find(|hash| votes(*hash) >= quorum(self.members)) else {
-            return Vec::new();
-        };
-        self.hashes.iter().filter(|(_, hash)| *hash != majority).map(|(name, _)| *name).collect()
+        let (majority, names) = (self.majority(), self.hashes.iter().map(|(name, _)| *name));
+        names.filter(|name| !majority.is_empty() && !majority.contains(name)).collect()
     }
 
     /// The finding for an outvoted member with more revisions than the quorum. `up` refuses to move
@@ -84,6 +89,17 @@ impl<'a> Comparison<'a> {
             format!("{name}: hash {} at revision {}", data.hash, data.revision)
         };
         Some(Diagnosis { evidence: self.hashes.iter().map(line).collect(), ..finding })
+    }
+}
+
+/// Makes the alarm CORRUPT the effect of the members' different data, whose remedy clears it too.
+pub fn merge_with_alarm(found: &mut Vec<Diagnosis>) {
+    if !found.iter().any(|finding| finding.is(Key::DATA_DIFFERS)) {
+        return;
+    }
+    let alarm = found.extract_if(.., |finding| finding.is(Key::ALARM_CORRUPT)).last();
+    for finding in found.iter_mut().filter(|finding| finding.is(Key::DATA_DIFFERS)) {
+        finding.effect = alarm.clone().map(Box::new);
     }
 }
 

@@ -46,16 +46,23 @@ impl Coordinator {
                 run.survey_delay = POLL_INTERVAL;
                 return None;
             }
-            if !run.preflight_passed() && run.hash_revision.is_none() && run.questions_data(config)
-            {
-                run.hash_revision = run.common_revision();
-                if run.hash_revision.is_some() {
-                    run.observe();
-                    return None;
-                }
+            let is_undisputed = reconcile::outvoted(&overview.surveys).is_empty();
+            // The alarm is cleared only if the hashes cover the members' last revision.
+            let needs_hashes = run.has_corrupt_alarm() && is_undisputed
+                || !run.preflight_passed()
+                    && run.hash_revision.is_none()
+                    && run.questions_data(config);
+            let revision = run.common_revision();
+            // During the alarm, only a member that catches up changes that revision.
+            if needs_hashes && revision.is_some() && run.hash_revision != revision {
+                run.hash_revision = revision;
+                run.observe();
+                return None;
             }
             // Hashing is slow, and needed only until the odd members have left.
-            run.hash_revision.take_if(|_| reconcile::outvoted(&overview.surveys).is_empty());
+            if is_undisputed && !run.has_corrupt_alarm() {
+                run.hash_revision = None;
+            }
         }
         if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
             self.emit(RunEvent::Seen { what });
@@ -266,6 +273,10 @@ impl Coordinator {
                     cluster: seen.cluster,
                     members: seen.knows.clone(),
                     index: assessment.known.as_ref().and_then(|known| known.index),
+                    accepts_old_ca: assessment
+                        .known
+                        .as_ref()
+                        .is_some_and(|known| known.accepts_old_ca),
                     file: Some(FileVersion::with_newest_serial(
                         &assessment.file.digest,
                         &overview.surveys,

@@ -75,7 +75,7 @@ pub(super) fn check(
     let others = [
         missing_extra_names(config),
         missing_client_addresses(config),
-        disallowed::finding(config).or_else(|| disallowed::on_nodes(config, surveys)),
+        disallowed::finding(config, surveys),
     ];
     let others = others.into_iter().flatten();
     ca.into_iter().chain(members).chain(client).chain(others).collect()

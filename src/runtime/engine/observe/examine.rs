@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::tls;
+use super::{restriction, tls};
 use crate::{
     cluster::{Cluster, Member, MemberName},
     event::{Intent, TaskId},
@@ -221,6 +221,9 @@ impl Examination<'_> {
         facts.drift = probes.as_ref().map(ProbeCache::drift);
         let vault = self.vault.filter(|vault| !vault.lacks_certificates());
         facts.tls = vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
+        facts.refuses_local_certificates = vault.is_some_and(|vault| {
+            restriction::refuses_local_certificates(facts, vault.node_files())
+        });
         Ok(())
     }
 }

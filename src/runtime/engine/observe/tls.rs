@@ -12,7 +12,7 @@ use crate::{
     cluster::Digest,
     logic::{
         plan::{CertificateState, Trust},
-        script::layout::{CA, CERT, CLIENT_CA, KEY, gateway_pair},
+        script::layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, KEY, gateway_pair},
         steps::NodeFiles,
         survey::{
             Facts,
@@ -64,6 +64,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             has_same_cas: true,
             keeps_old_ca: false,
             other_cas: BTreeSet::new(),
+            other_client_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
             new_names: BTreeSet::new(),
@@ -78,10 +79,19 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
     let local_client_cas = parse(files.clients_ca().as_bytes());
     let node_client_cas = on_node(CLIENTS_CA);
-    let others = cas.iter().filter(|ca| !local_cas.contains(ca));
-    let others = others.chain(node_client_cas.iter().filter(|ca| !local_client_cas.contains(ca)));
-    let other_cas: BTreeSet<_> =
-        others.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect();
+    let mut other_cas = only_in(&cas, &local_cas);
+    let mut other_client_cas = only_in(&node_client_cas, &local_client_cas);
+    if facts.is_foreign() {
+        other_cas.append(&mut other_client_cas);
+    }
+    // The first separate CA for clients needs no stages: the nodes fall back to the members' pair.
+    let client = files.client.as_ref().filter(|_| facts.has_client_ca());
+    other_client_cas.retain(|_| client.is_some());
+    let refuses_client = client.is_some_and(|client| {
+        !node_client_cas.is_empty() && !is_signed(&parse(client.cert.as_bytes()), &node_client_cas)
+    });
+    let has_old_client = (refuses_client || !other_client_cas.is_empty())
+        && client.is_some_and(|client| !has_text(facts, CLIENT_CERT, &client.cert));
     let now = Asn1Time::from_unix(now_unix).ok();
     let is_valid = |cert: &X509| now.as_ref().is_some_and(|now| cert.not_after() > *now);
     // The signatures lead to one of the CAs, but only through a certificate that has expired.
@@ -90,13 +100,14 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     };
     // A CA that was issued again with its old key signs the same certificates as the expired one.
     let needs_local_ca = has_lapsed(&local_chain, &cas) && !has_lapsed(&local_chain, &local_cas);
-    let trust = if !cas.is_empty() && !is_signed(&local_chain, &cas) || needs_local_ca {
-        Trust::Old
-    } else if other_cas.is_empty() {
-        Trust::New
-    } else {
-        Trust::Both
-    };
+    let trust =
+        if !cas.is_empty() && !is_signed(&local_chain, &cas) || needs_local_ca || refuses_client {
+            Trust::Old
+        } else if other_cas.is_empty() && other_client_cas.is_empty() {
+            Trust::New
+        } else {
+            Trust::Both
+        };
     // The local file can have a second CA, for clients that have not moved to the new one yet.
     let mut own_cas = local_cas.clone();
     own_cas.retain(|ca| is_signed(&local_chain, std::slice::from_ref(ca)));
@@ -112,6 +123,9 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             _ if is_signed(&chain, &own_cas) => CertificateState::Differs,
             _ => CertificateState::OldCa,
         };
+    let is_usable = certificate != CertificateState::Unusable;
+    let certificate =
+        if has_old_client && is_usable { CertificateState::OldCa } else { certificate };
     let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
     Tls {
         trust,
@@ -119,6 +133,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         has_same_cas: has_same_cas(files, facts),
         keeps_old_ca,
         other_cas,
+        other_client_cas,
         local_names: names(&local_chain),
         other_names: [PEER_CERT, SERVER_CERT]
             .into_iter()
@@ -138,6 +153,12 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         .filter(|_| !has_same_cas(files, facts)),
         certificate_change: replacement(&chain, &local_chain, |chain| identify(chain.first()?)),
     }
+}
+
+/// The certificates of `cas` that `others` lacks, as PEM.
+fn only_in(cas: &[X509], others: &[X509]) -> BTreeSet<String> {
+    let only = cas.iter().filter(|ca| !others.contains(ca));
+    only.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect()
 }
 
 fn replacement<T>(

@@ -50,6 +50,11 @@ impl RunProgress {
         })
     }
 
+    pub(crate) fn has_corrupt_alarm(&self) -> bool {
+        let mut running = self.nodes.keys().filter_map(|name| self.facts(name)?.running.as_ref());
+        running.any(|etcd| etcd.is_corrupt)
+    }
+
     /// Whether the user has named a serving member whose data may be moved aside.
     pub(crate) fn questions_data(&self, config: &RunConfig) -> bool {
         let mut named =

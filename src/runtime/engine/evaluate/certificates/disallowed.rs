@@ -4,107 +4,125 @@
 
 use std::collections::BTreeMap;
 
-use openssl::x509::X509;
-
 use crate::{
     cluster::{MemberName, etcd::variable},
+    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         side_ports::PEER_NAME,
-        steps::{NodeFiles, OperationKind, SurveyedNode},
-        survey::inspect::PEER_CERT,
+        steps::{OperationKind, SurveyedNode, configure::env_file},
+        survey::{Facts, inspect::PEER_CERT},
     },
-    pki::describe,
-    runtime::engine::config::RunConfig,
+    runtime::engine::{
+        config::RunConfig,
+        observe::restriction::{PEER_HOST_NAME, RESTRICTIONS, Restriction},
+    },
 };
 
-/// A flag, the certificate that it applies to, and the names of it that etcd compares.
-type Restriction = (&'static str, fn(&NodeFiles) -> &str, fn(&X509) -> Vec<String>);
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
-const RESTRICTIONS: [Restriction; 4] = [
-    ("peer-cert-allowed-cn", peer, |cert| describe::common_name(cert).into_iter().collect()),
-    ("peer-cert-allowed-hostname", peer, host_names),
-    ("client-cert-allowed-hostname", NodeFiles::gateway_cert, host_names),
-    ("client-cert-allowed-hostname", etcdctl, host_names),
-];
-
-fn peer(files: &NodeFiles) -> &str {
-    &files.cert
-}
-
-fn etcdctl(files: &NodeFiles) -> &str {
-    files.root_user.as_ref().map_or(files.gateway_cert(), |root_user| &root_user.cert)
-}
-
-fn host_names(cert: &X509) -> Vec<String> {
-    let names = describe::names(cert);
-    names.dns.into_iter().chain(names.ips.iter().map(ToString::to_string)).collect()
-}
-
-pub(super) fn finding(config: &RunConfig) -> Option<Diagnosis> {
-    RESTRICTIONS.into_iter().find_map(|(flag, certificate, names)| {
-        let value = config.vault.etcd().settings.get(flag).filter(|value| !value.is_empty())?;
-        let refused = config.vault.node_files().iter().filter_map(|(member, files)| {
-            let names = names(&X509::from_pem(certificate(files).as_bytes()).ok()?);
-            let is_allowed = names.iter().any(|name| allows(value, name));
-            (!is_allowed).then(|| format!("{member}'s certificate has {}", names.join(", ")))
-        });
-        let evidence: Vec<_> = refused.collect();
-        let finding =
-            found(Key::CERTIFICATE_NOT_ALLOWED, None, values!(flag = flag, value = value));
-        (!evidence.is_empty()).then_some(Diagnosis { evidence, ..finding })
+pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
+    RESTRICTIONS.iter().find_map(|restriction| {
+        in_file(config, restriction)
+            .or_else(|| on_nodes(config, restriction, surveys))
+            .or_else(|| outside_file(config, restriction, surveys))
+            .or_else(|| in_force(config, restriction, surveys))
     })
+}
+
+fn value_in_file<'a>(config: &'a RunConfig, restriction: &Restriction) -> Option<&'a str> {
+    let value = config.vault.etcd().settings.get(restriction.flag);
+    value.map(String::as_str).filter(|value| !value.is_empty())
+}
+
+/// One line for each local certificate that `value` refuses. `None` if it refuses none.
+fn local_evidence(
+    config: &RunConfig,
+    restriction: &Restriction,
+    value: &str,
+) -> Option<Vec<String>> {
+    let refused = restriction.refused_members(value, config.vault.node_files());
+    let lines = refused.iter().map(|(member, names)| format!("{member}'s certificate has {names}"));
+    (!refused.is_empty()).then(|| lines.collect())
+}
+
+fn in_file(config: &RunConfig, restriction: &Restriction) -> Option<Diagnosis> {
+    let value = value_in_file(config, restriction)?;
+    let evidence = local_evidence(config, restriction, value)?;
+    let values = values!(flag = restriction.flag, value = value);
+    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED, None, values) })
 }
 
 /// Members restart one at a time, so the first one with a new restriction must also accept the
 /// certificates that the others still have.
-pub(super) fn on_nodes(
+fn on_nodes(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) -> Option<Diagnosis> {
+    let value = value_in_file(config, restriction)
+        .filter(|_| restriction.is_for_peers() && !stops_all(config))?;
+    let running = surveys.iter().filter(|(_, node)| node.facts.process.is_some());
+    // A member that already runs with the restriction needs its new certificate to get back in.
+    let refused = running.filter(|(_, node)| restriction.in_force(&node.facts) != Some(value));
+    let refused = refused.filter_map(|(member, node)| {
+        let names =
+            restriction.refused_names(value, node.facts.inspection.pem.get(PEER_CERT.0)?)?;
+        Some(format!("the certificate on {member} has {names}"))
+    });
+    let evidence: Vec<_> = refused.collect();
+    let values = values!(flag = restriction.flag, value = value);
+    let finding = || found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values);
+    (!evidence.is_empty()).then(|| Diagnosis { evidence, ..finding() })
+}
+
+/// A restriction in a node's own settings is in no plan. Once it is gone there, it lasts until a restart.
+fn outside_file(
     config: &RunConfig,
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    restriction: &Restriction,
+    surveys: &Surveys,
 ) -> Option<Diagnosis> {
-    // These stop all members, and start them with the new certificates.
-    if matches!(config.request.operation.kind(), OperationKind::Restore | OperationKind::EnableTls)
-    {
+    if value_in_file(config, restriction).is_some() {
         return None;
     }
-    let members = || {
-        let running = surveys.iter().filter(|(_, node)| node.facts.process.is_some());
-        running.filter_map(|(name, SurveyedNode { facts, .. })| {
-            let certificate = X509::from_pem(facts.inspection.pem.get(PEER_CERT.0)?).ok()?;
-            Some((name, facts.process.as_ref()?, certificate))
-        })
-    };
-    let mut for_peers = RESTRICTIONS.into_iter().filter(|(flag, ..)| flag.starts_with("peer"));
-    for_peers.find_map(|(flag, _, names)| {
-        let value = config.vault.etcd().settings.get(flag).filter(|value| !value.is_empty())?;
-        // A member that already runs with the restriction needs its new certificate to get back in.
-        let refused = members().filter_map(|(member, process, certificate)| {
-            let names = names(&certificate);
-            let is_new = process.setting(&variable(flag)) != Some(value);
-            (is_new && !names.iter().any(|name| allows(value, name)))
-                .then(|| format!("the certificate on {member} has {}", names.join(", ")))
-        });
-        let evidence: Vec<_> = refused.collect();
-        let values = values!(flag = flag, value = value);
-        let finding = || found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values);
-        (!evidence.is_empty()).then(|| Diagnosis { evidence, ..finding() })
-    })
+    let variable = variable(restriction.flag);
+    let restarts = config.request.operation.restart_before().is_some() || stops_all(config);
+    let kept = surveys.iter().filter_map(|(member, SurveyedNode { facts, .. })| {
+        let in_force = restriction.in_force(facts).filter(|_| facts.is_foreign() || !restarts);
+        let value = env_file::value(facts, &variable)
+            .or(in_force)
+            .filter(|_| !facts.set_by_file.contains(&variable));
+        Some((member, value.filter(|value| !value.is_empty())?))
+    });
+    let (members, values): (Vec<_>, Vec<_>) = kept.unzip();
+    let evidence = local_evidence(config, restriction, values.first()?)?;
+    let values = values!(
+        flag = restriction.flag,
+        value = values.first()?,
+        variable = variable,
+        nodes = list(&members)
+    );
+    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_OWN_SETTING, None, values) })
+}
+
+/// Members that already refuse each other have a quorum only until one of them restarts.
+fn in_force(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) -> Option<Diagnosis> {
+    let serves = |facts: &&Facts| facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let serving = || surveys.values().map(|node| &node.facts).filter(serves);
+    let is_installed = serving()
+        .all(|facts| facts.tls.as_ref().is_some_and(|tls| tls.certificate_change.is_none()));
+    let is_at_risk = is_installed && restriction.is_for_peers() && !stops_all(config);
+    let refusing = serving().filter(|facts| is_at_risk && facts.refuses_local_certificates);
+    let value = refusing.into_iter().find_map(|facts| restriction.in_force(facts))?;
+    let evidence = local_evidence(config, restriction, value)?;
+    let values = values!(flag = restriction.flag, value = value);
+    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_IN_FORCE, None, values) })
+}
+
+/// Whether the operation stops all members, and starts them with the new certificates.
+fn stops_all(config: &RunConfig) -> bool {
+    matches!(config.request.operation.kind(), OperationKind::Restore | OperationKind::EnableTls)
 }
 
 /// Whether every member's certificate on this computer has the name that closes the peer port.
 pub(in crate::runtime::engine::evaluate) fn all_have_peer_name(config: &RunConfig) -> bool {
-    config.vault.node_files().values().all(|files| {
-        let certificate = X509::from_pem(files.cert.as_bytes());
-        certificate.is_ok_and(|leaf| host_names(&leaf).iter().any(|name| allows(PEER_NAME, name)))
-    })
-}
-
-/// From 3.6 on, the value can be a list.
-fn allows(value: &str, name: &str) -> bool {
-    value.split(',').chain([value]).any(|allowed| {
-        let domain = allowed.split_once('.').map(|(_, domain)| domain);
-        allowed.eq_ignore_ascii_case(name) || domain.is_some() && name.strip_prefix("*.") == domain
-    })
+    PEER_HOST_NAME.refused_members(PEER_NAME, config.vault.node_files()).is_empty()
 }
 
 #[cfg(test)]
@@ -113,10 +131,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        logic::{
-            side_ports::PEER_NAME_FLAG,
-            survey::{Facts, process::Process},
-        },
+        logic::{side_ports::PEER_NAME_FLAG, survey::process::Process},
         pki::{Authority, Subject},
         runtime::engine::{Vault, tests::fake_host::config},
     };
@@ -129,7 +144,7 @@ mod tests {
         Arc::make_mut(&mut spec.etcd).settings =
             [(PEER_NAME_FLAG.to_owned(), PEER_NAME.to_owned())].into();
         config.vault = Arc::new(Vault::open(&spec).unwrap());
-        assert!(finding(&config).is_none() && all_have_peer_name(&config));
+        assert!(finding(&config, &Surveys::new()).is_none() && all_have_peer_name(&config));
         for (name, is_in_force, is_refused) in
             [("db.test", false, true), ("db.test", true, false), (PEER_NAME, false, false)]
         {
@@ -142,7 +157,7 @@ mod tests {
             let mut facts = Facts { process: Some(process), ..Facts::default() };
             facts.inspection.pem.insert(PEER_CERT.0.to_owned(), pair.cert_pem);
             let surveys = [(config.cluster.members[0].name.clone(), facts.into())].into();
-            assert_eq!(on_nodes(&config, &surveys).is_some(), is_refused, "{name} {is_in_force}");
+            assert_eq!(finding(&config, &surveys).is_some(), is_refused, "{name} {is_in_force}");
         }
     }
 
@@ -161,7 +176,7 @@ mod tests {
             let mut spec = config.vault.spec().clone();
             Arc::make_mut(&mut spec.etcd).settings = [(flag.to_owned(), value.to_owned())].into();
             config.vault = Arc::new(Vault::open(&spec).unwrap());
-            assert_eq!(finding(&config).is_some(), is_refused, "{flag} = {value}");
+            assert_eq!(finding(&config, &Surveys::new()).is_some(), is_refused, "{flag} = {value}");
         }
     }
 }

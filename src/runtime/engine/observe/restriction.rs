@@ -1,0 +1,100 @@
+//! The settings with which etcd accepts only certificates that have certain names.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use openssl::x509::X509;
+
+use crate::{
+    cluster::{MemberName, etcd::variable},
+    logic::{steps::NodeFiles, survey::Facts},
+    pki::describe,
+};
+
+pub(crate) struct Restriction {
+    pub(crate) flag: &'static str,
+    /// The certificate that it applies to.
+    certificate: fn(&NodeFiles) -> &str,
+    /// The names in a certificate that etcd compares.
+    names: fn(&X509) -> Vec<String>,
+}
+
+pub(crate) const PEER_HOST_NAME: Restriction =
+    Restriction { flag: "peer-cert-allowed-hostname", certificate: peer, names: host_names };
+
+pub(crate) const RESTRICTIONS: [Restriction; 4] = [
+    Restriction { flag: "peer-cert-allowed-cn", certificate: peer, names: common_name },
+    PEER_HOST_NAME,
+    Restriction { flag: CLIENT_FLAG, certificate: NodeFiles::gateway_cert, names: host_names },
+    Restriction { flag: CLIENT_FLAG, certificate: etcdctl, names: host_names },
+];
+const CLIENT_FLAG: &str = "client-cert-allowed-hostname";
+
+impl Restriction {
+    pub(crate) fn is_for_peers(&self) -> bool {
+        self.flag != CLIENT_FLAG
+    }
+
+    /// The value with which the node's etcd runs.
+    pub(crate) fn in_force<'a>(&self, facts: &'a Facts) -> Option<&'a str> {
+        facts.process.as_ref()?.setting(&variable(self.flag))
+    }
+
+    /// The certificate's names, if the setting `value` refuses it.
+    pub(crate) fn refused_names(&self, value: &str, pem: &[u8]) -> Option<String> {
+        let names = (self.names)(&X509::from_pem(pem).ok()?);
+        (!names.iter().any(|name| allows(value, name))).then(|| names.join(", "))
+    }
+
+    /// The members whose local certificates `value` refuses, each with that certificate's names.
+    pub(crate) fn refused_members<'a>(
+        &self,
+        value: &str,
+        files: &'a BTreeMap<MemberName, NodeFiles>,
+    ) -> Vec<(&'a MemberName, String)> {
+        // Members usually share their certificate, and OpenSSL 3 takes a millisecond to parse one.
+        let distinct: BTreeSet<_> = files.values().map(self.certificate).collect();
+        let refused = |pem: &'a str| Some((pem, self.refused_names(value, pem.as_bytes())?));
+        let refused: BTreeMap<_, _> = distinct.into_iter().filter_map(refused).collect();
+        let names = |files| refused.get((self.certificate)(files)).cloned();
+        files.iter().filter_map(|(member, files)| Some((member, names(files)?))).collect()
+    }
+}
+
+/// Whether the node's etcd runs with a value that the cluster file no longer has, and that refuses
+/// one of the local certificates.
+pub(crate) fn refuses_local_certificates(
+    facts: &Facts,
+    files: &BTreeMap<MemberName, NodeFiles>,
+) -> bool {
+    RESTRICTIONS.iter().any(|restriction| {
+        let in_file = files.values().find_map(|files| files.etcd.settings.get(restriction.flag));
+        let value =
+            restriction.in_force(facts).filter(|value| in_file.is_none_or(|new| new != value));
+        value.is_some_and(|value| !restriction.refused_members(value, files).is_empty())
+    })
+}
+
+fn common_name(cert: &X509) -> Vec<String> {
+    describe::common_name(cert).into_iter().collect()
+}
+
+fn peer(files: &NodeFiles) -> &str {
+    &files.cert
+}
+
+fn etcdctl(files: &NodeFiles) -> &str {
+    files.root_user.as_ref().map_or(files.gateway_cert(), |root_user| &root_user.cert)
+}
+
+fn host_names(cert: &X509) -> Vec<String> {
+    let names = describe::names(cert);
+    names.dns.into_iter().chain(names.ips.iter().map(ToString::to_string)).collect()
+}
+
+/// From 3.6 on, the value can be a list.
+fn allows(value: &str, name: &str) -> bool {
+    value.split(',').chain([value]).any(|allowed| {
+        let domain = allowed.split_once('.').map(|(_, domain)| domain);
+        allowed.eq_ignore_ascii_case(name) || domain.is_some() && name.strip_prefix("*.") == domain
+    })
+}
