@@ -24,7 +24,7 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, ClientAccess, Connection,
+            Client, ClientAccess, Connection, client_network,
             follow_up::FollowUp,
             outcome::{Outcome, Proof, Route},
             profile::Api,
@@ -85,6 +85,11 @@ pub(crate) enum ApplicationError {
         members: usize,
         failures: Vec<(MemberName, RequestError)>,
     },
+    #[error(
+        "nothing was written: the members have another CA, and this folder is older than the one \
+         that last changed the cluster; get the newer folder, with its certificates and its lock"
+    )]
+    OlderFolder,
     #[error("nothing was written: {}: {error}", folder.display())]
     Unwritable { folder: PathBuf, error: RenewalError },
 }
@@ -228,6 +233,9 @@ fn port_remarks(
     let is_blocked = proof.is_some_and(|proof| proof.route == Route::Ssh);
     if admitted.map_or(is_blocked, BTreeSet::is_empty) {
         follow_ups.push(FollowUp::NotAdmitted { is_certain: is_blocked && admitted.is_some() });
+    }
+    if let Some(closed) = client_network::finding(loaded).filter(|_| !is_keyless) {
+        follow_ups.push(FollowUp::ClosedNetwork(Box::new(closed)));
     }
     follow_ups
 }

@@ -14,7 +14,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{reconcile::KnownCluster, survey::records::FileVersion},
     runtime::{
-        engine::{config::LockFile, vault::Listing},
+        engine::{config::LockFile, status::StatusReader, vault::Listing},
         history::cluster_lock::{self, ClusterLock, LockedMember},
     },
 };
@@ -45,7 +45,13 @@ pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
     let is_plain = members.iter().flat_map(|m| &m.peer_urls).any(|url| url.starts_with("http:"));
     let lacks_certificates =
         (lock.lacks_certificates || is_plain) && !loaded.cluster.tls.ca.exists();
-    Listing { members, lacks_certificates }
+    Listing { cluster: Some(lock.cluster), members, lacks_certificates }
+}
+
+/// Whether one of these members' nodes was changed after the last run from this folder.
+pub(crate) fn is_behind(loaded: &LoadedCluster, reader: &StatusReader, members: &[&str]) -> bool {
+    let seen = cluster_lock::read(&loaded.file).ok().flatten().and_then(|lock| lock.serial);
+    seen.is_some_and(|seen| reader.applied_serial(members) > Some(seen))
 }
 
 impl LockFile for StoredLock {
@@ -60,6 +66,7 @@ impl LockFile for StoredLock {
             cluster: lock.cluster,
             members: lock.members.into_iter().map(KnownMember::from).collect(),
             index: lock.index,
+            accepts_old_ca: lock.accepts_old_ca,
             file: file.map(|(serial, digest)| FileVersion { serial, digest }),
         })
     }
@@ -72,6 +79,7 @@ impl LockFile for StoredLock {
             let mut lock = ClusterLock::new(known.cluster, members);
             (lock.serial, lock.digest) =
                 known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
+            lock.accepts_old_ca = known.accepts_old_ca;
             lock.index = content.as_ref().and_then(|old| old.index);
             lock
         });

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     cluster::{Identity, Member},
     logic::{
-        connect::Client,
+        connect::{Client, client_network, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, Tag, found, values},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
@@ -95,6 +95,7 @@ pub(crate) fn query(
         (queried, backups.join())
     });
     let (status, notes, mut warnings) = queried?;
+    let members_ca = members_ca(loaded, &status, &ssh)?;
     let mut backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
     // The listing never prompts, but a password may be known by now.
@@ -110,8 +111,14 @@ pub(crate) fn query(
     warnings.splice(..0, status.findings());
     // `client_expiry` reports a list that cannot be read.
     let applications = applications::client_statuses(loaded).unwrap_or_default();
-    let has_file_cas = status.members.iter().any(|member| member.response.is_ok());
-    warnings.extend(applications.iter().filter_map(|known| known.finding(has_file_cas)));
+    let has_file_cas = members_ca.is_some_and(MembersCa::is_applied);
+    match members_ca {
+        Some(members_ca) => warnings.extend(members_ca.findings(&applications)),
+        None => warnings.extend(applications.iter().filter_map(|known| known.finding(false))),
+    }
+    warnings.extend(client_network::finding(loaded));
+    let applications =
+        if members_ca == Some(MembersCa::Unseen) { Vec::new() } else { applications };
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
     let argument = loaded.argument();
     let warnings = warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect();
@@ -128,6 +135,26 @@ pub(crate) fn query(
         certificate_warning,
         now_unix,
     })
+}
+
+/// `None` if no member has answered.
+fn members_ca(
+    loaded: &LoadedCluster,
+    status: &Status,
+    ssh: &Arc<SshConnector>,
+) -> Result<Option<MembersCa>> {
+    if status.members.iter().all(|member| member.response.is_err()) {
+        return Ok(None);
+    }
+    let with_other_ca = status.with_other_ca();
+    if with_other_ca.is_empty() {
+        let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
+        let accepts_old_ca = lock.is_some_and(|lock| lock.accepts_old_ca);
+        return Ok(Some(if accepts_old_ca { MembersCa::Both } else { MembersCa::Current }));
+    }
+    let reader = status_reader(loaded, open_vault(loaded)?, Some(Arc::clone(ssh) as _));
+    let is_behind = lock_file::is_behind(loaded, &reader, &with_other_ca);
+    Ok(Some(if is_behind { MembersCa::Unseen } else { MembersCa::Old }))
 }
 
 /// When the first of the members' certificates expires, in Unix seconds.
@@ -184,6 +211,7 @@ fn query_members(
     let may_be_replaced = |member: &MemberStatus| match &member.response {
         _ if depth == Depth::Metrics || member.reach == Reach::Unreachable => false,
         Ok(report) => report.cluster != known,
+        Err(_) if member.fails_with(NoAnswerKind::FormerCluster) => true,
         Err(_) => was_plain || loaded.practice || with_causes && is_refused(member),
     };
     let is_healthy = status.health() == Health::Healthy;

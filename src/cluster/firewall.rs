@@ -31,6 +31,10 @@ impl Network {
         self.0.contains(&address)
     }
 
+    pub(crate) fn first_address(self) -> IpAddr {
+        self.0.network()
+    }
+
     /// Whether any address is in both.
     #[must_use]
     pub fn overlaps(self, other: Self) -> bool {

@@ -2,8 +2,10 @@
 //!
 //! All applications share one mechanism. What differs is in [`profile`], and in the templates.
 
+pub mod client_network;
 pub mod client_status;
 pub mod follow_up;
+pub mod members_ca;
 pub mod outcome;
 pub mod profile;
 pub mod settings;

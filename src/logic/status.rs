@@ -13,18 +13,19 @@ pub use self::{
 };
 
 use crate::{
-    cluster::{Address, MemberId, fault_tolerance, quorum},
+    cluster::{Address, ClusterId, MemberId, fault_tolerance, quorum},
     event::{
         observation::{KnownMember, MemberSeen},
         words::{all, capitalize, list, number},
     },
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Fix, Key, found, values},
         steps::verify::{
             self,
             measurement::{is_at_quota, nearly_full, nearly_full_finding, unstarted_learner},
             stall::{self, Stall},
         },
+        survey::response::OLD_CA,
     },
 };
 
@@ -164,20 +165,29 @@ impl Status {
         newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
     }
 
-    /// Turns the responses of members that are not part of the majority's cluster into errors.
-    pub(crate) fn exclude_strangers(&mut self) {
+    /// Turns the responses of members of another cluster into errors. The cluster is the `locked` one
+    /// if that serves, and otherwise the majority's.
+    pub(crate) fn exclude_strangers(&mut self, locked: Option<ClusterId>) {
         let all = || self.members.iter().filter_map(|member| member.response.as_ref().ok());
         let support = |seen: &&MemberSeen| {
             let same = all().filter(|other| other.cluster == seen.cluster);
             let followers = same.clone().filter(|other| other.reads && other.leader == seen.leader);
-            (same.count(), seen.reads, followers.count(), seen.knows.len())
+            let is_locked = seen.reads && Some(seen.cluster) == locked;
+            (is_locked, same.count(), seen.reads, followers.count(), seen.knows.len())
         };
         let Some(ours) = all().max_by_key(support).cloned() else { return };
         for member in &mut self.members {
             let Ok(seen) = &member.response else { continue };
             // During an election the leaders differ too, but all members know each other.
             let knows_leader = seen.knows.iter().any(|known| Some(known.id) == ours.leader);
-            if seen.cluster != ours.cluster {
+            let shares_member =
+                |known: &KnownMember| ours.knows.iter().any(|our| our.peer_urls == known.peer_urls);
+            let is_former =
+                seen.reads && Some(ours.cluster) == locked && seen.knows.iter().any(shares_member);
+            if seen.cluster != ours.cluster && is_former {
+                let message = format!("it still serves the former cluster, {}", seen.cluster);
+                member.response = Err(NoAnswer::new(NoAnswerKind::FormerCluster, message));
+            } else if seen.cluster != ours.cluster {
                 let message = format!("it belongs to another cluster, {}", seen.cluster);
                 member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
             } else if seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader {
@@ -270,7 +280,21 @@ impl Status {
         let learners = unstarted.map(unstarted_learner);
         let stall = stall::finding(&self.answers().collect::<Vec<_>>());
         let space = self.nearly_full().map(nearly_full_finding);
-        stall.into_iter().chain(space).chain(learners).collect()
+        stall.into_iter().chain(space).chain(learners).chain(self.former_cluster()).collect()
+    }
+
+    fn former_cluster(&self) -> Option<Diagnosis> {
+        let former = self.members.iter().filter(|m| m.fails_with(NoAnswerKind::FormerCluster));
+        let nodes: Vec<_> = former.filter_map(|member| member.name.parse().ok()).collect();
+        let finding = found(Key::MISSED_RESTORE_SERVING, None, values!(nodes = list(&nodes)));
+        (!nodes.is_empty()).then(|| finding.with_fix(Fix::MoveAside { nodes }))
+    }
+
+    /// The members that have answered only to the certificates on their nodes.
+    pub fn with_other_ca(&self) -> Vec<&str> {
+        let has_other_ca = |seen: &MemberSeen| seen.errors.iter().any(|error| error == OLD_CA);
+        let members = self.members.iter().filter(|m| m.response.as_ref().is_ok_and(has_other_ca));
+        members.map(|member| member.name.as_str()).collect()
     }
 
     /// Whether the database has reached its quota.
@@ -359,10 +383,11 @@ impl Status {
                     String::new(),
                 ]
             }
-            Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => {
-                ["etcd answers, but its status needs an SSH login.", "Run `quorate check`."]
-                    .map(String::from)
-            }
+            Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => [
+                "etcd answers, but its status needs an SSH login.",
+                "`quorate check` asks for one.",
+            ]
+            .map(String::from),
             Health::Unknown => ["No member answers.".to_owned(), String::new()],
         }
     }
@@ -374,10 +399,13 @@ impl Status {
         let down = |member: &&MemberStatus| member.fails_with(NoAnswerKind::NotListening);
         let isolated = |member: &&MemberStatus| member.response.is_ok();
         let is_stranger = |member: &&MemberStatus| member.fails_with(NoAnswerKind::Stranger);
+        let is_former = |member: &&MemberStatus| member.fails_with(NoAnswerKind::FormerCluster);
         let predicate =
             match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
                 (true, _, 1) => "is down",
                 (true, ..) => "are down",
+                (.., 1) if unavailable.iter().all(is_former) => "still serves old data",
+                _ if unavailable.iter().all(is_former) => "still serve old data",
                 (.., 1) if unavailable.iter().all(is_stranger) => "runs a separate cluster",
                 _ if unavailable.iter().all(is_stranger) => "are not part of this cluster",
                 (.., 1) if unavailable.iter().all(|member| member.is_learner()) => "is a learner",
@@ -450,10 +478,7 @@ impl Status {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::{
-        cluster::{ClusterId, EtcdVersion},
-        logic::findings::{Key, found, values},
-    };
+    use crate::cluster::EtcdVersion;
 
     pub(crate) fn no_answer(kind: NoAnswerKind) -> Result<bool, NoAnswer> {
         Err(NoAnswer::new(kind, "no answer"))
@@ -558,7 +583,7 @@ pub(crate) mod tests {
             (
                 vec![no_login(); 3],
                 Health::Unknown,
-                "etcd answers, but its status needs an SSH login. Run `quorate check`.",
+                "etcd answers, but its status needs an SSH login. `quorate check` asks for one.",
             ),
             (vec![unavailable(); 3], Health::Unknown, "No member answers."),
         ];
@@ -572,7 +597,7 @@ pub(crate) mod tests {
     fn with_third(change: impl FnOnce(&mut MemberSeen)) -> (String, Health) {
         let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
         change(status.members[2].response.as_mut().unwrap());
-        status.exclude_strangers();
+        status.exclude_strangers(None);
         (status.headline(), status.health())
     }
 

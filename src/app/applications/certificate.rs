@@ -86,7 +86,14 @@ pub(super) fn get(
     };
     let before = before.filter(|_| may_keep_old_ca);
     let old = before.and_then(|before| with_both_cas(tester, before, folder, now_unix));
-    old.ok_or(error)
+    old.ok_or_else(|| match &error {
+        Error::Application(ApplicationError::NotServed { failures, .. })
+            if tester.is_behind(failures) =>
+        {
+            ApplicationError::OlderFolder.into()
+        }
+        _ => error,
+    })
 }
 
 fn from_file_ca(

@@ -9,8 +9,10 @@ use crate::{
         cluster_file::LoadedCluster,
         connector::status_reader,
         launch::open_vault,
+        lock_file,
         machines::{restart_command, switched_off},
     },
+    cluster::MemberName,
     logic::{
         connect::{Client, outcome::Proof},
         side_ports::metrics_port,
@@ -19,6 +21,7 @@ use crate::{
     runtime::{
         engine::{
             connector::ssh::SshConnector,
+            etcd::RequestError,
             status::client_test::{ClientTest, Entry},
         },
         ssh::https::TlsClient,
@@ -54,6 +57,16 @@ impl<'a> Tester<'a> {
 
     pub(super) fn test_metrics_port(&self) -> Result<Option<Proof>> {
         metrics_port(&self.loaded.etcd).map_or(Ok(None), |port| self.test(Entry::MetricsPort(port)))
+    }
+
+    /// Whether members have another CA, and a newer copy of the folder has changed their nodes.
+    pub(super) fn is_behind(&self, failures: &[(MemberName, RequestError)]) -> bool {
+        let strangers = failures.iter().filter(|(_, error)| error.is_ca_mismatch());
+        let strangers: Vec<_> = strangers.map(|(member, _)| member.as_str()).collect();
+        let (Some(ssh), Ok(vault)) = (self.ssh.clone(), open_vault(self.loaded)) else {
+            return false;
+        };
+        lock_file::is_behind(self.loaded, &status_reader(self.loaded, vault, Some(ssh)), &strangers)
     }
 
     fn test(&self, entry: Entry) -> Result<Option<Proof>> {

@@ -43,6 +43,8 @@ pub struct ClientStatus {
     pub kept_ca: Option<String>,
     /// No member of the cluster file listens at any address in the client's settings.
     knows_no_member: bool,
+    /// The cluster file has an address that the client's settings lack. `connect` tests every address.
+    lacks_address: bool,
     /// The members can move in two stages, between which the client learns their addresses.
     can_move_in_stages: bool,
     /// The cluster's argument in a command.
@@ -85,6 +87,7 @@ impl ClientStatus {
             problem,
             kept_ca,
             knows_no_member,
+            lacks_address: !way_in.hosts.is_empty() && !required.hosts.is_subset(&way_in.hosts),
             can_move_in_stages: way_in.hosts.len() > 1,
             cluster: cluster.to_owned(),
         }
@@ -115,6 +118,9 @@ impl ClientStatus {
     pub fn finding(&self, has_file_cas: bool) -> Option<Diagnosis> {
         let key = match self.problem? {
             _ if has_file_cas && self.needs_new_ca() => Key::APPLICATION_LOCKED_OUT,
+            _ if self.needs_new_ca() && self.lacks_address => {
+                Key::APPLICATION_LOCKED_OUT_TWO_CHANGES
+            }
             Problem::DistrustsMembers | Problem::ForeignCertificate => {
                 Key::APPLICATION_LOCKED_OUT_LATER
             }
@@ -130,6 +136,9 @@ impl ClientStatus {
     /// addresses.
     pub fn cost(&self, changes_cas: bool, changes_hosts: bool) -> Option<Diagnosis> {
         let key = match self.problem? {
+            _ if changes_cas && self.needs_new_ca() && changes_hosts && self.lacks_address => {
+                Key::CLOSES_WAY_IN_TWO_CHANGES
+            }
             _ if changes_cas && self.needs_new_ca() => Key::CLOSES_WAY_IN,
             _ if changes_hosts && self.knows_no_member => {
                 if self.can_move_in_stages {

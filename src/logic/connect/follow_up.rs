@@ -1,7 +1,7 @@
 //! What the user still has to do for an application, after `connect` has written its files.
 
 use super::{Connection, outcome::Level, settings::CA_FILE};
-use crate::logic::side_ports::METRICS_FLAG;
+use crate::logic::{findings::Diagnosis, side_ports::METRICS_FLAG};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FollowUp {
@@ -14,6 +14,8 @@ pub enum FollowUp {
     /// `[firewall]` admits no address to the application's port. `is_certain`: the firewall has
     /// blocked this computer, too.
     NotAdmitted { is_certain: bool },
+    /// `[firewall]` admits clients only on the members' network, not on that of `client_address`.
+    ClosedNetwork(Box<Diagnosis>),
     /// Without a metrics port, the application needs a certificate to read the metrics. `urls` is
     /// the value of `listen-metrics-urls` that would open such a port.
     NoMetricsPort { urls: String },
@@ -49,6 +51,9 @@ impl FollowUp {
                     client.kind
                 )
             }
+            Self::ClosedNetwork(diagnosis) => {
+                Diagnosis::clone(diagnosis).for_cluster(cluster).with_remedy()
+            }
             Self::NoMetricsPort { urls } => format!(
                 "This certificate can also read and delete every key. To monitor without one, add \
                  {METRICS_FLAG} = \"{urls}\" to [etcd.settings]. Then run `{up}`, and then `{again}`."
@@ -58,7 +63,8 @@ impl FollowUp {
                  accepts them until they expire."
             ),
         };
-        let is_problem = *self == Self::NotAdmitted { is_certain: true };
+        let is_problem =
+            matches!(self, Self::NotAdmitted { is_certain: true } | Self::ClosedNetwork(_));
         (if is_problem { Level::Problem } else { Level::Advice }, note)
     }
 }

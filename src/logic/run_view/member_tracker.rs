@@ -237,7 +237,7 @@ impl MemberTracker {
                 }
                 Err(error) => match error.kind {
                     NoAnswerKind::NotListening => MemberState::Down,
-                    NoAnswerKind::Stranger => MemberState::Outside,
+                    NoAnswerKind::Stranger | NoAnswerKind::FormerCluster => MemberState::Outside,
                     _ if member.is_unknown() => MemberState::Unknown,
                     // If no member answers, the fault may be on this computer.
                     _ if health == Health::Unknown => MemberState::Unknown,

@@ -28,6 +28,8 @@ pub enum NoAnswerKind {
     NeedsPassword,
     /// The member answers as part of another cluster.
     Stranger,
+    /// The member serves the cluster that a recovery or a restore has replaced.
+    FormerCluster,
     #[serde(other)]
     Other,
 }

@@ -16,6 +16,7 @@ use crate::{
         observation::KnownMember,
     },
     logic::{
+        connect::{client_network, members_ca::MembersCa},
         findings::{self, Diagnosis, FindingId, Fix, Key, Tag, values},
         plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
         reconcile::{self, Assessment, Inputs, KnownCluster},
@@ -23,7 +24,7 @@ use crate::{
         run_view::RunView,
         script::quote,
         steps::{self, NodeContext, Operation, OperationKind, SurveyedNode, preflight, verify},
-        survey::records::FileVersion,
+        survey::{facts::Tls, records::FileVersion},
     },
     runtime::engine::{
         config::RunConfig,
@@ -99,13 +100,12 @@ impl Overview {
             // A rollback is the plan's result, and has not happened yet.
             Reason::NotAnswering { .. } | Reason::NotReached(_) | Reason::RolledBack => true,
             Reason::ForeignData { .. } => found.iter().any(|f| f.severity == Severity::Stop),
-            Reason::DataUnknown(Some(_)) => {
-                self.assessment.existing.is_none() || !config.is_mutating()
-            }
+            Reason::DataUnknown(Some(_)) => self.assessment.existing.is_none(),
             // A check reports the alarm, or why the member is down. These refusals would repeat that,
             // or advise a check.
             Reason::ConfirmCluster(_)
             | Reason::Disconnected
+            | Reason::Corrupt
             | Reason::NoSpace
             | Reason::DataInUse { .. }
             | Reason::TooFewHealthy { .. }
@@ -190,6 +190,7 @@ pub fn before_run(
         found.extend(root_user::finding(config, surveys));
         found.extend(steps::install::tarball::findings(cluster, files, surveys));
         found.extend(steps::check_across_nodes(cluster, surveys));
+        found.extend(client_network::finding(config.vault.spec()));
     }
     // A missed restore explains why the node's data looks foreign.
     let missed = found.iter().filter(|f| f.id() == FindingId::MissedRestore);
@@ -205,6 +206,13 @@ pub fn before_run(
     let taken = found.iter().filter(|f| f.id() == FindingId::ForeignEtcd);
     let taken: Vec<_> = taken.map(|f| f.node.clone()).collect();
     found.retain(|f| f.id() == FindingId::ForeignEtcd || !taken.contains(&f.node));
+    // These would advise the `up` that has just been refused.
+    if matches!(
+        plan.blocker,
+        Some(Reason::UnknownRevision(_) | Reason::NewerData { .. } | Reason::CopyOfRunning { .. })
+    ) {
+        found.retain(|f| f.id() != FindingId::RemovedMember && f.id() != FindingId::NotAMember);
+    }
     complete_consents(&mut found);
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
@@ -226,7 +234,6 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
     }
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
     let mut found = reconcile::unmanageable(nodes);
-    let was_plain = overview.known.as_ref().is_some_and(KnownCluster::lacks_tls);
     let is_managed = overview.surveys.values().any(|node| node.facts.applied.is_some());
     let is_asked = config.request.operation == Operation::EnableTls;
     let refusal = |reason| vec![overview.explain(config, reason)];
@@ -236,8 +243,8 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
         _ if is_managed && config.vault.lacks_certificates() => {
             found.push(report(Key::OLDER_FILE_HAS_TLS));
         }
-        Some(reason @ Reason::OlderFile) if was_plain || is_asked => found = refusal(reason),
-        Some(reason @ Reason::NoTls) => found = refusal(reason),
+        // Any other advice would adapt the cluster to an outdated file.
+        Some(reason @ (Reason::OlderFile | Reason::NoTls)) => found = refusal(reason),
         Some(reason) if is_asked && overview.plan.refusal().is_some() => found = refusal(reason),
         _ if is_asked && overview.plan.changes.is_empty() => {
             return Some(vec![report(Key::HAS_TLS)]);
@@ -364,9 +371,10 @@ pub fn after_run(
         found.extend(verify::history::never_compacted(run.measurements.values(), facts()));
     }
     if verified && config.intent != Intent::Members {
-        found.extend(application_findings(config, run));
+        add_client_findings(config, run, state, &mut found);
         found.extend(verify::gateway::finding(facts()));
     }
+    verify::data::merge_with_alarm(&mut found);
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
     let adds_members =
@@ -418,14 +426,36 @@ pub fn after_run(
     (found, ended)
 }
 
-/// The connected applications that are locked out, or need new files.
-fn application_findings(config: &RunConfig, run: &RunProgress) -> Vec<Diagnosis> {
+/// Adds the next step of a move to a new CA, and the applications that need new files.
+fn add_client_findings(
+    config: &RunConfig,
+    run: &RunProgress,
+    state: &RunView,
+    found: &mut Vec<Diagnosis>,
+) {
     let surveyed = run.nodes.values().filter_map(|node| node.surveyed.as_ref());
-    let has_file_cas = surveyed.filter_map(|node| node.facts.tls.as_ref()).all(|tls| {
+    let nodes: Vec<_> = surveyed.filter_map(|node| node.facts.tls.as_ref()).collect();
+    let has_new_ca = |tls: &&Tls| {
         (tls.has_same_cas || tls.trust == Trust::Both) && tls.certificate != CertificateState::OldCa
-    });
-    let applications = config.vault.applications().iter();
-    applications.filter_map(|application| application.finding(has_file_cas)).collect()
+    };
+    let members_ca = if state.findings.iter().any(|finding| finding.id == FindingId::OlderFile) {
+        MembersCa::Unseen
+    } else if !nodes.iter().all(has_new_ca) {
+        MembersCa::Old
+    } else if config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both) {
+        MembersCa::Both
+    } else {
+        MembersCa::Current
+    };
+    // Verification reports the members that have refused the local certificate.
+    let was_refused = found.iter().any(|finding| finding.id() == FindingId::OldCa);
+    found.retain(|finding| finding.id() != FindingId::OldCa);
+    let next_steps = members_ca.findings(config.vault.applications()).into_iter();
+    found.extend(next_steps.filter(|finding| match members_ca {
+        MembersCa::Unseen => false,
+        MembersCa::Old => was_refused || finding.id() != FindingId::OldCa,
+        MembersCa::Both | MembersCa::Current => true,
+    }));
 }
 
 /// Whether the last step's outcome counts as success for `intent`.

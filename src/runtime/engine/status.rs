@@ -19,6 +19,7 @@ use std::{
 
 use self::{route::Detour, tunnels::Tunnels};
 use crate::{
+    base::parallel::in_parallel,
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
     event::observation::MemberSeen,
     logic::{
@@ -35,7 +36,7 @@ use crate::{
         },
         survey::{
             journal::{self, JournalTail},
-            records::RecordedState,
+            records::{FileVersion, RecordedState},
         },
     },
     runtime::{
@@ -212,6 +213,17 @@ impl StatusReader {
         RecordedState::parse(self.read_all(status, &RecordedState::script(), wait, ask).values())
     }
 
+    /// The serial of the last run that has changed the nodes of these members, if any can be read.
+    pub fn applied_serial(&self, members: &[&str]) -> Option<u64> {
+        let members =
+            self.cluster.members.iter().filter(|member| members.contains(&member.name.as_str()));
+        let outputs =
+            in_parallel(members, |member| self.read(&member.name, &FileVersion::script()));
+        let versions =
+            outputs.into_iter().filter_map(|output| FileVersion::parse(output.ok()?.ok()?.trim()));
+        versions.map(|version| version.serial).max()
+    }
+
     /// The counters of the members that have answered a poll.
     pub fn strain_metrics(&self) -> BTreeMap<Address, OverloadMetrics> {
         self.strain.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -307,9 +319,12 @@ impl StatusReader {
     pub fn poll(&self) -> Status {
         let in_file = &self.cluster.members;
         let mut status = Status { members: self.query_each(in_file, &[]) };
-        status.exclude_strangers();
+        status.exclude_strangers(self.vault.listed_cluster());
         let unlisted = status.member_list().iter().filter_map(|known| {
-            let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
+            // quorate's own requests never use a client address.
+            let has_client_addresses = !self.vault.spec().client_addresses.is_empty();
+            let urls = if has_client_addresses { &known.peer_urls } else { &known.client_urls };
+            let address = urls.iter().find_map(|url| Address::in_url(url))?;
             // A member that advertises a client address has been asked at its own.
             let was_asked = |member: &Member| {
                 let has_answered =
@@ -325,7 +340,7 @@ impl StatusReader {
             }
             let first = in_file.first()?;
             let name = known.name.parse().unwrap_or_else(|_| first.name.clone());
-            Some(Member { name, address, ..first.clone() })
+            Some(Member { name, address, ssh_host: None, ..first.clone() })
         });
         let unlisted: Vec<_> = unlisted.collect();
         let unlisted = self.query_each(&unlisted, &status.members);

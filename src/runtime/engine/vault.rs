@@ -14,7 +14,7 @@ use openssl::error::ErrorStack;
 
 use self::{archives::ArchiveError, old_ca::OldCa};
 use crate::{
-    cluster::{Cluster, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
+    cluster::{Cluster, ClusterId, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
     event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
@@ -45,6 +45,7 @@ pub struct Vault {
 /// What `cluster.lock` says about the way to the members. The default is quorate's own setup.
 #[derive(Clone, Debug, Default)]
 pub struct Listing {
+    pub cluster: Option<ClusterId>,
     pub members: Vec<KnownMember>,
     /// The files in `[tls]` do not exist yet, and the cluster works without them.
     pub lacks_certificates: bool,
@@ -160,6 +161,11 @@ impl Vault {
     /// The member list in `cluster.lock`.
     pub fn listed_members(&self) -> &[KnownMember] {
         self.members_with_tls.get().unwrap_or(&self.listing.members)
+    }
+
+    /// The cluster's ID in `cluster.lock`.
+    pub fn listed_cluster(&self) -> Option<ClusterId> {
+        self.listing.cluster
     }
 
     /// From now on, the members are asked at these URLs instead of those in `cluster.lock`.

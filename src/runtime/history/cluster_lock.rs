@@ -36,6 +36,9 @@ pub struct ClusterLock {
     /// The cluster was imported without certificates, because it has none from a CA.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_certificates: bool,
+    /// The members accept a CA that the folder's own CA files do not have.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accepts_old_ca: bool,
     pub members: Vec<LockedMember>,
 }
 
@@ -49,6 +52,7 @@ impl ClusterLock {
             serial: None,
             digest: None,
             lacks_certificates: false,
+            accepts_old_ca: false,
             members,
         }
     }

@@ -93,10 +93,14 @@ pub(crate) fn query_as_client(
     version: Option<EtcdVersion>,
     write_path: bool,
 ) -> Result<(MemberSeen, Readings, Metrics), RequestError> {
+    let has_client_ca = identity.has_client();
     with_certificate_fallback(identity, |identity| {
         let mut client = EtcdClient { host, member, version, identity };
         match client.query(Extras { metrics: version.is_none(), write_path }) {
-            Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
+            Ok(MemberDetails { mut observation, status, read_us, metrics, .. }) => {
+                if has_client_ca && !identity.has_client() {
+                    observation.errors.push(response::OLD_CA.to_owned());
+                }
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
                 let readings = Readings { revision, read_us };
                 Ok((observation, readings, metrics))
@@ -114,6 +118,18 @@ pub(crate) fn query_as_client(
             }
         }
     })
+}
+
+/// Queries a member that has another CA than this computer, with the certificates on its node.
+///
+/// # Errors
+/// See [`query_member`].
+pub(crate) fn query_with_node_files(
+    host: &mut dyn Host,
+    member: &Member,
+    identity: &TlsIdentity,
+) -> Result<MemberSeen, RequestError> {
+    Ok(EtcdClient { host, member, version: None, identity }.query_with_old_ca()?.observation)
 }
 
 /// Tries the client certificate, then the member certificate, because the member may not trust a
@@ -298,13 +314,15 @@ impl EtcdClient<'_> {
                 let auth_enabled = error.is_permission_denied() || error.refuses_common_name();
                 Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(extras)? })
             }
-            Err(error) if self.needs_old_certificate(&error) => {
-                let mut details = self.query_etcdctl()?;
-                details.observation.errors.push(response::OLD_CA.to_owned());
-                Ok(details)
-            }
+            Err(error) if self.needs_old_certificate(&error) => self.query_with_old_ca(),
             other => other,
         }
+    }
+
+    fn query_with_old_ca(&mut self) -> Result<MemberDetails, RequestError> {
+        let mut details = self.query_etcdctl()?;
+        details.observation.errors.push(response::OLD_CA.to_owned());
+        Ok(details)
     }
 
     fn query_without_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {

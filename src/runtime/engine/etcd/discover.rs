@@ -19,7 +19,7 @@ use crate::{
     },
     runtime::{
         engine::{exec::run_one, vault::Vault},
-        ssh::{Host, HostError, etcd_login::Denial, https::TlsFault},
+        ssh::{Host, HostError, etcd_login::Denial},
     },
 };
 
@@ -48,7 +48,7 @@ pub(crate) fn running_etcd(
     let version = facts.installed.unwrap_or(EtcdVersion::new(3, 5, 0));
     let mut result = vault.map(|vault| query_member(host, member, version, vault));
     if let (Some(vault), Some(Err(error))) = (vault, &result)
-        && is_ca_mismatch(error)
+        && error.is_ca_mismatch()
         && let Some((old_ca, files)) =
             facts.inspection.pem.get(PEER_CA.0).zip(vault.files_for(&member.name))
     {
@@ -60,7 +60,7 @@ pub(crate) fn running_etcd(
         Some(Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled)))) => {
             return Err(error);
         }
-        Some(Err(error)) if is_ca_mismatch(&error) => Some(error.to_string()),
+        Some(Err(error)) if error.is_ca_mismatch() => Some(error.to_string()),
         _ => None,
     };
     Ok(query_on_node(host, facts, process)?
@@ -104,11 +104,4 @@ pub(crate) fn query_on_node(
 /// Without `client-cert-auth`, etcd takes no user from a certificate, and denies even a health check.
 fn needs_password(running: &RunningEtcd, process: &Process) -> bool {
     running.access == Access::Denied && !process.is_on("ETCD_CLIENT_CERT_AUTH")
-}
-
-/// Whether the two sides trust different CAs. Renewing a certificate fixes the other TLS faults.
-fn is_ca_mismatch(error: &RequestError) -> bool {
-    use TlsFault::{Expired, NotYetValid, OtherAddress};
-    let RequestError::Certificate { fault, .. } = error else { return false };
-    !matches!(fault, Expired | NotYetValid | OtherAddress)
 }

@@ -54,6 +54,13 @@ impl RequestError {
         matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
     }
 
+    /// Whether the two sides trust different CAs. Renewing a certificate fixes the other TLS faults.
+    pub(crate) fn is_ca_mismatch(&self) -> bool {
+        use TlsFault::{Expired, NotYetValid, OtherAddress};
+        let Self::Certificate { fault, .. } = self else { return false };
+        !matches!(fault, Expired | NotYetValid | OtherAddress)
+    }
+
     /// Whether etcd's role-based access control denied the request.
     pub(crate) fn is_permission_denied(&self) -> bool {
         self.detail().is_some_and(response::is_denial)

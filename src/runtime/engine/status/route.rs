@@ -10,11 +10,14 @@ use crate::{
     base::parallel::in_parallel,
     cluster::Member,
     logic::{
-        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
+        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         survey::endpoint::{Endpoint, Port},
     },
     runtime::{
-        engine::etcd::RequestError,
+        engine::etcd::{
+            RequestError,
+            client::{identity_for, query_with_node_files},
+        },
         ssh::{Cancel, Host, HostError},
     },
 };
@@ -126,7 +129,7 @@ impl StatusReader {
         Ok((self.or_as_root(member, asked.result), is_same_route))
     }
 
-    /// Logs in as root if the member answers, but its JSON gateway cannot be used.
+    /// Logs in as root if the member answers, but its JSON gateway cannot be used, or it has another CA.
     fn or_as_root(
         &self,
         member: &Member,
@@ -136,8 +139,18 @@ impl StatusReader {
             Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
                 self.query_over_ssh(self.take_node(member).map_err(|_| error)?, member)
             }
+            Err(error) if error.is_ca_mismatch() => self.query_with_node_files(member).ok_or(error),
             answer => answer,
         }
+    }
+
+    /// `None` unless the member serves: if its peers refuse it too, its CA is the fault.
+    fn query_with_node_files(&self, member: &Member) -> Option<Answer> {
+        let identity = identity_for(&self.vault, &member.name).ok()?;
+        let mut node = self.take_node(member).ok()?;
+        let seen = query_with_node_files(node.host(), member, &identity).ok()?;
+        self.keep(node);
+        seen.reads.then(|| (seen, Readings::default()))
     }
 
     fn detour(&self, member: &Member) -> Option<Detour> {

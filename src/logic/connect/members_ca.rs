@@ -1,0 +1,40 @@
+//! Where the members are in a move to a new CA, and what the user has to do next.
+
+use super::client_status::{ClientStatus, Problem};
+use crate::logic::findings::{Diagnosis, Key, found, values};
+
+/// The members' CAs, compared with those in the cluster's folder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MembersCa {
+    Current,
+    /// They do not have the folder's CA yet.
+    Old,
+    /// They have the folder's CA, and accept an old one too.
+    Both,
+    /// They have another CA, and a newer copy of the folder has changed the cluster.
+    Unseen,
+}
+
+impl MembersCa {
+    pub fn is_applied(self) -> bool {
+        matches!(self, Self::Current | Self::Both)
+    }
+
+    /// An application that is on its way to the new CA comes first, and its remedy names `up` too.
+    pub fn findings(self, applications: &[ClientStatus]) -> Vec<Diagnosis> {
+        let is_moving = |application: &ClientStatus| {
+            application.problem == Some(Problem::Moving)
+                || application.needs_new_ca() && self == Self::Old
+        };
+        let key = match self {
+            // The folder knows nothing about the applications' present files.
+            Self::Unseen => return vec![found(Key::OLDER_FILE, None, values!()).look()],
+            _ if applications.iter().any(is_moving) => None,
+            Self::Current => None,
+            Self::Old => Some(Key::OLD_CA),
+            Self::Both => Some(Key::OLD_CA_ACCEPTED),
+        };
+        let applications = applications.iter().filter_map(|known| known.finding(self.is_applied()));
+        applications.chain(key.map(|key| found(key, None, values!()))).collect()
+    }
+}
