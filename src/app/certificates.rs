@@ -29,6 +29,7 @@ use crate::{
         inspect_files,
         missing::{Issued, OldCertificates, Wanted},
         request::request_with_names,
+        trust,
     },
 };
 
@@ -43,10 +44,13 @@ pub(crate) enum CertificateError {
         paths[1].display()
     )]
     NoKeyForRootUser { error: Box<BadAuthority>, paths: [PathBuf; 2] },
-    #[error("failed to write the certificate: {0}; nothing was changed")]
-    WriteRootUser(RenewalError),
-    #[error("failed to renew the certificates: {0}; nothing was changed")]
-    Renew(RenewalError),
+    #[error("failed to write the certificates: {0}; nothing was changed")]
+    Replace(RenewalError),
+    #[error(
+        "failed to renew the certificates: {error}; nothing was changed{}",
+        renew_advice(error, cluster)
+    )]
+    Renew { error: RenewalError, cluster: String },
     #[error("failed to read the certificates: {0}")]
     Read(BadFiles),
     #[error(transparent)]
@@ -66,11 +70,18 @@ impl CertificateError {
         match self {
             Self::Issue { .. }
             | Self::NoKeyForRootUser { .. }
-            | Self::WriteRootUser(_)
-            | Self::Renew(_)
+            | Self::Replace(_)
+            | Self::Renew { .. }
             | Self::Write(_) => Exit::Refused,
             Self::Read(_) | Self::Folder(_) | Self::TooManyRequests => Exit::Usage,
         }
+    }
+}
+
+fn renew_advice(error: &RenewalError, cluster: &str) -> String {
+    match error {
+        RenewalError::Authority(error) => issue_advice(error, cluster),
+        _ => String::new(),
     }
 }
 
@@ -109,9 +120,14 @@ pub(crate) fn issue(
     let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
     let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
+    let old = pairs_before_client_ca(loaded, &wanted);
     let issued =
-        wanted.reissue(&OldCertificates::default(), &super::enable_tls::names(loaded), now, days);
+        wanted.reissue(&OldCertificates::read(&old), &super::enable_tls::names(loaded), now, days);
     let Issued { set, ca_keys } = issued.map_err(|error| CertificateError::issue(loaded, error))?;
+    if !old.is_empty() {
+        let written = replace_with(set, into)?;
+        return Ok(IssuedFiles { written, ca_keys, has_new_client_ca: false });
+    }
     for name in set.names() {
         let parent = into.join(name);
         let parent = parent.parent().unwrap_or(into);
@@ -122,12 +138,37 @@ pub(crate) fn issue(
     Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
 }
 
-/// Replaces the certificates of all members and clients, and returns the new files.
+/// The clients' certificates from the members' CA, if the cluster file names a CA for clients that
+/// does not exist yet.
+fn pairs_before_client_ca(loaded: &LoadedCluster, wanted: &Wanted<'_>) -> Vec<PathBuf> {
+    let tls = &loaded.cluster.tls;
+    let is_new = loaded.etcd.client_ca.as_ref().is_some_and(|ca| !ca.exists());
+    let (Some([mut certificates, _]), Ok(ca)) =
+        (wanted.there().filter(|_| is_new), files::read(&tls.ca))
+    else {
+        return Vec::new();
+    };
+    certificates.retain(|path| {
+        loaded.cluster.members.iter().all(|member| tls.cert_of(&member.name) != *path)
+            && files::read(path).is_ok_and(|chain| !trust::signers(&ca, &chain).is_empty())
+    });
+    certificates
+}
+
+/// Replaces the certificates of all members and clients, or only the clients' if
+/// [`renewal::can_renew_only_clients`]. Returns the new files.
 pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<Vec<PathBuf>> {
-    let issued =
-        if new_ca { new_ca::issue(loaded, days, true) } else { renewal::issue_all(loaded, days) };
+    let issued = if new_ca {
+        new_ca::issue(loaded, days, true)
+    } else if renewal::can_renew_only_clients(loaded) {
+        renewal::issue_for_clients(loaded, days)
+    } else {
+        renewal::issue_all(loaded, days)
+    };
     let renewed = issued.and_then(|renewal| renewal.write());
-    Ok(renewed.map_err(CertificateError::Renew)?.written)
+    Ok(renewed
+        .map_err(|error| CertificateError::Renew { error, cluster: loaded.argument() })?
+        .written)
 }
 
 /// Checks a member's files against etcd's requirements, and the cluster file's extra names.
@@ -193,6 +234,12 @@ pub(crate) fn write_set(set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
     let written = set.write_set(into).map_err(CertificateError::Write)?;
     gitignore::name_keys(into, set.keys()).failed_to("write .gitignore")?;
     Ok(written)
+}
+
+/// Writes the files that `into` lacks, or has with other content. The old ones get a dated name.
+pub(crate) fn replace_with(set: Set, into: &Path) -> Result<Vec<PathBuf>> {
+    fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
+    Ok(renewal::Renewal::of(into, set).write().map_err(CertificateError::Replace)?.written)
 }
 
 #[cfg(test)]

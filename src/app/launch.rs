@@ -27,6 +27,9 @@ pub(crate) enum LaunchError {
     Release(VaultError),
     #[error("failed to read the certificates: {0}")]
     Certificates(VaultError),
+    /// Such as the certificate of a new member.
+    #[error("failed to read the certificates: {error}; to create what is missing: {command}")]
+    MissingCertificate { error: VaultError, command: String },
     #[error(transparent)]
     Locked(LockError),
     #[error("failed to write the certificates: {0}")]
@@ -36,7 +39,9 @@ pub(crate) enum LaunchError {
 impl LaunchError {
     pub(super) fn exit(&self) -> Exit {
         match self {
-            Self::Release(_) | Self::Certificates(_) => Exit::Usage,
+            Self::Release(_) | Self::Certificates(_) | Self::MissingCertificate { .. } => {
+                Exit::Usage
+            }
             Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
         }
     }
@@ -65,6 +70,16 @@ pub(crate) fn open_renewed_vault(
     let vault = vault.map(|vault| vault.with_applications(applications));
     let explain = |error| match error {
         VaultError::Archive(_) => LaunchError::Release(error),
+        // Without the CA, that command would create another one.
+        VaultError::Unreadable { ref path, .. } if !path.exists() && ca.exists() => {
+            let folder = ca.parent().unwrap_or(loaded.dir()).to_string_lossy();
+            let command = format!(
+                "quorate certs issue {} --into {}",
+                loaded.argument(),
+                crate::logic::script::quote(&folder)
+            );
+            LaunchError::MissingCertificate { error, command }
+        }
         _ => LaunchError::Certificates(error),
     };
     Ok(Arc::new(vault.map_err(explain)?))

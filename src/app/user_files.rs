@@ -72,6 +72,18 @@ pub(crate) fn near_match(missing: &Path) -> Option<String> {
     scored.min().map(|(_, name)| sanitize::line(name.as_bytes()))
 }
 
+/// How a file in the folder `dir` names `path`: relative if it is inside, else absolute.
+pub(crate) fn relative_to(dir: &Path, path: &Path) -> PathBuf {
+    // The last part may be a template, such as `{member}.pem`.
+    let existing = path
+        .ancestors()
+        .find_map(|part| Some((part, Path::new(".").join(part).canonicalize().ok()?)));
+    let absolute =
+        existing.and_then(|(part, resolved)| Some(resolved.join(path.strip_prefix(part).ok()?)));
+    let absolute: PathBuf = absolute.as_deref().unwrap_or(path).components().collect();
+    absolute.strip_prefix(dir).unwrap_or(&absolute).to_owned()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

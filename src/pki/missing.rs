@@ -258,7 +258,9 @@ impl<'a> Wanted<'a> {
                 return vec![cluster_ca, Signed { title, ca: ca(path, "client-ca"), pairs }];
             }
             None if tls.per_member() => cluster_ca.pairs.extend(clients),
-            None => {}
+            None => cluster_ca
+                .pairs
+                .extend(clients.into_iter().filter(|(_, place)| place.paths[0].exists())),
         }
         cluster_ca.pairs.push(root_user);
         vec![cluster_ca]

@@ -20,7 +20,8 @@ pub(crate) fn is_needed(loaded: &LoadedCluster) -> bool {
 }
 
 /// Issues all certificates again, with their old names. The members get a new CA if
-/// `replaces_members_ca` is set. Any CA that has expired, or soon will, is replaced too.
+/// `replaces_members_ca` is set, and so do the clients if the key of their CA is here. Any CA that
+/// has expired, or soon will, is replaced too.
 pub(crate) fn issue(
     loaded: &LoadedCluster,
     days: u32,
@@ -31,7 +32,8 @@ pub(crate) fn issue(
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
     let is_due = |path: &Path| {
-        path == ca && replaces_members_ca || has_expired(path, now + i64::from(SOON) * DAY_SECS)
+        replaces_members_ca && (path == ca || Authority::read(path, now).is_ok())
+            || has_expired(path, now + i64::from(SOON) * DAY_SECS)
     };
     let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
     old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));

@@ -7,7 +7,7 @@ use std::{
 
 use crate::{
     app::{artifacts::move_aside, cluster_file::LoadedCluster},
-    cluster::MemberName,
+    cluster::{Cluster, Member, MemberName},
     pki::{
         Authority, BadAuthority, Bundle, Set, WriteError,
         client::Client,
@@ -120,6 +120,18 @@ pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
     reissue(loaded, days, |_| true)
 }
 
+/// Whether the members' CA is someone else's, and the clients have one of their own.
+pub(crate) fn can_renew_only_clients(loaded: &LoadedCluster) -> bool {
+    let read = |ca: &Path| Authority::read(ca, jiff::Timestamp::now().as_second());
+    matches!(read(&loaded.cluster.tls.ca), Err(BadAuthority::NoKey { .. }))
+        && loaded.etcd.client_ca.as_deref().is_some_and(|ca| read(ca).is_ok())
+}
+
+pub(crate) fn issue_for_clients(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
+    let Cluster { members, tls, .. } = &*loaded.cluster;
+    reissue(loaded, days, |path| members.iter().all(|member| tls.cert_of(&member.name) != path))
+}
+
 /// Issues a member's own certificate, or a new one for all that share it.
 pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<Renewal> {
     let certificate = loaded.cluster.tls.cert_of(member);
@@ -150,9 +162,10 @@ fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) 
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
     let [operator, _] = Client::Operator.pair(&loaded.cluster);
+    let is_replaced = |member: &Member| replaces(&loaded.cluster.tls.cert_of(&member.name));
+    let members_ca = loaded.cluster.members.iter().any(is_replaced).then_some(ca.as_path());
     // A renewal must never create a CA in place of one that is missing.
-    for ca in [Some(ca.as_path()), client_ca.filter(|_| replaces(&operator))].into_iter().flatten()
-    {
+    for ca in [members_ca, client_ca.filter(|_| replaces(&operator))].into_iter().flatten() {
         Authority::read(ca, now)?;
     }
     let [mut certificates, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;

@@ -32,7 +32,7 @@ pub(crate) fn issue(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
         paths.each_ref().map(|path| path.file_name().unwrap_or_default().to_string_lossy());
     let set = Set::default().with(&cert, pair.cert_pem).with_key(&key, pair.key_pem);
     let folder = loaded.cluster.tls.ca.parent().unwrap_or(Path::new("."));
-    Ok(Renewal::of(folder, set).write().map_err(CertificateError::WriteRootUser)?.written)
+    Ok(Renewal::of(folder, set).write().map_err(CertificateError::Replace)?.written)
 }
 
 fn is_usable(paths: &[PathBuf; 2], signer: &Path, now_unix: i64) -> bool {
@@ -83,7 +83,13 @@ mod tests {
         let loaded = load(dir.path(), "");
         issue(&loaded, 9).unwrap();
         assert_eq!(issue(&loaded, 365).unwrap().len(), 2);
+        let paths = root_user::pair(&loaded.cluster);
+        let from_members_ca = paths.each_ref().map(|path| fs::read(path).unwrap());
         let loaded = load(dir.path(), "client_ca = 'client-ca.pem'");
+        assert!(issue(&loaded, 365).unwrap().is_empty(), "it comes with the new CA");
+        for (path, content) in paths.iter().zip(from_members_ca) {
+            fs::write(path, content).unwrap();
+        }
         assert_eq!(issue(&loaded, 365).unwrap().len(), 2);
         assert!(issue(&loaded, 365).unwrap().is_empty());
     }

@@ -110,6 +110,15 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
                 print_applications_first(&loaded)?;
                 print_next_step(&loaded)?;
             }
+            if !new_ca && renewal::can_renew_only_clients(&loaded) {
+                writeln!(
+                    io::stderr(),
+                    "quorate: only the clients' certificates are new; to ask the CA team for the \
+                     members': quorate certs request {}",
+                    loaded.argument()
+                )?;
+                return Ok(Exit::NeedsAttention);
+            }
             Ok(Exit::Success)
         }
         CertsCommand::Inspect { target } => {

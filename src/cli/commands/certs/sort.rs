@@ -80,11 +80,15 @@ pub(crate) fn sort(
     }
     if let Some(into) = into {
         let set = assignment.set().wrap_err("failed to write the certificates as PEM")?;
-        print_paths(&certificates::write_set(&set, into)?)?;
+        print_paths(&certificates::replace_with(set, into)?)?;
         let paths = assignment.paths();
         writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
         for (key, path) in [("ca", paths.ca), ("cert", paths.cert), ("key", paths.key)] {
-            writeln!(io::stderr(), "{key} = \"{}\"", into.join(path).display())?;
+            writeln!(
+                io::stderr(),
+                "{key} = \"{}\"",
+                app::user_files::relative_to(loaded.dir(), &into.join(path)).display()
+            )?;
         }
     }
     Ok(Exit::Success)
