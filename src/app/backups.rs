@@ -66,7 +66,16 @@ pub(crate) fn listing_nodes(loaded: &LoadedCluster, connector: &SshConnector) ->
 
 /// Finds the backups in the default folder, and the scheduled ones.
 pub(crate) fn status(loaded: &LoadedCluster, connector: &SshConnector) -> BackupStatus {
-    backup::status(&listing_nodes(loaded, connector), &backup::default_dir(&loaded.file))
+    let status =
+        backup::status(&listing_nodes(loaded, connector), &backup::default_dir(&loaded.file));
+    name_cluster(loaded, status)
+}
+
+/// Completes the commands in the warnings' remedies.
+pub(crate) fn name_cluster(loaded: &LoadedCluster, mut status: BackupStatus) -> BackupStatus {
+    let warnings = status.warnings.into_iter();
+    status.warnings = warnings.map(|warning| warning.for_cluster(&loaded.argument())).collect();
+    status
 }
 
 pub(crate) fn save(

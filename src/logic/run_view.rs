@@ -400,11 +400,11 @@ impl RunView {
         };
         let mut outcomes = self.nodes.iter().flat_map(|node| &node.ended);
         let differs = outcomes.any(|(_, outcome, _)| *outcome == StepOutcome::Differs);
-        let causes = self.causes();
+        let (all, causes) = (self.diagnoses(), self.causes());
         match causes.iter().filter(|cause| helps(cause)).count() {
             _ if !self.has_intent(Intent::Check) => Repair::Nothing,
-            0 if differs && !self.diagnoses().iter().any(Diagnosis::is_blocker) => Repair::Complete,
-            0 if self.fixes().iter().any(Fix::is_consent) => Repair::NeedsConsent,
+            0 if all.iter().flat_map(Diagnosis::fixes).any(Fix::is_consent) => Repair::NeedsConsent,
+            0 if differs && !all.iter().any(Diagnosis::is_blocker) => Repair::Complete,
             0 => Repair::Nothing,
             count if count == causes.len() => Repair::Complete,
             _ => Repair::Partial,

@@ -46,7 +46,11 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     let nodes = backups::nodes(&loaded, connector.into())?;
     let dir = args.into.clone().unwrap_or_else(|| backup::default_dir(&loaded.file));
     if args.list {
-        return print_list(global, &loaded.argument(), &backup::list(&nodes, &dir));
+        return print_list(
+            global,
+            &loaded.argument(),
+            &backups::name_cluster(&loaded, backup::list(&nodes, &dir)),
+        );
     }
     let backup = with_progress_bar(global, "Saving", |progress| {
         backups::save(&loaded, &nodes, &dir, progress)
@@ -96,7 +100,7 @@ fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Resu
         writeln!(io::stderr(), "! {node} could not be asked: {reason}")?;
     }
     for warning in &status.warnings {
-        writeln!(io::stderr(), "! {}", warning.finding().says)?;
+        writeln!(io::stderr(), "! {}", warning.with_remedy())?;
     }
     Ok(Exit::Success)
 }

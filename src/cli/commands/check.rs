@@ -49,7 +49,7 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
         for damage in
             backups.warnings.iter().filter(|warning| warning.id() == FindingId::BackupDamaged)
         {
-            writeln!(io::stderr(), "! {}", damage.finding().says)?;
+            writeln!(io::stderr(), "! {}", damage.with_remedy())?;
             if exit == Exit::Success {
                 exit = Exit::NeedsAttention;
             }

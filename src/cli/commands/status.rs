@@ -74,8 +74,7 @@ fn summarize(loaded: &LoadedCluster, report: &StatusReport) -> Summary {
     } else {
         report.status.headline()
     };
-    let findings = report.warnings.iter().map(Diagnosis::finding);
-    let warnings = findings.map(|finding| format!("{} {}", finding.says, finding.remedy));
+    let warnings = report.warnings.iter().map(Diagnosis::with_remedy);
     Summary { headline, warnings: warnings.collect() }
 }
 

@@ -238,6 +238,12 @@ impl Diagnosis {
         }
     }
 
+    /// The headline and the remedy, for an output that has one line for each problem.
+    pub fn with_remedy(&self) -> String {
+        let Finding { says, remedy, .. } = self.finding();
+        format!("{says} {remedy}")
+    }
+
     /// The headline without " on NODE", for a page that is about that node.
     pub fn local_headline(&self) -> String {
         let template = self.templates().map_or(self.id(), |templates| templates.says);

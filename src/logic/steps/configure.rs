@@ -51,6 +51,7 @@ fn key_permissions(inputs: &NodeInputs) -> Task {
         .include(include_str!("configure/key_probe.sh"));
     let change = Script::builder()
         .line("set -e")
+        .line("case $(stat -c %A /etc/etcd) in *x) ;; *) chgrp etcd /etc/etcd; chmod g+rx /etc/etcd ;; esac")
         .line(format!("chown root:etcd {}", keys.join(" ")))
         .line(format!("chmod 0640 {}", keys.join(" ")));
     Task::new(STEP, task_name::KEY, "Let etcd read its key", probe.build(), change.build())

@@ -41,6 +41,7 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         check_package_source(node),
         check_hostname(node),
         check_address(node),
+        check_source_address(node),
         check_client_address(node),
         check_metrics_port(node),
         check_disk(node),
@@ -59,6 +60,22 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
 
 fn node_finding<V>(node: &NodeContext<'_>, key: Key<V>, values: Values<V>) -> Diagnosis {
     found(key, Some(&node.member.name), values)
+}
+
+/// Peers compare a connection's source address with the certificate, which cannot keep up with it.
+fn check_source_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let mut sources = node
+        .facts
+        .sources
+        .values()
+        .filter_map(|source| node.facts.interfaces.get_key_value(source));
+    let (address, interface) = sources.find(|(_, interface)| interface.is_temporary)?;
+    let setting = crate::logic::script::quote(&format!(
+        "net/ipv6/conf/{}/use_tempaddr = 0",
+        interface.device
+    ))
+    .into_owned();
+    Some(node_finding(node, Key::TEMPORARY_ADDRESS, values!(address = address, setting = setting)))
 }
 
 fn check_systemd(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -297,6 +314,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
         || node.is_member() && node.facts.is_foreign()
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
         || node.inputs.foreign_etcd(node.cluster, node.facts).is_some()
+        || foreign_data(node).is_some_and(|finding| finding.is(Key::FOREIGN_DATA_RUNNING))
     {
         return None;
     }

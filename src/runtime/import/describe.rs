@@ -104,6 +104,9 @@ pub(super) fn describe(
     found.validate().map_err(ImportError::Unsupported)?;
     found.set_data_dir(&all_facts().map(data_dir).collect());
     found.add_settings(&all_facts().collect::<Vec<_>>());
+    // Without it, the first `up` would remove the timers that quorate has installed.
+    let schedule = all_facts().find_map(|facts| facts.backup_schedule.as_ref());
+    found.etcd.backup = schedule.map(crate::logic::steps::backup::schedule::policy_of);
     found.add_certificates(&nodes, &surveyed)?;
     Ok(found)
 }

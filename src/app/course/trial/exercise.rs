@@ -166,7 +166,7 @@ impl Test<'_> {
         let loaded = &self.trial.loaded;
         let nodes = backups::nodes(loaded, Arc::clone(&self.trial.connector))?;
         let saved =
-            backups::save(&loaded, &nodes, &backup::default_dir(&loaded.file), &mut |_, _| ())?;
+            backups::save(loaded, &nodes, &backup::default_dir(&loaded.file), &mut |_, _| ())?;
         Ok(Operation::Restore(backup::open(&saved.path)?).into())
     }
 

@@ -97,6 +97,6 @@ fn application_line(applications: &[(Client, &str)]) -> String {
 
 fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
     let warnings =
-        backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.finding().says));
+        backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.with_remedy()));
     format!("\n{}\n{}", backups.headline(now_unix), warnings.collect::<String>())
 }

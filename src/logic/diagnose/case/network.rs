@@ -69,8 +69,20 @@ impl<'a> Case<'a> {
         if let Some(suspect) = suspect {
             first = self.lead_with_difference(&suspect.name, first);
         }
-        causes.push(if up_opens_all { first.with_remedy_of(Key::PATH_FIREWALL) } else { first });
+        causes.push(if up_opens_all {
+            first.with_remedy_of(Key::PATH_FIREWALL)
+        } else if unexplained.iter().all(|(_, to)| self.has_unmanaged_firewall(to)) {
+            first.with_remedy_of(Key::PATH_UNMANAGED_FIREWALL)
+        } else {
+            first
+        });
         causes
+    }
+
+    /// `up` leaves such a firewall alone unless a peer has tested it, or the file has `[firewall]`.
+    fn has_unmanaged_firewall(self, member: &Member) -> bool {
+        let firewall = self.facts.get(&member.name).and_then(|facts| facts.firewall.as_ref());
+        firewall.is_some_and(|firewall| !firewall.is_stopped && !firewall.has_rules())
     }
 
     fn has_wrong_address(self, member: &Member) -> bool {

@@ -51,7 +51,7 @@ impl Case<'_> {
         let observed = evidence.and_then(|evidence| self.observed_cause(name, evidence));
         let cause = match cause_of_failed_start(node) {
             Some(logged) if logged.has_tag(Tag::ExplainsOutage) => Some(logged),
-            logged => observed.or(logged),
+            logged => observed.or_else(|| Some(self.lead_with_difference(name, logged?))),
         };
         if cause.is_some() || reason.is_none() && self.has_earlier_cause(node) {
             return cause;

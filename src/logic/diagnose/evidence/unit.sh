@@ -32,8 +32,9 @@ systemd_log() { journalctl "INVOCATION_ID=$1" -n 10 --quiet --no-pager -o cat; }
 began=$(property ExecMainStartTimestampMonotonic)
 if [ "$(property SubState)" != auto-restart ] && [ "$restarts" != 0 ] && [ $((${now%.*} - began / 1000000)) -lt 10 ]; then
   # RHEL 8's record of an exit has no MESSAGE_ID.
-  previous=$(journalctl --boot UNIT=etcd.service EXIT_CODE=exited EXIT_CODE=killed EXIT_CODE=dumped -n 1 -o export |
-    sed -n 's/^INVOCATION_ID=//p')
+  # A start that times out ends cleanly on SIGTERM, and has only a record of its result.
+  previous=$(journalctl --boot UNIT=etcd.service EXIT_CODE=exited EXIT_CODE=killed EXIT_CODE=dumped \
+    + UNIT=etcd.service UNIT_RESULT=timeout -n 1 -o export | sed -n 's/^INVOCATION_ID=//p')
   if [ -n "$previous" ] && [ -n "$(why_ended etcd "$previous")" ]; then
     id=$previous
   # A start also times out if etcd only waits for a quorum.

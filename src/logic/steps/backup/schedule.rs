@@ -4,6 +4,7 @@ use super::{save, shell};
 use crate::{
     cluster::{Digest, backup::BackupPolicy},
     event::Step,
+    logic::survey::records::InstalledSchedule,
     logic::{
         script::{
             Script, Task,
@@ -17,6 +18,7 @@ use crate::{
     },
 };
 
+const COPY_ARGUMENT: &str = " \"$backup_copy\"";
 const SERVICE: &str = "/etc/systemd/system/quorate-backup.service";
 pub(crate) const TIMER: &str = "/etc/systemd/system/quorate-backup.timer";
 
@@ -116,7 +118,15 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
 pub fn after_command(policy: &BackupPolicy) -> Option<String> {
     let command = policy.after.as_ref()?;
     let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));
-    Some(if names_backup { command.clone() } else { format!("{command} \"$backup_copy\"") })
+    Some(if names_backup { command.clone() } else { format!("{command}{COPY_ARGUMENT}") })
+}
+
+/// The policy from which a node has got its timer.
+pub fn policy_of(installed: &InstalledSchedule) -> BackupPolicy {
+    let InstalledSchedule { schedule, keep, dir, after, .. } = installed.clone();
+    let after =
+        after.map(|command| command.strip_suffix(COPY_ARGUMENT).unwrap_or(&command).to_owned());
+    BackupPolicy { schedule, keep, dir, after }
 }
 
 /// Removes the timer. The backups stay.

@@ -144,14 +144,15 @@ pub(crate) fn remove_script() -> String {
 /// Unmasks the unit. `reset` needs this too, because an interrupted installation leaves it masked.
 pub(crate) fn unmask_unit(step: Step) -> Task {
     // Checks for the symlink that `systemctl mask` creates, without a call to systemd.
-    let probe = "[ ! /etc/systemd/system/etcd.service -ef /dev/null ] || \
+    let probe = "[ ! /etc/systemd/system/etcd.service -ef /dev/null ] &&\n  \
+                 [ ! /run/systemd/system/etcd.service -ef /dev/null ] ||\n  \
                  { echo 'etcd is masked and cannot start'; exit 1; }\n";
     Task::new(
         step,
         task_name::RELEASE,
         "Allow etcd to start again",
         Script::new(probe),
-        Script::new("systemctl unmask etcd\n"),
+        Script::new("systemctl unmask etcd\nsystemctl unmask --runtime etcd\n"),
     )
     .with_command("systemctl unmask etcd")
 }
