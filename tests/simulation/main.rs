@@ -14,7 +14,10 @@ use std::{
     thread,
 };
 
-use model::history::{self, Ending};
+use model::{
+    history::{self, Ending},
+    pairs::Feature,
+};
 use quorate::logic::plan::{Rule, Rules};
 
 const HISTORIES: Range<u64> = 0..4_000;
@@ -44,6 +47,10 @@ fn first_failing_seed(script: &[&str], ending: Ending, seeds: Range<u64>) -> Opt
 
 /// `full` in the full sample, otherwise a twentieth of it.
 fn sample(full: Range<u64>) -> Range<u64> {
+    choose_seeds(0..full.end / 20, full)
+}
+
+fn choose_seeds(quick: Range<u64>, full: Range<u64>) -> Range<u64> {
     if let Ok(seed) = env::var("QUORATE_SEED") {
         let seed = seed.parse().unwrap();
         return seed..seed + 1;
@@ -52,7 +59,7 @@ fn sample(full: Range<u64>) -> Range<u64> {
         let (start, end) = seeds.split_once("..").unwrap();
         return start.parse().unwrap()..end.parse().unwrap();
     }
-    if env::var_os("QUORATE_FULL_SIMULATION").is_some() { full } else { 0..full.end / 20 }
+    if env::var_os("QUORATE_FULL_SIMULATION").is_some() { full } else { quick }
 }
 
 fn assert_histories_pass(script: &[&str], ending: Ending, seeds: Range<u64>) {
@@ -111,6 +118,20 @@ fn the_advice_for_expired_certificates_or_an_expired_ca_brings_the_cluster_back(
 #[test]
 fn an_application_can_connect_after_every_run_unless_its_plan_has_named_it() {
     assert_histories_pass(&[], Ending::Applications, sample(0..400));
+}
+
+#[test]
+fn every_pair_of_features_works_in_both_orders_and_with_every_operation() {
+    let pairs =
+        Feature::ALL.into_iter().flat_map(|first| Feature::ALL.map(|second| [first, second]));
+    // A seed decides the cluster's size, so each pair has its own.
+    for (pair, seed) in pairs.filter(|[first, second]| first != second).zip((0..).step_by(4)) {
+        assert_histories_pass(
+            &[],
+            Ending::Pair(pair),
+            choose_seeds(seed..seed + 1, seed..seed + 4),
+        );
+    }
 }
 
 #[test]
@@ -187,6 +208,7 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::AcceptNewCaFirst => (&["new CA"], 0),
         Rule::DeadLeaveFirst => (&["is emptied", "grows"], 1),
         Rule::OpenFirewallsForMove => (&[], 99),
+        Rule::LiftRestrictionFirst => (&[], 0),
         Rule::AdmitSourceAddresses | Rule::MoveNewestData | Rule::KeepWrittenCluster => (&[], 1),
     }
 }
@@ -200,6 +222,9 @@ fn without_any_one_rule_a_history_ends_badly() {
         let ending = match rule {
             Rule::MoveNewestData | Rule::KeepWrittenCluster => Ending::MoveToTls,
             Rule::AdmitSourceAddresses | Rule::OpenFirewallsForMove => Ending::Firewalls,
+            Rule::LiftRestrictionFirst => {
+                Ending::Pair([Feature::ClosedPeerPort, Feature::CompanyCa])
+            }
             _ => Ending::Up,
         };
         let fails = |seed, rules| history::run(seed, script, ending, rules, false).is_err();

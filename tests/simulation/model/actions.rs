@@ -17,7 +17,7 @@ use super::{
     },
     defragment,
     events::{boot, fail_member},
-    firewall, foreign,
+    features, firewall, foreign,
     names::{PLACEHOLDERS, cluster_id, host, members_of, release_of},
     operator::{Operator, RunOutcome, View},
     restore, tls_move,
@@ -125,6 +125,7 @@ impl RoundRunner<'_> {
         let before = (affects_etcd(action) || may_stop_all)
             .then(|| (world.lost, world.leader().is_some() && !may_stop_all));
         let done = self.apply(world, action, node, assignment);
+        features::follow(world, self.operator, action, node, assignment);
         if let Some((lost, served)) = before {
             self.operator.check_writes(world, lost);
             if served {

@@ -76,14 +76,15 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     }
 }
 
-/// Each edit gives a value that the file has never had. Only a folder with its lock can go back.
+/// Each edit gives a value that the file has never had. Only a folder with its lock can go back,
+/// or drop a CA.
 fn edit(world: &mut World, operator: &mut Operator, is_pipeline: bool) {
     let choice = world.random.below(9);
     world.record(|| format!("edit {choice}"));
     match choice {
         0 => raise_quota(operator),
         1 => operator.certificate += 1,
-        2 => change_ca(world, operator),
+        2 if !is_pipeline => change_ca(world, operator),
         3 => {
             let runs = world.leader().map_or(0, |leader| world.machines[leader].running_release);
             operator.release = (runs + 1).min(RELEASES.len() - 1);
@@ -115,7 +116,7 @@ fn edit(world: &mut World, operator: &mut Operator, is_pipeline: bool) {
     }
 }
 
-fn raise_quota(operator: &mut Operator) {
+pub(crate) fn raise_quota(operator: &mut Operator) {
     operator.settings_version += 1;
     operator.settings_version += u8::from(World::is_invalid(operator.settings_version));
 }
@@ -167,6 +168,7 @@ pub(crate) fn follow_advice(world: &mut World, operator: &mut Operator) {
         if tried.contains(&advice) && ended != RunOutcome::Stopped {
             return world.fail("rule 5: the advice goes in a circle");
         }
+        world.features.authenticates &= !advice.contains("`etcdctl auth disable`");
         if !obey(operator, &advice) {
             return world.fail("rule 5: the advice has no command");
         }
@@ -184,6 +186,8 @@ fn obey(operator: &mut Operator, advice: &str) -> bool {
     }
     let operation = &mut operator.request.operation;
     match command.split(' ').next() {
+        // For a member that has stopped, `check` advises `up`.
+        Some("check") if edits.starts_with("Repair") => *operation = Operation::Apply,
         Some("up") => *operation = Operation::Apply,
         Some("defrag") if command.contains("--compact") => {
             *operation = Operation::Defragment(Defragment::Compact);

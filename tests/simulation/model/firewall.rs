@@ -104,7 +104,12 @@ pub(crate) fn survey(world: &World, node: MachineIndex, file: &[Address], facts:
     let (machine, source) = (&world.machines[node], world.source(node));
     for address in facts.addresses.iter().copied().chain([source]) {
         let is_deprecated = address != source && address != ip(machine.address);
-        let interface = Interface { device: "eth0".to_owned(), prefix_len: 8, is_deprecated };
+        let interface = Interface {
+            device: "eth0".to_owned(),
+            prefix_len: 8,
+            is_deprecated,
+            is_temporary: false,
+        };
         facts.interfaces.insert(address, interface);
     }
     facts.firewall = firewall.place.and_then(|place| {
@@ -247,6 +252,14 @@ fn turn_on(world: &mut World, operator: &mut Operator) {
         converge(world, operator);
         world.firewalls.hosts.iter_mut().for_each(|firewall| firewall.own_rules.clear());
     }
+}
+
+/// Every machine has ufw with no rules, and the cluster file names an application.
+pub(crate) fn turn_on_everywhere(world: &mut World, operator: &mut Operator) {
+    world.firewalls.hosts = vec![Host::default(); world.machines.len()];
+    world.update_connections();
+    world.firewalls.hosts.iter_mut().for_each(|firewall| firewall.place = Some("ufw"));
+    operator.firewall.get_or_insert_default().clients.insert(NETWORKS[0].parse().unwrap());
 }
 
 fn name_clients(world: &mut World, operator: &mut Operator) {

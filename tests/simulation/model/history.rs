@@ -11,6 +11,7 @@ use super::{
     expected::{can_serve, needs_manual_repair},
     expiry, firewall, foreign,
     operator::{Operator, RunOutcome},
+    pairs::{self, Feature},
     random::Random,
     restore, tls_move,
     world::{Log, Machine, Settings, World},
@@ -41,6 +42,8 @@ pub(crate) enum Ending {
     Expiry,
     /// Applications are connected, and the cluster gets a new CA or other members.
     Applications,
+    /// The healthy cluster gets these features in this order, and goes through every operation.
+    Pair([Feature; 2]),
 }
 
 /// `script` names the events; without any, they are random too.
@@ -68,6 +71,7 @@ pub(crate) fn run(
             | Ending::MoveToTls
             | Ending::Expiry
             | Ending::Applications
+            | Ending::Pair(_)
     );
     if world.random.one_in(8) {
         leave_as_release_0_1(&mut world, &mut operator);
@@ -106,6 +110,7 @@ pub(crate) fn run(
             Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
             Ending::Expiry => expiry::history(&mut world, &mut operator),
             Ending::Applications => applications::history(&mut world, &mut operator),
+            Ending::Pair(pair) => pairs::history(&mut world, &mut operator, pair),
             Ending::Up | Ending::Restore => {}
         }
     }

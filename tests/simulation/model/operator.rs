@@ -41,6 +41,8 @@ pub(crate) struct Operator {
     pub(crate) certificate: u8,
     /// The CA that signed them.
     pub(crate) ca: u8,
+    /// Whether the folder has a certificate for the user root.
+    pub(crate) has_root_user: bool,
     /// The connected applications, as the folder's files show them.
     pub(crate) applications: Vec<ClientStatus>,
     /// The place of the wanted release in [`names::RELEASES`].
@@ -115,6 +117,7 @@ impl Operator {
             settings_version: 0,
             certificate: 0,
             ca: 0,
+            has_root_user: false,
             applications: Vec::new(),
             release: 2,
             keep: None,
@@ -150,7 +153,7 @@ impl Operator {
     pub(crate) fn digest(&self) -> Digest {
         let content =
             (self.urls(), self.settings_version, self.certificate, self.release, self.keep);
-        let content = (content, self.cas(), &self.firewall);
+        let content = (content, self.cas(), &self.firewall, self.has_root_user);
         Digest::of(format!("{content:?}").as_bytes())
     }
 

@@ -24,7 +24,7 @@ use quorate::{
 };
 
 use super::{
-    firewall, foreign,
+    features, firewall, foreign,
     names::{RELEASES, SAMPLE, address_of, cluster_id, data_dir, host, member_id, member_list},
     operator::Operator,
     tls_move,
@@ -61,6 +61,7 @@ impl Operator {
         if self.firewall.is_some() {
             etcd.settings.insert(METRICS_FLAG.into(), metrics_urls(cluster));
         }
+        features::configure(world, self, &mut etcd);
         etcd.backup = self.keep.map(|keep| {
             let mut policy = BackupPolicy::default();
             policy.keep = keep;
@@ -90,7 +91,9 @@ impl Operator {
             }
             let request = Arc::clone(&request);
             let inputs = NodeInputs { etcd: Arc::clone(&etcd), request, ..NodeInputs::default() };
-            all.insert(name, SurveyedNode { facts, inputs });
+            let mut surveyed = SurveyedNode { facts, inputs };
+            features::survey(world, self, node, &mut surveyed);
+            all.insert(name, surveyed);
         }
         all
     }
@@ -166,6 +169,7 @@ impl Operator {
             has_same_cas: machine.trusted_cas == ours,
             keeps_old_ca: machine.signed_by != self.ca && ours & 1 << machine.signed_by != 0,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),
+            other_client_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
             new_names: BTreeSet::new(),

@@ -6,8 +6,8 @@ use quorate::{
 };
 
 use super::{
-    firewall::Firewalls, members::Members, names::cluster_id, operator::Crash, random::Random,
-    restore::Restores, tls_move::MoveRecord,
+    features::Features, firewall::Firewalls, members::Members, names::cluster_id, operator::Crash,
+    random::Random, restore::Restores, tls_move::MoveRecord,
 };
 
 pub(crate) type Address = u8;
@@ -57,6 +57,7 @@ pub(crate) struct World {
     pub(crate) file_versions: Vec<(FileVersion, Vec<ReplacedValue>)>,
     pub(crate) restores: Restores,
     pub(crate) firewalls: Firewalls,
+    pub(crate) features: Features,
     /// The database that a move to TLS has copied to the operator's computer.
     pub(crate) fetched: Option<Log>,
     /// Someone else's unit is called `etcd.service`, so the survey sees it even while it is stopped.
@@ -269,6 +270,7 @@ impl World {
             file_versions: Vec::new(),
             restores: Restores::default(),
             firewalls: Firewalls::default(),
+            features: Features::default(),
             fetched: None,
             shares_unit_name: false,
             compacted: false,
