@@ -69,11 +69,18 @@ sign() {
     -subj "$subject" -CA "$ca.pem" -CAkey "$ca-key.pem" -keyout "$name-key.pem" -out "$name.pem" "$@" 2>/dev/null
 }
 
+# Provides programs/etcdctl.
+unpack_etcdctl() {
+  [ ! -d programs ] || return 0
+  mkdir programs
+  tar -xzf "$RELEASES"/v3.6.17/*-"$(dpkg --print-architecture)".tar.gz -C programs --strip-components=1 --wildcards '*/etcdctl'
+}
+
 # etcdctl_from FOLDER ARGUMENT…: a new connection with the files of `quorate connect etcdctl`.
 etcdctl_from() (
-  [ -x etcdctl ] || tar -xzf "$RELEASES"/v3.6.17/*-"$(dpkg --print-architecture)".tar.gz --strip-components=1 --wildcards '*/etcdctl'
+  unpack_etcdctl
   # shellcheck disable=SC1090 # quorate has written it.
   . "./$1/etcdctl.env"
   shift
-  timeout 20 ./etcdctl "$@"
+  timeout 20 programs/etcdctl "$@"
 )

@@ -4,6 +4,7 @@ mod catalog;
 mod coverage;
 mod inspection;
 mod manual;
+mod pairs;
 mod reader;
 mod script;
 mod text;
@@ -28,10 +29,22 @@ pub(crate) fn tests() -> Vec<Test> {
     scripts.chain([inspection]).collect()
 }
 
-/// Needs no machines, so plain `cargo test` runs it.
-pub(crate) fn coverage_test() -> Trial {
-    Trial::test("advice::every_command_of_a_remedy_or_the_manual_is_followed", || {
-        coverage::every_command_of_a_remedy_or_the_manual_is_followed();
-        Ok(())
-    })
+/// They need no machines, so plain `cargo test` runs them.
+pub(crate) fn coverage_tests() -> [Trial; 2] {
+    let trial = |name: &str, body: fn()| {
+        Trial::test(format!("advice::{name}"), move || {
+            body();
+            Ok(())
+        })
+    };
+    [
+        trial(
+            "every_command_of_a_remedy_or_the_manual_is_followed",
+            coverage::every_command_of_a_remedy_or_the_manual_is_followed,
+        ),
+        trial(
+            "every_pair_of_features_is_on_some_cluster",
+            pairs::every_pair_of_features_is_on_some_cluster,
+        ),
+    ]
 }

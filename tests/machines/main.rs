@@ -215,7 +215,7 @@ fn main() -> ExitCode {
         });
         trial.with_kind(kind).with_ignored_flag(true)
     });
-    let coverage = [gate::coverage_test(), advice::coverage_test()];
+    let coverage = advice::coverage_tests().into_iter().chain([gate::coverage_test()]);
     let conclusion = libtest_mimic::run(&args, trials.chain(coverage).collect());
     pool.print_slowest(10);
     if conclusion.num_ignored > 0 {

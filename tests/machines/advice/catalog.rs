@@ -1,6 +1,6 @@
 //! The headlines and remedies in `assets/findings`, as templates.
 
-use std::fs;
+use std::{fs, sync::LazyLock};
 
 use toml::{Table, Value};
 
@@ -45,6 +45,11 @@ impl Wording {
 
 /// An entry has two wordings if it has a `report`, which log lines and `quorate explain` do not use.
 pub(crate) fn wordings() -> Vec<Wording> {
+    static WORDINGS: LazyLock<Vec<Wording>> = LazyLock::new(read);
+    WORDINGS.clone()
+}
+
+fn read() -> Vec<Wording> {
     let files = fs::read_dir(root().join("assets/findings")).expect("the catalog");
     let mut wordings = Vec::new();
     for file in files {

@@ -14,7 +14,12 @@ use super::{
 };
 use crate::{
     shared::commands::root,
-    support::{application::install_packages_on, foreign::Foreign, lab::Lab, run::RunOutput},
+    support::{
+        application::install_packages_on,
+        foreign::Foreign,
+        lab::Lab,
+        run::{RunOutput, is_load_warning},
+    },
 };
 
 const PATIENCE: Duration = Duration::from_mins(1);
@@ -137,7 +142,7 @@ impl Reader<'_> {
             self.last_output.trim()
         ));
         let is_allowed = |run: &&RunOutput| {
-            exit_codes.contains(&run.code) || exit_codes == [0] && run.has_only_slow_disk()
+            exit_codes.contains(&run.code) || exit_codes == [0] && run.has_only_load_warnings()
         };
         match runs.iter().find(|run| !is_allowed(run)) {
             Some(run) => Err(format!("exit code {}, not {exit_codes:?}", run.code)),
@@ -164,7 +169,16 @@ impl Reader<'_> {
     }
 
     fn count(&self, text: &str) -> usize {
-        self.last_output.matches(&self.expand(text)).count()
+        // On a busy computer, any run can warn of slow machines.
+        let mut is_about_load = false;
+        let lines = self.last_output.lines().filter(|line| {
+            if !line.starts_with(' ') {
+                is_about_load = line.starts_with("! ") && is_load_warning(line);
+            }
+            !is_about_load || is_load_warning(text)
+        });
+        let text = self.expand(text);
+        lines.map(|line| line.matches(&text).count()).sum()
     }
 
     /// Takes the advice for the first of these signs that the last output has.

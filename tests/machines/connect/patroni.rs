@@ -228,9 +228,11 @@ pub(crate) fn it_keeps_its_lock_with_its_password_and_loses_it_with_its_user(lab
 
     let ways = section(PAGE, "Shut a certificate out");
     let row = ways.lines().find(|row| row.starts_with("| delete its user")).expect("a row");
-    let steps = row.split('`').skip(1).step_by(2).map(|step| {
-        step.replace("NAME", "patroni").replace("quorate restart", "quorate restart icc-etcd/")
-    });
+    let steps = row
+        .split('`')
+        .skip(1)
+        .step_by(2)
+        .map(|step| step.replace("NAME", "patroni").replace("CLUSTER", "icc-etcd/"));
     folder.follow(&steps.collect::<Vec<_>>());
     await_script(&cluster, UNIT, &format!("test $({PSQL} -c 'select pg_is_in_recovery()') = t\n"));
     wait_within(Duration::from_mins(2), "the lock expires", || lock(lab).is_null());

@@ -82,7 +82,7 @@ pub(crate) fn a_disk_that_is_not_mounted_is_not_lost_data(lab: &Lab) {
     cluster.assert_healthy(client);
 }
 
-pub(crate) fn a_corrupt_alarm_is_never_cleared(lab: &Lab) {
+pub(crate) fn a_corrupt_alarm_stays_while_a_member_cannot_be_compared(lab: &Lab) {
     let cluster = Scenario::release(lab, 3, VERSION);
     let client = cluster.client();
     let id = &cluster.status(N3)["header"]["member_id"];
@@ -90,9 +90,14 @@ pub(crate) fn a_corrupt_alarm_is_never_cleared(lab: &Lab) {
         let body = format!(r#"{{"action":"ACTIVATE","memberID":{id},"alarm":"{alarm}"}}"#);
         cluster.post(N1, "maintenance/alarm", &body).expect("an alarm");
     }
-    cluster.refuses(&["up"]).assert_prints("CORRUPT");
-    let alarms = lab.run_on(N1, "etcdctl alarm disarm\n");
+    lab.power_off(N3);
+    cluster.await_serving(&[N1, N2]);
+    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(3).assert_prints("CORRUPT");
+    let alarms = lab.run_on(N1, "etcdctl alarm list\n");
     assert!(alarms.contains("CORRUPT") && alarms.contains("NOSPACE"), "{alarms}");
+    lab.up();
+    cluster.await_serving(&cluster.nodes);
+    cluster.run(&["up"]).assert_exit(0);
     cluster.assert_healthy(client);
 }
 

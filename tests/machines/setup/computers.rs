@@ -52,7 +52,7 @@ fn nothing(_: &Computer) {}
 
 impl Line {
     pub(crate) fn is_in_gate(self) -> bool {
-        ["debian_13", "podman"].contains(&self.name)
+        self.name == "debian_13"
     }
 }
 

@@ -105,9 +105,12 @@ pub(crate) fn what_cannot_work_is_refused_with_a_command_that_fixes_it(lab: &Lab
 
 fn follow_remedies(lab: &Lab, run: &RunOutput) {
     for node in lab.nodes() {
-        let prefix = format!("n {node}: ");
-        for (_, command) in run.stdout.lines().filter_map(|line| line.split_once(&prefix)) {
-            lab.run_on(node, command);
+        for remedy in
+            run.stdout.lines().filter(|line| line.contains("to fix") && line.contains(node))
+        {
+            let command =
+                remedy.split_once(&format!("n {node}: ")).or_else(|| remedy.split_once(" there: "));
+            lab.run_on(node, command.expect("a command").1);
         }
     }
 }

@@ -54,13 +54,13 @@ impl RunOutput {
         assert!(!self.output().contains("differs"), "{}", self.output());
     }
 
-    /// Whether `check` has warned of a slow disk, and has printed no other remedy that counts.
-    pub(crate) fn has_only_slow_disk(&self) -> bool {
+    /// Whether all warnings are about the disk or the CPU, which the machines of all tests share.
+    pub(crate) fn has_only_load_warnings(&self) -> bool {
         let output = self.output();
-        let warnings = output.lines().filter(|line| line.starts_with(['!', '✗']));
-        let is_harmless =
-            |line: &str| [SLOW_DISK, "has lately"].iter().any(|text| line.contains(text));
-        self.code == 4 && output.contains(SLOW_DISK) && warnings.into_iter().all(is_harmless)
+        let is_warning =
+            |line: &&str| line.starts_with(['!', '✗']) && !line.ends_with("needs attention.");
+        let warnings: Vec<_> = output.lines().filter(is_warning).collect();
+        self.code == 4 && !warnings.is_empty() && warnings.into_iter().all(is_load_warning)
     }
 
     /// Asserts that stdout or stderr contains `text`.
@@ -89,6 +89,11 @@ impl RunOutput {
     pub(crate) fn events(&self) -> Vec<RunEvent> {
         events(&self.stdout)
     }
+}
+
+/// Whether the line is the headline of a finding about a slow disk, CPU or network.
+pub(crate) fn is_load_warning(line: &str) -> bool {
+    [SLOW_DISK, "has lately"].iter().any(|text| line.contains(text))
 }
 
 /// Splits a printed command. The tests name the cluster by its file instead.

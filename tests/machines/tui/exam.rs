@@ -8,7 +8,10 @@ use super::{
     exercises::{ESC, cluster_in, leave_shell, open_cluster, open_known, open_page, shell_node},
     guided::open,
 };
-use crate::{shared::session::Session, support::lab::Lab};
+use crate::{
+    shared::session::Session,
+    support::lab::{Lab, wait_until},
+};
 
 /// Handing in restarts three members, and then installs the lab's packages.
 const HAND_IN_FACTOR: u32 = 3 * STEP_TIMEOUT_FACTOR;
@@ -114,6 +117,21 @@ pub(crate) fn the_exam_is_passed_with_its_solution_and_the_lab_comes_back(lab: &
     leave_shell(&mut session);
     answer(&mut session, "Give it up");
     assert_lab_is_back(lab, &mut session);
+
+    // The third attempt is ended without the screen, as `check` advises.
+    open_page(&mut session);
+    session.choose(DOWN, "▸ ✓ Build a cluster unaided");
+    answer(&mut session, "Start the exam");
+    session.wait_longer("root@icc-etcd-1", HAND_IN_FACTOR);
+    leave_shell(&mut session);
+    session.press("q");
+    session.wait_for_exit();
+    let check = || lab.quorate(&["check", &file, "--plain"]);
+    let output = check().output();
+    let advice = output.lines().find_map(|line| line.split_once("on every node: "));
+    lab.run_on_all(&format!("{} </dev/null\n", advice.expect("a command").1));
+    wait_until("the lab is back", || check().code == 0);
+    assert_eq!(run(lab, NODES[1], "etcdctl get /mine/kept --print-value-only"), "yes");
 }
 
 /// Elliptic keys in /srv. The members share a certificate, and only the last node has a client's.
