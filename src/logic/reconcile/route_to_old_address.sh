@@ -1,3 +1,4 @@
+: "${old:?}" "${new:?}" "${lifetime:?}"
 # Only a neighbor can be the gateway. Behind a router, the old address is that router's concern.
 is_routed() {
   to_new=$(ip -o route get "$new" 2>/dev/null) || return 0

@@ -144,9 +144,10 @@ pub(crate) fn remove_script() -> String {
 /// Unmasks the unit. `reset` needs this too, because an interrupted installation leaves it masked.
 pub(crate) fn unmask_unit(step: Step) -> Task {
     // Checks for the symlink that `systemctl mask` creates, without a call to systemd.
-    let probe = "[ ! /etc/systemd/system/etcd.service -ef /dev/null ] &&\n  \
-                 [ ! /run/systemd/system/etcd.service -ef /dev/null ] ||\n  \
-                 { echo 'etcd is masked and cannot start'; exit 1; }\n";
+    let probe = "if [ /etc/systemd/system/etcd.service -ef /dev/null ] ||\n  \
+                 [ /run/systemd/system/etcd.service -ef /dev/null ]; then\n  \
+                 echo 'etcd is masked and cannot start'; exit 1\n\
+                 fi\n";
     Task::new(
         step,
         task_name::RELEASE,
