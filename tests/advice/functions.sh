@@ -36,6 +36,9 @@ remove_line() { edit "/^$1 =/d"; }
 # What follows the last colon of the advice, such as a line for the cluster file.
 advised_line() { printf '%s\n' "${ADVICE##*: }"; }
 
+# quoted NUMBER: that text in backticks of the current advice.
+quoted() { printf '%s\n' "$ADVICE" | cut -d '`' -f $(($1 * 2)); }
+
 # use_release VERSION
 use_release() {
   set_line etcd "version = \"$1\""

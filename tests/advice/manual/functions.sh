@@ -19,9 +19,6 @@ delete_machines() {
 # link_image: after `delete_machines`, and any later command that has deleted the lab's folder.
 link_image() { mkdir "$LAB" && tar -xf image.tar -C "$LAB"; }
 
-# quoted NUMBER: that text in backticks of the current advice.
-quoted() { printf '%s\n' "$ADVICE" | cut -d '`' -f $(($1 * 2)); }
-
 # The first backup's path in the standard input.
 first_backup() { grep -o '[^ ]*\.db' | head -n 1 | grep .; }
 

@@ -1,8 +1,5 @@
 # Functions for the scripts about backups, applications, authentication, firewalls and ports.
 
-# quoted NUMBER: that text in backticks of the current advice.
-quoted() { printf '%s\n' "$ADVICE" | cut -d '`' -f $(($1 * 2)); }
-
 # The newest backup on this computer.
 newest_backup() { find "$FOLDER/backups" -name '*.db' | sort | tail -n 1; }
 
