@@ -28,7 +28,7 @@ mod pattern;
 
 pub use self::{
     catalog::{Explanation, Tag, explain, has_tag, ids, nearest},
-    diagnosis::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, Wording, found},
+    diagnosis::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, UNKNOWN_CLUSTER, Wording, found},
     fix::Fix,
     journal::{journal, scan_terminal},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},

@@ -15,6 +15,7 @@ mod firewall;
 mod observe;
 mod obstacle;
 mod preflight;
+mod quota;
 mod refusal;
 mod rehearsal;
 mod restart_member;

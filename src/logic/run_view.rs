@@ -37,7 +37,7 @@ use crate::{
         TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Tag, has_tag},
+        findings::{Diagnosis, FindingId, Fix, Tag, UNKNOWN_CLUSTER, has_tag},
         record::{
             Detail, Record, exercise::ExerciseEvent, shell::ShellPurpose, syllabus::Syllabus,
             wizard::WizardAnswers,
@@ -352,7 +352,7 @@ impl RunView {
     /// Names the cluster in an advised command, quoted for a shell.
     pub fn cluster_argument(&self) -> &str {
         let name = self.started.as_ref().map(|started| started.cluster.as_str());
-        self.argument.as_deref().or(name).unwrap_or_default()
+        self.argument.as_deref().or(name).unwrap_or(UNKNOWN_CLUSTER)
     }
 
     /// One for each current finding.

@@ -11,3 +11,8 @@ etcdctl() {
 
 # member_id NUMBER
 member_id() { etcdctl member list | grep ", icc-etcd-$1," | cut -d , -f 1; }
+
+lose_data() {
+  systemctl stop etcd
+  rm -r /var/lib/etcd/member
+}

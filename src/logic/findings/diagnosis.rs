@@ -15,8 +15,8 @@ use crate::{
 
 /// The value that names the cluster in a command.
 pub(super) const CLUSTER_VALUE: &str = "cluster_name";
-/// Stands for the cluster in a command, where none is known.
-pub(super) const UNKNOWN_CLUSTER: &str = "CLUSTER";
+/// The placeholder in a command if the cluster is not known.
+pub const UNKNOWN_CLUSTER: &str = "CLUSTER";
 /// The value with the command that continues the run. It defaults to `quorate up`.
 pub const AGAIN_VALUE: &str = "again";
 /// The same, or `quorate up` if that command has no flags for consents. A remedy appends one.
@@ -161,7 +161,7 @@ impl Diagnosis {
     }
 
     /// Makes the remedy's commands name the cluster by `argument`, which is quoted for a shell.
-    /// Whoever words a diagnosis for the user calls this first; the engine does for all that it emits.
+    /// Call this before showing a diagnosis to the user. The engine calls it for all that it emits.
     #[must_use]
     pub fn for_cluster(mut self, argument: &str) -> Self {
         self.values.retain(|(name, _)| name != CLUSTER_VALUE);

@@ -29,11 +29,14 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
     {
         return Err(Reason::NotMounted(*index));
     }
+    // The same goes for a pending change of the CA.
+    let rejoins = change.kind == ChangeKind::Remove
+        && change.nodes.iter().any(|index| situation.node(*index).is_some());
+    if (change.kind.joins() || rejoins) && situation.observed.kept_trust == Some(Trust::Old) {
+        return Err(Reason::CaChangePending);
+    }
     if change.kind.joins() {
         with_release(situation, change.clone())?;
-        if situation.observed.kept_trust == Some(Trust::Old) {
-            return Err(Reason::CaChangePending);
-        }
         // While an unfinished join blocks the quorum, a running member's own list is the best
         // available.
         let members = situation.members_or_last_known();

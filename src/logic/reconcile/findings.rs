@@ -13,7 +13,10 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
-    event::{observation::KnownMember, words::count},
+    event::{
+        observation::KnownMember,
+        words::{count, list},
+    },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key, found, values},
         plan::{
@@ -138,7 +141,7 @@ pub fn reason(
         Reason::Damaged(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
             let differs = || divergence::compare(surveys).finding();
-            damage(node, facts).or_else(differs)
+            damage(node, facts).map(|finding| with_other_damage(finding, surveys)).or_else(differs)
         }
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
             Some(lost_quorum(inputs, assessment, surveys, None))
@@ -435,4 +438,21 @@ fn no_data_left(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosi
         .collect();
     let nodes = nodes.join(", ");
     (!nodes.is_empty()).then(|| found(Key::NO_DATA_LEFT, None, values!(nodes = nodes)))
+}
+
+/// Makes the fix cover all nodes with damaged data. Otherwise, each would take a run of its own.
+fn with_other_damage(mut finding: Diagnosis, surveys: &Surveys) -> Diagnosis {
+    let damaged = surveys.iter().filter(|(name, node)| {
+        node.facts.running.is_none()
+            && node.facts.data.is_some()
+            && damage(name, &node.facts).is_some()
+    });
+    let mut others: Vec<_> = damaged.map(|(name, _)| name.clone()).collect();
+    others.retain(|name| finding.node.as_ref() != Some(name));
+    if others.is_empty() {
+        return finding;
+    }
+    finding.evidence.push(format!("also damaged: {}", list(&others)));
+    let nodes = finding.node.iter().cloned().chain(others).collect();
+    finding.with_fix(Fix::MoveAside { nodes })
 }

@@ -6,6 +6,7 @@ use super::{
     Inputs, KnownCluster, address, divergence,
     existing::{local_member_list, responding_members},
     file_version, firewall,
+    quota::{QUOTA_VARIABLE, fits_quota, leaves_room},
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
@@ -20,8 +21,8 @@ use crate::{
         },
         script::task_name,
         steps::{
-            ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
-            configure::env_file, members::placeholder_url, request::Defragment,
+            ExistingCluster, Operation, OperationKind, Role, SurveyedNode, configure::env_file,
+            members::placeholder_url, request::Defragment,
         },
         survey::{
             Facts,
@@ -30,10 +31,6 @@ use crate::{
         },
     },
 };
-
-/// etcd's quota unless a setting changes it.
-const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
-const QUOTA_VARIABLE: &str = "ETCD_QUOTA_BACKEND_BYTES";
 
 #[derive(Clone, Copy)]
 pub(super) struct Observer<'a> {
@@ -627,31 +624,6 @@ fn failure(node: &MemberName, facts: &Facts, ids: &[FindingId]) -> Option<Diagno
     let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
     let is_wanted = |finding: &Diagnosis| ids.iter().any(|id| finding.id() == *id);
     findings::journal(node, &lines).into_iter().find(is_wanted)
-}
-
-/// Whether the quota in the file leaves room for the database.
-pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> bool {
-    db_bytes < quota_bytes(facts, inputs) / 10 * 9
-}
-
-/// The quota that a member has once the file is applied.
-pub(super) fn quota_bytes(facts: &Facts, inputs: &NodeInputs) -> u64 {
-    let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
-    let on_node = env_file::value(facts, QUOTA_VARIABLE);
-    parse_quota(in_file.or(on_node.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))))
-}
-
-/// Whether the quota leaves a tenth free.
-fn leaves_room(quota: Option<&str>, db_bytes: u64) -> bool {
-    db_bytes < parse_quota(quota) / 10 * 9
-}
-
-/// A negative quota means unlimited.
-fn parse_quota(quota: Option<&str>) -> u64 {
-    match quota.and_then(|value| value.parse::<i64>().ok()) {
-        None | Some(0) => DEFAULT_QUOTA_BYTES,
-        Some(bytes) => u64::try_from(bytes).unwrap_or(u64::MAX),
-    }
 }
 
 fn matches_selector(known: &KnownMember, word: &str) -> bool {

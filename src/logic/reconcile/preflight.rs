@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{address::old_address, observe::fits_quota, obstacle, takeover};
+use super::{address::old_address, obstacle, quota::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
     logic::{

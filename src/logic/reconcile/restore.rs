@@ -2,13 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    Assessment, Inputs,
-    observe::{Observer, quota_bytes},
-};
+use super::{Assessment, Inputs, observe::Observer, quota::quota_bytes};
 use crate::{
     base::units::age,
-    cluster::{Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName},
+    cluster::{Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName},
     event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
@@ -231,8 +228,19 @@ fn other_cluster(
         return None;
     }
     let describe = |m: &SnapshotMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
+    // Once all disks are lost, nothing links a cluster to those that its restores have replaced.
+    let has_node = |member: &SnapshotMember| {
+        let mut addresses = member.peer_urls.iter().filter_map(|url| Address::in_url(url));
+        addresses
+            .any(|address| observer.inputs.cluster.members.iter().any(|m| m.address == address))
+    };
+    let key = if members.iter().all(has_node) {
+        Key::SNAPSHOT_OF_OTHER_CLUSTER_SAME_NODES
+    } else {
+        Key::SNAPSHOT_OF_OTHER_CLUSTER
+    };
     let members: Vec<_> = members.iter().map(describe).collect();
-    Some(found(Key::SNAPSHOT_OF_OTHER_CLUSTER, None, values!(members = members.join(", "))))
+    Some(found(key, None, values!(members = members.join(", "))))
 }
 
 /// Reports members that the restore does not reach.

@@ -14,11 +14,6 @@ END
 
 release_start() { rm /run/etcd-hold; }
 
-lose_data() {
-  systemctl stop etcd
-  rm -r /var/lib/etcd/member
-}
-
 # runs_with VARIABLE=VALUE
 runs_with() { grep -qzx "$1" "/proc/$(pgrep -x etcd)/environ"; }
 

@@ -3,11 +3,6 @@
 # The member itself has the key that the script has written first.
 has_kept_key() { [ "$(etcdctl get kept --consistency s --print-value-only)" = yes ]; }
 
-lose_data() {
-  systemctl stop etcd
-  rm -r /var/lib/etcd/member
-}
-
 # reconfigure SED-SCRIPT: edits the settings of the layout autobase, and restarts etcd.
 reconfigure() {
   sed -i "$1" /etc/etcd/etcd.conf

@@ -15,11 +15,6 @@ crash() {
   systemctl stop etcd
 }
 
-lose_data() {
-  systemctl stop etcd
-  rm -r /var/lib/etcd/member
-}
-
 # damage FILE OPTION…: overwrites the part of a file in the member's directory that dd's options name.
 damage() {
   file=$1

@@ -6,7 +6,7 @@ const PROGRAMS: &str = "apt apt-cache apt-get apt-mark cat chattr chmod chown cp
     mkdir mount mv namei nft nmcli openssl patronictl ping printf quorate restorecon rm sed sh ss ssh ssh-keygen \
     sudo sysctl systemctl timedatectl top ufw umount vmstat";
 
-/// The placeholders that stand for a whole command, or for a text that may have one.
+/// The placeholders whose value is a command, or a text that can contain one.
 const COMMAND_PLACEHOLDERS: [&str; 7] =
     ["{again}", "{command}", "{commands}", "{consenting}", "{fix}", "{remedy}", "{steps}"];
 

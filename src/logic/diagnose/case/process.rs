@@ -39,6 +39,9 @@ impl Case<'_> {
             None if failed_to_start(node) => None,
             Some(FailedRequest::OtherAddress) | None => return None,
         };
+        if self.state.findings.iter().any(|finding| finding.id == FindingId::CaExpired) {
+            return None;
+        }
         let mut earlier = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
         if earlier.any(|f| has_tag(&f.id, Tag::ExplainsOutage)) {
             return None;
