@@ -100,6 +100,8 @@ fn spec(dir: &Path, (name, address): &(MemberName, std::net::Ipv4Addr)) -> HostS
         known_hosts: Some(dir.join("known_hosts")),
         accept_new_host_keys: false,
         replaced: false,
+        fallback_known_hosts: None,
+        ignores_ssh_config: true,
         jump: None,
         network: quorate::runtime::ssh::network::Network::Host,
     }

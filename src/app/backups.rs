@@ -71,6 +71,12 @@ pub(crate) fn status(loaded: &LoadedCluster, connector: &SshConnector) -> Backup
     name_cluster(loaded, status)
 }
 
+/// Like [`status`], but asks for the passwords that it needs.
+pub(crate) fn status_with_prompts(loaded: &LoadedCluster, ssh: &Arc<SshConnector>) -> BackupStatus {
+    let nodes = Nodes { connector: Arc::clone(ssh) as _, ..listing_nodes(loaded, ssh) };
+    name_cluster(loaded, backup::status(&nodes, &backup::default_dir(&loaded.file)))
+}
+
 /// Completes the commands in the warnings' remedies.
 pub(crate) fn name_cluster(loaded: &LoadedCluster, mut status: BackupStatus) -> BackupStatus {
     let warnings = status.warnings.into_iter();

@@ -7,10 +7,13 @@ use super::{
     disposable,
     machines::{lab_dir, restart_command, switched_off},
 };
-use crate::runtime::{
-    engine::{Connector, Vault, connector::ssh::SshConnector, status::StatusReader},
-    practice,
-    ssh::{network::Network, prompt::Prompter},
+use crate::{
+    cluster::Login,
+    runtime::{
+        engine::{Connector, Vault, connector::ssh::SshConnector, status::StatusReader},
+        practice,
+        ssh::{host_keys::FALLBACK_FILE, network::Network, prompt::Prompter},
+    },
 };
 
 /// Returns the network that the cluster's nodes are in.
@@ -24,8 +27,15 @@ pub(crate) fn ssh_connector(
     prompter: Arc<dyn Prompter>,
     accept_new: bool,
 ) -> SshConnector {
-    let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
+    for_cluster(&SshConnector::new(Login::default(), prompter, accept_new), loaded)
+}
+
+/// A connector for the cluster that shares the passwords and keys of `connector`.
+pub(crate) fn for_cluster(connector: &SshConnector, loaded: &LoadedCluster) -> SshConnector {
     connector
+        .with_login(loaded.cluster.login.clone())
+        .with_fallback_known_hosts(loaded.file.with_file_name(FALLBACK_FILE))
+        .for_practice(loaded.practice)
         .with_jump(loaded.jump.clone())
         .with_guard(disposable::guard(loaded))
         .with_network(network(loaded))

@@ -25,11 +25,19 @@ use super::{
 };
 use crate::{
     base::atomic_file,
-    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy},
+    cluster::{
+        Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy,
+    },
     event::words::capitalize,
     logic::spec::{Application, Spec},
     pki::{IssueError, Need, Pairs, Set, gitignore, issue_for, request::request_for},
-    runtime::{history::cluster_lock, ssh::prompt::Prompter},
+    runtime::{
+        history::cluster_lock,
+        ssh::{
+            host_keys::{FALLBACK_FILE, NO_FILE},
+            prompt::Prompter,
+        },
+    },
 };
 
 /// Where the cluster's certificates come from.
@@ -135,7 +143,10 @@ impl LocalFiles {
         let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
         let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
         let set = request_for(cluster.name.as_str(), &members, problems);
-        certificates::write_set(&set.map_err(Error::other)?, &into)?;
+        certificates::write_set(
+            &set.map_err(|error| Error::other(IssueError::from(error)))?,
+            &into,
+        )?;
         Ok(into)
     }
 
@@ -167,8 +178,8 @@ impl LocalFiles {
             Err(_) => file.into(),
         };
         let now = jiff::Timestamp::now().as_second();
-        let set = assignment
-            .set()
+        let set = sorted
+            .set_with_ca_key(&assignment)
             .map_err(|error| FolderError::Unusable { folder: folder.clone(), error })?;
         let contents = FolderContents {
             csr_keys: request_keys.iter().map(display_path).collect(),
@@ -204,6 +215,9 @@ fn save(
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
+    for member in &mut cluster.members {
+        complete_paths(&mut member.login);
+    }
     let (used_for, firewall) = (answers.used_for, answers.firewall.clone());
     let spec = Spec { firewall, used_for, ..Spec::new(cluster, etcd) };
     let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
@@ -229,6 +243,17 @@ fn save(
     atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
+}
+
+/// Turns the paths of a pasted login into those that the cluster file needs.
+fn complete_paths(login: &mut Login) {
+    if let Some(file) = login.identity.as_mut().filter(|file| !file.starts_with("~")) {
+        *file = path::absolute(&*file).unwrap_or_else(|_| file.clone());
+    }
+    // With its own file, `quorate shell` and exported scripts find the accepted key too.
+    if let Some(file) = login.known_hosts.as_mut().filter(|file| *file == Path::new(NO_FILE)) {
+        *file = FALLBACK_FILE.into();
+    }
 }
 
 /// Writes the certificates next to the cluster file, unless they are used in place or already

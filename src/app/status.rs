@@ -98,8 +98,11 @@ pub(crate) fn query(
     let members_ca = members_ca(loaded, &status, &ssh)?;
     let mut backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
-    // The listing never prompts, but a password may be known by now.
-    if !backups.unreachable.is_empty() && ssh.has_prompted() {
+    // That listing never prompts. During a fault, no question should delay the answer.
+    let can_ask = depth == Depth::Causes && status.health() == Health::Healthy;
+    if !backups.unreachable.is_empty() && can_ask {
+        backups = backups::status_with_prompts(loaded, &ssh);
+    } else if !backups.unreachable.is_empty() && ssh.has_prompted() {
         backups = backups::status(loaded, &ssh);
     }
     if !is_switched_off {

@@ -7,7 +7,7 @@ use std::{
     path::Path,
 };
 
-use rustix::io::Errno;
+use rustix::{fs::fsync, io::Errno};
 use tempfile::{Builder, NamedTempFile};
 
 /// The mode of a new file before the umask applies, as in [`File::create`].
@@ -63,13 +63,30 @@ fn write_temp(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<Nam
         file.set_permissions(Permissions::from_mode(mode))?;
     }
     file.write_all(contents)?;
-    file.sync_all()?;
+    sync(file)?;
     Ok(temp)
+}
+
+/// Writes the file to its disk.
+///
+/// # Errors
+/// If the file system reports that the data may not be there.
+pub(crate) fn sync(file: &File) -> io::Result<()> {
+    or_fsync(file.sync_all(), file)
+}
+
+/// On macOS, `sync_all` is `F_FULLFSYNC`, which most network shares do not support.
+fn or_fsync(full_sync: io::Result<()>, file: &File) -> io::Result<()> {
+    let unsupported = [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL].map(Some);
+    match full_sync {
+        Err(error) if unsupported.contains(&Errno::from_io_error(&error)) => Ok(fsync(file)?),
+        result => result,
+    }
 }
 
 /// Makes a rename durable. Best effort, since not every directory can be opened or synced.
 fn sync_parent(path: &Path) {
-    let _ = File::open(parent(path)).and_then(|dir| dir.sync_all());
+    let _ = File::open(parent(path)).and_then(|dir| sync(&dir));
 }
 
 fn parent(path: &Path) -> &Path {
@@ -81,6 +98,13 @@ mod tests {
     use std::{fs, os::unix::fs::symlink};
 
     use super::*;
+
+    #[test]
+    fn a_share_without_a_full_sync_gets_an_ordinary_one() {
+        let file = tempfile::tempfile().unwrap();
+        assert!(or_fsync(Err(Errno::NOTSUP.into()), &file).is_ok());
+        assert!(or_fsync(Err(Errno::IO.into()), &file).is_err());
+    }
 
     fn mode_of(path: &Path) -> u32 {
         path.metadata().unwrap().permissions().mode() & 0o777

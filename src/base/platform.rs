@@ -55,6 +55,9 @@ pub trait Platform {
     /// Blocks until a terminal in raw mode has input or hangs up, or `stop` is closed.
     fn wait_for_input(&self, terminal: BorrowedFd<'_>, stop: BorrowedFd<'_>) -> io::Result<Wakeup>;
 
+    /// The setting without which programs cannot reach the local network, if the system has one.
+    fn local_network_setting(&self) -> Option<&'static str>;
+
     /// `None` where practice machines cannot run.
     fn containers(&self) -> Option<&'static dyn Containers>;
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use openssl::x509::{X509, X509VerifyResult};
 
-use super::pem;
+use super::{describe, pem};
 
 pub(crate) fn signs(ca: &X509, certificate: &X509) -> bool {
     ca.issued(certificate) == X509VerifyResult::OK
@@ -30,4 +30,30 @@ pub(crate) fn signers(bundle: &[u8], chain: &[u8]) -> BTreeSet<String> {
 
 fn encode(cas: Vec<X509>) -> BTreeSet<String> {
     cas.into_iter().filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect()
+}
+
+/// The name of a root CA that a bundle lacks: it has an intermediate, but not that one's signer.
+pub(crate) fn missing_root(cas: &[X509]) -> Option<String> {
+    let has_signer =
+        |ca: &&X509| describe::self_issued(ca) || cas.iter().any(|root| signs(root, ca));
+    cas.iter().find(|ca| !has_signer(ca)).map(describe::issuer)
+}
+
+/// Completes a bundle for a client that accepts only a chain up to a root. `earlier` is the client's
+/// present bundle, to which the user may have appended the missing CAs.
+///
+/// # Errors
+/// The name of the root that neither has.
+pub(crate) fn with_roots(bundle: &[u8], earlier: &[u8]) -> Result<Vec<u8>, String> {
+    let [mut cas, mut others] =
+        [bundle, earlier].map(|pem| pem::certificates(pem).unwrap_or_default());
+    let mut complete = bundle.to_vec();
+    while let Some(name) = missing_root(&cas) {
+        let is_next = |other: &X509| !cas.contains(other) && cas.iter().any(|ca| signs(other, ca));
+        let next = others.iter().position(is_next).map(|index| others.swap_remove(index));
+        let next = next.ok_or_else(|| name.clone())?;
+        complete.extend(next.to_pem().map_err(|_| name)?);
+        cas.push(next);
+    }
+    Ok(complete)
 }

@@ -16,6 +16,7 @@ mod login;
 mod metered;
 pub mod network;
 pub mod prompt;
+mod proxy;
 mod script_runner;
 pub mod scripted;
 mod session;

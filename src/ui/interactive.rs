@@ -21,12 +21,13 @@ use crate::{
         Exit, FailedTo, Result,
         certificates::new_ca,
         cluster_file::LoadedCluster,
-        connector::{network, ssh_connector},
+        connector::{for_cluster, network},
         disposable,
         edits::PendingEdits,
         launch::{set_course, set_start_time},
         run::{Claim, Run},
     },
+    cluster::Login,
     event::Intent,
     logic::{record::Entry, run_view::cluster::ClusterState},
     pki::{Authority, describe::issuer},
@@ -41,11 +42,22 @@ use crate::{
     },
 };
 
-/// The wizard's SSH login. The run reuses it, so that nothing is asked twice.
+/// The SSH login of one visit to the screen. All its runs reuse it, so that nothing is asked twice.
 pub(crate) struct SharedLogin {
     pub connector: Arc<SshConnector>,
     /// Routes the connector's prompts to the current screen.
     pub relay: Arc<terminal::PrompterSlot>,
+}
+
+impl SharedLogin {
+    fn new(accept_new: bool) -> Self {
+        let relay = Arc::new(terminal::PrompterSlot::default());
+        let prompter = Arc::clone(&relay) as Arc<_>;
+        Self {
+            connector: Arc::new(SshConnector::new(Login::default(), prompter, accept_new)),
+            relay,
+        }
+    }
 }
 
 /// The wizard page that started a run, and its SSH login. `None` for `quorate up`.
@@ -54,8 +66,7 @@ pub(crate) type Origin<'a> = Option<(OpenedFrom, Option<&'a SharedLogin>)>;
 /// What a run shares with the runs before and after it.
 #[derive(Clone, Copy)]
 struct Session<'a> {
-    accept_new: bool,
-    login: Option<&'a SharedLogin>,
+    login: &'a SharedLogin,
     back: Option<OpenedFrom>,
     edits: &'a PendingEdits,
     opens_drill: bool,
@@ -79,14 +90,14 @@ pub(crate) fn run_loop(
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
+    let own_login = SharedLogin::new(accept_new);
     loop {
         if !confirm_disposable(terminal, &loaded)? {
             return Ok(NextAction::Exit(Exit::Stopped));
         }
         set_course(&loaded, &mut config)?;
         let session = Session {
-            accept_new,
-            login: origin.and_then(|(_, login)| login),
+            login: origin.and_then(|(_, login)| login).unwrap_or(&own_login),
             back: next.opened_from(origin.map(|(page, _)| page)),
             edits: &edits,
             opens_drill: next.opens_drill,
@@ -135,7 +146,7 @@ fn run_once(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    Session { accept_new, login, back, edits, opens_drill, last_seen }: Session<'_>,
+    Session { login, back, edits, opens_drill, last_seen }: Session<'_>,
     shared_log: &mut Option<RunLog>,
     preface: Vec<Entry>,
 ) -> Result<terminal::Outcome> {
@@ -150,16 +161,8 @@ fn run_once(
     });
     let earlier_runs = earlier_runs.unwrap_or_default();
     let (prompter, questions) = terminal::prompter();
-    let connector = if let Some(login) = login {
-        login.relay.set(Some(Arc::new(prompter)));
-        login
-            .connector
-            .with_login(loaded.cluster.login.clone())
-            .with_jump(loaded.jump.clone())
-            .with_guard(disposable::guard(loaded))
-    } else {
-        ssh_connector(loaded, Arc::new(prompter), accept_new)
-    };
+    login.relay.set(Some(Arc::new(prompter)));
+    let connector = for_cluster(&login.connector, loaded);
     let connector = Arc::new(connector.with_replaced(config.request.operation.replaced().cloned()));
     let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
     let vault = Arc::clone(&config.vault);

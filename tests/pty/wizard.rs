@@ -87,18 +87,18 @@ fn from_nothing_to_a_cluster_file_and_back() {
     session.wait_for("The cluster ID will be");
     // Change the name first, because the folder is derived from it.
     session.press("\rx\r");
-    session.wait_for("./icc-etcdx");
+    session.wait_for("./x");
     session.choose("\x1b[B", CONTINUE);
     session.press("\r");
     session.wait_for("cannot be used");
-    let text = fs::read_to_string(home.path("icc-etcdx/cluster.toml")).expect("it is saved");
-    for line in ["name = \"icc-etcdx\"", "address = \"127.0.9.2\"", "ssh_host = \"etcd-b\""] {
+    let text = fs::read_to_string(home.path("x/cluster.toml")).expect("it is saved");
+    for line in ["name = \"x\"", "address = \"127.0.9.2\"", "ssh_host = \"etcd-b\""] {
         assert!(text.contains(line), "{line}: {text}");
     }
-    let key = fs::metadata(home.path("icc-etcdx/kubernetes-key.pem")).expect("a key is made");
+    let key = fs::metadata(home.path("x/kubernetes-key.pem")).expect("a key is made");
     assert_eq!(key.permissions().mode() & 0o077, 0, "others may not read it");
     session.press("\x1b");
-    session.wait_for("Saved in        ./icc-etcdx");
+    session.wait_for("Saved in        ./x");
     session.press("\x1b");
     session.wait_for("Without a folder, quorate creates");
     session.press("\x1b");
@@ -106,11 +106,11 @@ fn from_nothing_to_a_cluster_file_and_back() {
     session.press("q");
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
-    assert!(screen.contains("Your answers for icc-etcdx are saved"), "{screen}");
+    assert!(screen.contains("Your answers for x are saved"), "{screen}");
     session.assert_terminal_restored();
 
     let mut session = home.open(&[], (120, 40));
-    session.wait_for("▸ Continue icc-etcdx");
+    session.wait_for("▸ Continue x");
     session.wait_for("checked, no changes yet");
     session.press("\r");
     session.wait_for("1  etcd-a       127.0.9.1");

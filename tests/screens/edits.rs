@@ -78,7 +78,7 @@ fn an_older_copy_of_the_cluster_file_is_not_edited() {
 }
 
 pub(super) fn adding() -> Model {
-    answered(EditKind::AddMember, "\n141.22.30.37")
+    answered(EditKind::AddMember, "\n192.0.2.37")
 }
 
 pub(super) fn unreadable() -> Model {
@@ -86,14 +86,14 @@ pub(super) fn unreadable() -> Model {
     let page = &mut model.pages.unreadable;
     "/lab/cluster.toml, line 42: not valid TOML".clone_into(&mut page.error);
     let mut lines: Vec<_> = include_str!("../../assets/cluster.toml").lines().collect();
-    lines.insert(41, "address = 141.22.30.37");
+    lines.insert(41, "address = 192.0.2.37");
     (page.file, page.line) = (Some(lines.join("\n")), Some(42));
     model
 }
 
 #[test]
 fn an_unreadable_file_is_shown_at_its_problem() {
-    assert!(ui_text(&unreadable()).contains("✗  42  address = 141.22.30.37"));
+    assert!(ui_text(&unreadable()).contains("✗  42  address = 192.0.2.37"));
     snapshot("unreadable", unreadable());
 }
 
@@ -102,9 +102,9 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
     snapshot("changes-all", menu());
     snapshot("edit-add", adding());
     for (kind, answers, line) in [
-        (EditKind::AddMember, "\n141.22.30.37", "+ name = \"icc-etcd-6\""),
-        (EditKind::AddMember, "queen\n141.22.30.37", "+ name = \"queen\""),
-        (EditKind::RemoveMember, "icc-etcd-2", "- address = \"141.22.30.33\""),
+        (EditKind::AddMember, "\n192.0.2.37", "+ name = \"icc-etcd-6\""),
+        (EditKind::AddMember, "queen\n192.0.2.37", "+ name = \"queen\""),
+        (EditKind::RemoveMember, "icc-etcd-2", "- address = \"192.0.2.33\""),
         (EditKind::Upgrade, "\n", "+ version = \"3.5.36\""),
         (EditKind::Setting, "ETCD_SNAPSHOT_COUNT\n5000", "+ snapshot-count = 5000"),
     ] {
@@ -134,8 +134,8 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
 fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
     for (kind, answers, message) in [
         (EditKind::AddMember, "\n", "The address is empty"),
-        (EditKind::AddMember, "\n141.22.30.32", "141.22.30.32 is already used"),
-        (EditKind::AddMember, "a\"b\n141.22.30.37", "contains '\"'"),
+        (EditKind::AddMember, "\n192.0.2.32", "192.0.2.32 is already used"),
+        (EditKind::AddMember, "a\"b\n192.0.2.37", "contains '\"'"),
         (EditKind::RemoveMember, "", "Type the name of the member to remove."),
         (EditKind::RemoveMember, "icc-etcd-9", "The cluster has no member icc-etcd-9."),
         (EditKind::Upgrade, "3.6\n", "is not an etcd release"),
@@ -167,9 +167,7 @@ fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
     let [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] = effects.as_slice() else {
         panic!("a job")
     };
-    assert!(
-        after.starts_with("# newer") && after.ends_with("\"n6\"\naddress = \"141.22.30.37\"\n")
-    );
+    assert!(after.starts_with("# newer") && after.ends_with("\"n6\"\naddress = \"192.0.2.37\"\n"));
 }
 
 #[test]
@@ -322,12 +320,12 @@ fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
 fn two_members_are_added_with_one_plan_or_not_at_all() {
     let report = |model: &mut Model, report| update(model, Msg::Done(JobResult::Edit(report)));
     for has_failed in [false, true] {
-        let mut model = answered(EditKind::AddMember, "\n141.22.30.37, 141.22.30.38");
+        let mut model = answered(EditKind::AddMember, "\n192.0.2.37, 192.0.2.38");
         let (first, second) = (enter(&mut model), report(&mut model, Ok(EditReport::Done)));
         let (first, second) = (written(&first), written(&second));
         assert_eq!((first.0, first.2), (SAMPLE, Some("icc-etcd-6")));
         assert_eq!((second.0, second.2), (first.1, Some("icc-etcd-7")));
-        assert!(second.1.contains("141.22.30.38"));
+        assert!(second.1.contains("192.0.2.38"));
         if has_failed {
             let undo = report(&mut model, Err(JobError::new("no certificate")));
             assert_eq!(written(&undo), (first.1, SAMPLE, None));

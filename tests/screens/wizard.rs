@@ -431,7 +431,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     (0..2).for_each(|_| key(&mut model, KeyCode::Down));
     key(&mut model, KeyCode::Enter);
     key(&mut model, KeyCode::Char('q'));
-    assert_eq!(model.answers.etcd.form.text(2), "my-icc-etcd-2026q", "letters are text in a field");
+    assert_eq!(model.answers.etcd.form.text(2), "q", "a letter replaces the suggestion");
     key(&mut model, KeyCode::Esc);
     assert_eq!(model.answers.etcd.form.text(2), "my-icc-etcd-2026", "the token follows the name");
     for page in [PageId::Certificates, PageId::Nodes, PageId::Welcome] {
@@ -638,7 +638,7 @@ fn host_aliases_get_the_addresses_they_stand_for() {
         host: Some(host.to_owned()),
         address: address.map(|address| address.parse().expect("one")),
         via: vec!["bastion.example".to_owned()],
-        target: None,
+        ..SshRoute::default()
     };
     for (name, way) in [
         ("etcd-a", way("etcd-a", Some("192.0.2.1"))),

@@ -30,6 +30,8 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
         known_hosts: Some(folder.path().join("known_hosts")),
         accept_new_host_keys: true,
         replaced: false,
+        fallback_known_hosts: None,
+        ignores_ssh_config: true,
         jump: None,
         network: quorate::runtime::ssh::network::Network::Host,
     }

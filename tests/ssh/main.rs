@@ -18,6 +18,7 @@ mod jump;
 mod lines;
 mod login;
 mod loss;
+mod messages;
 mod secrets;
 mod shell;
 mod sudo;

@@ -126,6 +126,8 @@ impl Server {
             known_hosts: Some(self.file("known_hosts")),
             accept_new_host_keys: false,
             replaced: false,
+            fallback_known_hosts: None,
+            ignores_ssh_config: true,
             jump: None,
             network: quorate::runtime::ssh::network::Network::Host,
         }

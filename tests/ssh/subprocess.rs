@@ -44,6 +44,8 @@ pub(crate) fn spec(user: &str) -> HostSpec {
         known_hosts: Some(format!("{folder}/known_hosts").into()),
         accept_new_host_keys: false,
         replaced: false,
+        fallback_known_hosts: None,
+        ignores_ssh_config: false,
         jump: None,
         network: quorate::runtime::ssh::network::Network::Host,
     }

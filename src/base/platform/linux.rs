@@ -62,6 +62,10 @@ impl Platform for Linux {
         })
     }
 
+    fn local_network_setting(&self) -> Option<&'static str> {
+        None
+    }
+
     fn containers(&self) -> Option<&'static dyn Containers> {
         Some(&Self)
     }

@@ -75,6 +75,10 @@ impl Platform for Posix {
         })
     }
 
+    fn local_network_setting(&self) -> Option<&'static str> {
+        Some("System Settings, Privacy & Security, Local Network")
+    }
+
     fn containers(&self) -> Option<&'static dyn Containers> {
         None
     }

@@ -14,6 +14,7 @@ use crate::{
         Bundle, Need, Requirement, Set, describe,
         inspect::{Check, Verdict},
         issue::IssueError,
+        trust,
     },
 };
 
@@ -165,6 +166,26 @@ impl Sorted {
         columns.collect()
     }
 
+    /// Like [`Serves::set`], with the CA's key if the folder has it without a passphrase. `connect`
+    /// and `certs renew` need that key.
+    pub(crate) fn set_with_ca_key(&self, serves: &Serves) -> Result<Set, IssueError> {
+        let set = serves.set()?;
+        let mut credentials =
+            serves.members.iter().filter_map(|(_, credentials)| credentials.as_ref());
+        // The key of a root that signs only intermediates belongs elsewhere.
+        let signs_members = credentials.all(|credentials| credentials.intermediates.is_empty());
+        let mut keys =
+            self.files.iter().filter(|(_, file)| file.plain).flat_map(|(_, file)| &file.keys);
+        let key = match serves.roots.as_slice() {
+            [ca] if signs_members => {
+                keys.find(|key| ca.public_key().is_ok_and(|public| public.public_eq(key)))
+            }
+            _ => None,
+        };
+        let Some(key) = key else { return Ok(set) };
+        Ok(set.with_key("ca-key.pem", Secret::new(key.private_key_to_pem_pkcs8()?)))
+    }
+
     /// Returns the paths of the existing files if the cluster can use them unchanged. They must be
     /// plain PEM with no extra content, and either shared or named after their member.
     #[must_use]
@@ -224,6 +245,11 @@ impl Serves {
         all_credentials.all(|credentials| {
             credentials.is_some_and(|credentials| same_cert(&credentials.leaf, &first.leaf))
         })
+    }
+
+    /// The name of the root CA, if the chain ends at an intermediate.
+    pub(crate) fn missing_root(&self) -> Option<String> {
+        trust::missing_root(&self.roots)
     }
 
     /// The paths of the files in [`Self::set`], relative to the output directory.

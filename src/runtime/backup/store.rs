@@ -98,7 +98,7 @@ impl PartialFile {
             number += 1;
             path.set_file_name(format!("{stem}_{number}.db"));
         }
-        file.as_file().sync_all().map_err(&io_error)?;
+        crate::base::atomic_file::sync(file.as_file()).map_err(&io_error)?;
         atomic_file::persist_new(file, &path).map_err(&io_error)?;
         metadata.verified_ctime_ns = fs::metadata(&path).ok().as_ref().map(changed_ns);
         let json = serde_json::to_string_pretty(&metadata).map_err(|e| io_error(e.into()))? + "\n";

@@ -4,6 +4,7 @@
 //! Every rejected key counts against `MaxAuthTries` (6), so the most likely key goes first.
 //! Decrypted keys are cached for the other hosts ([`super::keys`]).
 
+mod banner;
 mod certificate_agent;
 mod responder;
 
@@ -97,8 +98,13 @@ enum AuthResult {
 
 impl Authenticator<'_> {
     /// Logs in, and returns the method.
-    pub(super) fn run(mut self) -> Result<AuthMethod, ConnectError> {
-        let Some(mut methods) = self.methods()? else { return Ok(self.auth_method) };
+    pub(super) fn run(self) -> Result<AuthMethod, ConnectError> {
+        let session = self.session;
+        self.authenticate().map_err(|error| banner::add_to(error, session))
+    }
+
+    fn authenticate(mut self) -> Result<AuthMethod, ConnectError> {
+        let Some(mut methods) = self.first_methods()? else { return Ok(self.auth_method) };
         if methods.contains("publickey") {
             let agent = self.agent()?.map(Arc::new);
             for offer in self.offers(agent.as_deref())? {
@@ -150,12 +156,15 @@ impl Authenticator<'_> {
 
     /// The methods that the server accepts next; `None` if already authenticated.
     fn methods(&self) -> Result<Option<String>, ConnectError> {
-        let user = &self.settings.user;
-        let result = self.session.with_retry(REQUEST_TIMEOUT, |s| {
-            let methods = s.auth_methods(user).map(str::to_owned);
+        self.request_methods(REQUEST_TIMEOUT).map_err(|stop| self.connect_error(stop))
+    }
+
+    /// After a timeout, another call continues to wait for the same answer.
+    fn request_methods(&self, timeout: Duration) -> Result<Option<String>, WaitError> {
+        self.session.with_retry(timeout, |s| {
+            let methods = s.auth_methods(&self.settings.user).map(str::to_owned);
             if s.authenticated() { Ok(None) } else { methods.map(Some) }
-        });
-        result.map_err(|stop| self.connect_error(stop))
+        })
     }
 
     /// Lists the keys in the order to try them. If the agent has a file's key, the agent is used.

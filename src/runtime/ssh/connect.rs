@@ -19,6 +19,10 @@ pub struct HostSpec {
     pub identity: Option<PathBuf>,
     /// A `known_hosts` file, instead of the user's own.
     pub known_hosts: Option<PathBuf>,
+    /// The file for new host keys if ssh's settings discard them, as Vagrant's do.
+    pub fallback_known_hosts: Option<PathBuf>,
+    /// `~/.ssh/config` does not apply, as for practice machines.
+    pub ignores_ssh_config: bool,
     /// Accept the key of an unknown host without asking. Does not apply to a changed key.
     pub accept_new_host_keys: bool,
     /// The machine was replaced, so a changed key counts as a new one.
@@ -40,6 +44,8 @@ impl HostSpec {
             user: login.user,
             identity: login.identity,
             known_hosts: login.known_hosts,
+            fallback_known_hosts: None,
+            ignores_ssh_config: false,
             accept_new_host_keys: false,
             replaced: false,
             network: Network::Host,
@@ -156,6 +162,21 @@ pub enum ConnectError {
         /// libssh2's error message.
         reason: String,
     },
+    /// The server and libssh2 agree on no key exchange, cipher or host key type.
+    #[error(
+        "{endpoint} allows no algorithm that this build of quorate has; KexAlgorithms in its \
+         sshd_config needs one of {methods}"
+    )]
+    NoCommonAlgorithm { endpoint: String, methods: String },
+    /// The user's `ProxyCommand` has failed, and printed `message`.
+    #[error("the ProxyCommand in your SSH config failed: {message}")]
+    Proxy { message: String },
+    /// The server has sent a banner, and waits for the user to act on it.
+    #[error("{host} waits for something else before the login: {banner}")]
+    Waiting { host: String, banner: String },
+    /// The login has failed after the server's banner, which may give the reason.
+    #[error("{error}; the server wrote: {banner}")]
+    WithBanner { error: Box<Self>, banner: String },
     /// The host is unknown, and its key was not accepted.
     #[error(
         "the host key of {host} is new ({key_type} {fingerprint}) and was not accepted{}",
@@ -256,11 +277,12 @@ impl ConnectError {
             | Self::NotForwarded { .. }
             | Self::Busy { .. }
             | Self::Handshake { .. }
+            | Self::Proxy { .. }
             | Self::Lost { .. } => true,
             Self::NoShell(error) | Self::Sudo(SudoError::Host(error)) => {
                 matches!(error, HostError::Lost { .. } | HostError::TimedOut { .. })
             }
-            Self::Jump { error, .. } => error.is_transient(),
+            Self::Jump { error, .. } | Self::WithBanner { error, .. } => error.is_transient(),
             _ => false,
         }
     }

@@ -14,9 +14,17 @@ use zeroize::Zeroizing;
 ///
 /// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs. From Ubuntu
 /// 24.04 on, needrestart would restart other services after each call of apt.
+///
+/// A shell's first script drops the node's own variables for etcd, systemctl and grep. A proxy stays
+/// for downloads only: Go's programs, such as etcdctl, read `NO_PROXY` first, while apt, curl and wget
+/// read `no_proxy`.
 pub const PROLOGUE: &str = "\
 set -u; export LC_ALL=C NEEDRESTART_SUSPEND=1; umask 077
 export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
+[ -n \"${is_clean-}\" ] || {
+  unset POSIXLY_CORRECT $(env | sed -nE 's/^((ETCD|SYSTEMD_|GREP_)[A-Z0-9_]*)=.*/\\1/p')
+  export no_proxy=\"${no_proxy:-${NO_PROXY:-invalid}}\" NO_PROXY='*'; is_clean=yes
+}
 printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2
 run() { :
 ";

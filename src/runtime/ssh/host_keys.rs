@@ -71,6 +71,11 @@ const ALGORITHMS: [&str; 6] = [
     "rsa-sha2-256",
 ];
 
+/// The value of `UserKnownHostsFile` with which ssh remembers no key.
+pub const NO_FILE: &str = "/dev/null";
+/// The file beside the cluster file that has the keys which ssh's settings would discard.
+pub const FALLBACK_FILE: &str = "known_hosts";
+
 /// The name a host has in `known_hosts`.
 pub fn name(host: &str, port: u16) -> String {
     let host = host.to_ascii_lowercase();

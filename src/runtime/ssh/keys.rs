@@ -4,7 +4,7 @@ use std::{
     collections::HashMap,
     fmt, fs, io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use openssl::{
@@ -19,9 +19,20 @@ use crate::cluster::Secret;
 
 const MAX_PASSPHRASE_ATTEMPTS: usize = 3;
 
-/// A cache of decrypted keys. Clones share the cache; pass the same one to every host.
+/// The keys that the user has decrypted or accepted. Clones share the cache; pass the same one to
+/// every host.
 #[derive(Clone, Default)]
-pub struct KeyCache(Arc<Mutex<HashMap<PathBuf, Option<Secret>>>>);
+pub struct KeyCache {
+    decrypted: Arc<Mutex<HashMap<PathBuf, Option<Secret>>>>,
+    /// The fingerprints of accepted host keys that no file has yet, by name in `known_hosts`.
+    unsaved_host_keys: Arc<Mutex<HashMap<String, String>>>,
+}
+
+impl KeyCache {
+    pub(super) fn unsaved_host_keys(&self) -> MutexGuard<'_, HashMap<String, String>> {
+        self.unsaved_host_keys.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 impl fmt::Debug for KeyCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -146,7 +157,7 @@ impl KeyCache {
         if !file.encrypted {
             return Some(file.text.clone());
         }
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.decrypted.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cached) = cache.get(&file.path) {
             return cached.clone();
         }

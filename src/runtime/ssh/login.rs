@@ -10,7 +10,7 @@ use std::{
 };
 
 use ssh_key::PublicKey;
-use ssh2::{MethodType, Session};
+use ssh2::{ErrorCode, MethodType, Session};
 
 use super::{
     Cancel,
@@ -21,9 +21,10 @@ use super::{
     metered::MeteredSocket,
     network::Network,
     prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
+    proxy::Proxy,
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
-    socket::{self, Proxy},
+    socket,
     ssh_config::{self, Settings, UserSource},
     tunnel,
 };
@@ -38,6 +39,9 @@ const MAX_RECONNECTS: usize = 4;
 const BUSY_BACKOFF_SECS: [u64; 3] = [1, 2, 4];
 /// sshd's messages when it accepts no more logins, or none from this computer (OpenSSH `sshd.c`).
 const BUSY_MESSAGES: [&str; 2] = ["Exceeded MaxStartups", "Not allowed at this time"];
+const NO_COMMON_ALGORITHM: ErrorCode = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_KEX_FAILURE);
+/// How many of libssh2's key exchange methods an error lists. The best ones come first.
+const NAMED_KEY_EXCHANGES: usize = 3;
 
 pub(super) struct AuthenticatedSession {
     pub(super) session: SshSession,
@@ -55,23 +59,23 @@ pub(super) fn log_in(
     prompter: &dyn Prompter,
     cancel: &Cancel,
 ) -> Result<AuthenticatedSession, ConnectError> {
-    let known_hosts = spec.known_hosts.as_deref();
-    let accept_new = spec.accept_new_host_keys;
-    let replaced = spec.replaced;
-    let network = &spec.network;
-    let jump = spec.jump.as_deref();
-    let route =
-        SshRoute { keys, prompter, cancel, network, known_hosts, accept_new, replaced, jump };
+    let route = SshRoute {
+        keys,
+        prompter,
+        cancel,
+        network: &spec.network,
+        known_hosts: spec.known_hosts.as_deref(),
+        fallback_known_hosts: spec.fallback_known_hosts.as_deref(),
+        accept_new: spec.accept_new_host_keys,
+        replaced: spec.replaced,
+        jump: spec.jump.as_deref(),
+    };
     route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
 }
 
 /// The settings from the cluster file, completed by `~/.ssh/config`.
 fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, ConnectError> {
-    let complete = spec.port.is_some()
-        && spec.user.is_some()
-        && spec.identity.is_some()
-        && spec.known_hosts.is_some();
-    let mut settings = if complete {
+    let mut settings = if spec.ignores_ssh_config {
         Settings::defaults(&spec.host)
     } else {
         Settings::resolve(&spec.host, spec.user.as_deref(), spec.port, cancel)?
@@ -83,6 +87,9 @@ fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, Connec
     settings.port = spec.port.unwrap_or(settings.port);
     if let Some(file) = &spec.known_hosts {
         settings.known_hosts = vec![file.clone()];
+    }
+    if settings.discards_host_keys() {
+        settings.known_hosts = spec.fallback_known_hosts.iter().cloned().collect();
     }
     // No jump host or proxy has a route into a namespace on this computer.
     if spec.network != Network::Host {
@@ -99,6 +106,7 @@ struct SshRoute<'a> {
     network: &'a Network,
     /// The `known_hosts` path from the cluster file.
     known_hosts: Option<&'a Path>,
+    fallback_known_hosts: Option<&'a Path>,
     accept_new: bool,
     /// The node's machine was replaced. This does not apply to jump hosts.
     replaced: bool,
@@ -164,10 +172,7 @@ impl SshRoute<'_> {
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
         let (socket, address, proxy) = self.open_transport(settings, depth)?;
-        let name = settings.alias.clone().map_or_else(
-            || host_keys::name(&settings.host, settings.port),
-            |alias| alias.to_ascii_lowercase(),
-        );
+        let name = settings.known_hosts_name();
         let unreadable = |e: host_keys::ReadError| ConnectError::KnownHosts {
             host: name.clone(),
             reason: e.to_string(),
@@ -176,7 +181,11 @@ impl SshRoute<'_> {
             settings.known_hosts.iter().chain(&settings.global_known_hosts).cloned().collect();
         let known = KnownHosts::read(&files).map_err(unreadable)?;
         let at = address.map_or_else(|| settings.host.clone(), |a| a.to_string());
-        let link = self.handshake(socket, &known.preference(&name), &at)?;
+        let link = self.handshake(socket, &known.preference(&name), &at);
+        let link = link.map_err(|error| match &proxy {
+            Some(proxy) => proxy.explain(error),
+            None => error,
+        })?;
         let key = link.inner.host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
         let key = key.ok_or_else(|| ConnectError::Handshake {
             endpoint: at,
@@ -226,7 +235,7 @@ impl SshRoute<'_> {
             return self.jump(settings, hop, earlier_hops, depth).map_err(jump_error);
         }
         if let Some(command) = &settings.proxy_command {
-            let (socket, proxy) = socket::proxy(command)?;
+            let (socket, proxy) = Proxy::start(command, settings.proxy_passes_socket, self.cancel)?;
             return Ok((socket, None, Some(proxy)));
         }
         let (socket, address) =
@@ -258,6 +267,10 @@ impl SshRoute<'_> {
         // A jump host has its own settings, independent of the destination's (ssh_config(5),
         // ProxyJump). The cluster's `known_hosts` file applies in addition.
         hop_settings.known_hosts.splice(0..0, self.known_hosts.map(Path::to_owned));
+        if hop_settings.discards_host_keys() {
+            hop_settings.known_hosts =
+                self.fallback_known_hosts.iter().map(PathBuf::from).collect();
+        }
         forward(self.for_jump_host().log_in(&hop_settings, None, depth + 1)?, hop, settings)
     }
 
@@ -306,6 +319,14 @@ impl SshRoute<'_> {
             }
             WaitError::Flooded => ConnectError::Flooded { endpoint: at.to_owned() },
             WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: at.to_owned(), after },
+            WaitError::Failed(e) if e.code() == NO_COMMON_ALGORITHM => {
+                let mut methods = session.supported_algs(MethodType::Kex).unwrap_or_default();
+                methods.truncate(NAMED_KEY_EXCHANGES);
+                ConnectError::NoCommonAlgorithm {
+                    endpoint: at.to_owned(),
+                    methods: methods.join(", "),
+                }
+            }
             WaitError::Failed(e) => failed(&e),
         })?;
         Ok(link)
@@ -361,7 +382,8 @@ impl SshRoute<'_> {
             Verdict::Unknown => None,
         };
         report_key(HostKeyStatus::New);
-        if !self.accept_new {
+        let was_accepted = self.keys.unsaved_host_keys().get(name) == Some(&fingerprint);
+        if !self.accept_new && !was_accepted {
             let prompt = Prompt::HostKey {
                 host: host.clone(),
                 address,
@@ -379,9 +401,14 @@ impl SshRoute<'_> {
                 });
             }
         }
-        let Some(file) = settings.known_hosts.first() else { return Ok(()) };
+        // The wizard has no cluster folder yet. The first login of its run saves the key there.
+        let Some(file) = settings.known_hosts.first() else {
+            self.keys.unsaved_host_keys().insert(host, fingerprint);
+            return Ok(());
+        };
         // Do not hash the cluster's own file: users read it, and may share it.
-        let hash = self.known_hosts != Some(file) && ssh_config::hashes_names(&settings.host);
+        let is_own_file = [self.known_hosts, self.fallback_known_hosts].contains(&Some(file));
+        let hash = !is_own_file && ssh_config::hashes_names(&settings.host);
         let forgotten = replaces.map_or(Ok(()), |_| host_keys::forget(file, name));
         let added = forgotten.and_then(|()| host_keys::add(file, name, key, hash));
         added.map_err(|e| ConnectError::KnownHosts {

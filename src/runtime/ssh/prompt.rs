@@ -67,6 +67,13 @@ pub enum Prompt {
     },
 }
 
+impl Prompt {
+    /// Whether an empty answer is certain to be wrong.
+    pub fn needs_text(&self) -> bool {
+        matches!(self, Self::Password { .. } | Self::SudoPassword { .. })
+    }
+}
+
 /// The user's answer.
 #[derive(Clone)]
 pub enum Reply {

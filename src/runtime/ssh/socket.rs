@@ -1,17 +1,16 @@
-//! The transport under SSH: a TCP connection with timeouts, or a proxy command's stdin and stdout.
+//! The TCP connection under SSH, with timeouts.
 
 use std::{
     io::{self, ErrorKind},
     net::{SocketAddr, TcpStream, ToSocketAddrs},
     os::fd::OwnedFd,
-    process::{Child, Command, Stdio},
     time::Duration,
 };
 
 use rustix::net::sockopt;
 
 use super::{Cancel, connect::ConnectError, network::Network};
-use crate::base::platform;
+use crate::base::platform::{self, Platform};
 
 /// Allows for three name servers, each tried twice for 5 s (resolv.conf(5)).
 const DNS_TIMEOUT: Duration = Duration::from_secs(30);
@@ -60,11 +59,20 @@ fn connect(
         ErrorKind::TimedOut => {
             ConnectError::TimedOut { endpoint: address.to_string(), after: CONNECT_TIMEOUT }
         }
-        _ => ConnectError::Unreachable { address, reason: e.to_string() },
+        _ => ConnectError::Unreachable { address, reason: describe(&e, platform::CURRENT) },
     };
     let socket = network.connect(address, CONNECT_TIMEOUT, cancel).map_err(connect_error)?;
     set_tcp_options(&socket).map_err(connect_error)?;
     Ok(socket.into())
+}
+
+fn describe(error: &io::Error, platform: &dyn Platform) -> String {
+    match platform.local_network_setting() {
+        Some(setting) if error.kind() == ErrorKind::HostUnreachable => {
+            format!("{error}; your terminal may need permission under {setting}")
+        }
+        _ => error.to_string(),
+    }
 }
 
 /// Disables Nagle's algorithm (12 times faster), and enables keepalives. They detect a dead peer in
@@ -78,28 +86,14 @@ fn set_tcp_options(socket: &TcpStream) -> io::Result<()> {
     platform::CURRENT.set_tcp_user_timeout(socket, Duration::from_secs(8))
 }
 
-/// A running proxy command, killed and reaped when dropped.
-pub(super) struct Proxy(Child);
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-impl Drop for Proxy {
-    fn drop(&mut self) {
-        // The process may have exited already.
-        drop(self.0.kill());
-        drop(self.0.wait());
+    #[test]
+    fn on_macos_no_route_to_host_names_the_permission_for_the_local_network() {
+        let on_macos = |errno: rustix::io::Errno| describe(&errno.into(), &platform::Posix);
+        assert!(on_macos(rustix::io::Errno::HOSTUNREACH).ends_with("Local Network"));
+        assert!(!on_macos(rustix::io::Errno::NETUNREACH).contains("permission"));
     }
-}
-
-/// Starts the user's `ProxyCommand` as ssh does: a shell runs it with `exec`.
-pub(super) fn proxy(command: &str) -> Result<(OwnedFd, Proxy), ConnectError> {
-    let local = |e: io::Error| ConnectError::Local(format!("start the proxy command: {e}"));
-    let (ours, theirs) = platform::CURRENT.socket_pair().map_err(local)?;
-    let child = Command::new("sh")
-        .arg("-c")
-        .arg(format!("exec {command}"))
-        .stdin(Stdio::from(OwnedFd::from(theirs.try_clone().map_err(local)?)))
-        .stdout(Stdio::from(OwnedFd::from(theirs)))
-        .stderr(Stdio::null())
-        .spawn()
-        .map_err(local)?;
-    Ok((ours.into(), Proxy(child)))
 }

@@ -13,7 +13,7 @@ use std::{
 use openssl::hash::MessageDigest;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::Cancel;
+use super::{Cancel, host_keys};
 
 /// `ssh -G` can hang in a `Match exec` or a DNS lookup.
 const SSH_CONFIG_TIMEOUT: Duration = Duration::from_secs(15);
@@ -44,6 +44,8 @@ pub struct Settings {
     pub jump: Vec<String>,
     /// A command whose standard input and output are the connection.
     pub proxy_command: Option<String>,
+    /// That command passes a connected socket back instead (`ProxyUseFdpass`).
+    pub proxy_passes_socket: bool,
 }
 
 /// The source of the login user name.
@@ -104,6 +106,7 @@ impl Settings {
             ],
             jump: Vec::new(),
             proxy_command: None,
+            proxy_passes_socket: false,
         }
     }
 
@@ -119,7 +122,7 @@ impl Settings {
         Self::resolve(host, user, port, &Cancel::default())
     }
 
-    /// Like [`Self::of`], but cancelable, because a `Match exec` or a DNS lookup can hang.
+    /// Like [`Self::for_host`], but cancelable, because a `Match exec` or a DNS lookup can hang.
     pub(super) fn resolve(
         host: &str,
         user: Option<&str>,
@@ -146,6 +149,19 @@ impl Settings {
         settings.user = user.map_or(settings.user, str::to_owned);
         settings.port = port.unwrap_or(settings.port);
         Ok(settings)
+    }
+
+    /// The host's name in `known_hosts`.
+    pub fn known_hosts_name(&self) -> String {
+        self.alias.as_ref().map_or_else(
+            || host_keys::name(&self.host, self.port),
+            |alias| alias.to_ascii_lowercase(),
+        )
+    }
+
+    /// Whether ssh would remember no new host key.
+    pub(super) fn discards_host_keys(&self) -> bool {
+        self.known_hosts.first().is_none_or(|file| file == Path::new(host_keys::NO_FILE))
     }
 
     /// Returns the settings if ssh's configuration gives `host` its own host name, jump host or
@@ -243,6 +259,7 @@ fn parse(original_host: &str, output: &str) -> Settings {
             "identityfile" => settings.identities.push(tokens.key_path(value)),
             "certificatefile" => settings.certificates.push(tokens.key_path(value)),
             "identitiesonly" => settings.identities_only = value == "yes",
+            "proxyusefdpass" => settings.proxy_passes_socket = value == "yes",
             "identityagent" => {
                 settings.agent = match value {
                     "none" => None,
@@ -413,6 +430,7 @@ mod tests {
             global_known_hosts: vec!["/g".into()],
             jump: vec!["a@j1:22".to_owned(), "j2".to_owned()],
             proxy_command: None,
+            proxy_passes_socket: false,
         };
         assert_eq!(settings, want);
     }

@@ -23,18 +23,16 @@ use crate::{
         machines::options_if_all_off,
         new_cluster::LocalFiles,
     },
-    cluster::{ClusterName, Login},
+    cluster::ClusterName,
     event::Intent,
     pki::gitignore,
-    runtime::{
-        engine::connector::ssh::SshConnector, history::draft, practice::Options, ssh::ssh_config,
-    },
+    runtime::{history::draft, practice::Options, ssh::ssh_config},
     ui::{
         screen::{
             self, Context, MenuItem, Model, OpenedFrom, PageId,
             answers::{Answers, draft::Draft},
         },
-        terminal::{self, PrompterSlot},
+        terminal,
     },
 };
 
@@ -48,10 +46,7 @@ pub(crate) fn open(
     let syllabus = course.map(|chosen| &chosen.course.syllabus);
     model.notice = syllabus.map(|syllabus| format!("Course: {}", syllabus.title));
     let mut terminal = terminal::Session::default();
-    // The wizard and the run share one login, so that each question is asked only once.
-    let relay = Arc::new(PrompterSlot::default());
-    let connector = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
-    let login = SharedLogin { connector: Arc::new(connector), relay };
+    let login = SharedLogin::new(false);
     let own_file = Arc::default();
     loop {
         // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.

@@ -102,6 +102,11 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
         (0, _) if state.diagnoses().iter().any(|found| found.id() == FindingId::EtcdLogin) => {
             return format!("{name} could not be checked: etcd needs a user and password.");
         }
+        (0, _) if state.nodes.iter().all(|node| node.seen.is_none()) => {
+            return format!(
+                "{name} could not be checked: quorate could log in to none of its nodes."
+            );
+        }
         (0, _) => format!("{name} is down: no member answered."),
         (_, false) => {
             format!("{name} has no quorum: {answered} of {count} members answered. Writes fail.")

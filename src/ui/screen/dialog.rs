@@ -405,6 +405,13 @@ fn submit(model: &mut Model) -> Vec<Effect> {
         (_, Some(Choice::StopNow)) => {
             vec![Effect::Send(RunCommand::Stop { at_once: true })]
         }
+        // An empty password would count as a failed login.
+        (Dialog::Prompt(pending), Some(Choice::Submit))
+            if pending.prompt.needs_text() && pending.input.0.value().is_empty() =>
+        {
+            model.dialogs.push_front(Dialog::Prompt(pending));
+            Vec::new()
+        }
         (Dialog::Prompt(mut pending), choice) => {
             let reply = match choice {
                 Some(Choice::Accept) => Reply::Yes,

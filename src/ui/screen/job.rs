@@ -191,6 +191,8 @@ pub struct LoginRequest {
     pub name: MemberName,
     /// The host alias to look up in the SSH config.
     pub alias: String,
+    /// The typed or pasted way to log in.
+    pub target: Box<super::answers::nodes::SshTarget>,
     pub address: Option<Address>,
     /// The cluster as entered so far.
     pub cluster: Box<Cluster>,

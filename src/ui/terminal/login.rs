@@ -1,24 +1,30 @@
 //! The wizard's trial login to a node.
 
 use std::{
-    net::{IpAddr, ToSocketAddrs},
+    net::{IpAddr, Ipv4Addr, ToSocketAddrs},
     panic::{AssertUnwindSafe, catch_unwind},
+    path::PathBuf,
     sync::Arc,
     time::Instant,
 };
 
 use crate::{
-    cluster::{Address, Member},
+    cluster::{Address, Login, Member},
     logic::findings::FindingId,
     runtime::{
         engine::{ConnectFailure, Connection, Connector, observe},
-        ssh::{Cancel, ssh_config::Settings},
+        ssh::{
+            Cancel,
+            ssh_config::{Settings, expand_tilde},
+        },
     },
     ui::screen::{
         JobProgress, JobResult, LoginRequest,
-        answers::nodes::{LoginResult, LoginStage, SshRoute},
+        answers::nodes::{LoginResult, LoginStage, SshRoute, SshTarget},
     },
 };
+
+const SSH_PORT: u16 = 22;
 
 /// Tries to log in to a node. Returns `None` if it has no address yet, or on cancellation.
 pub fn try_login(
@@ -46,17 +52,14 @@ fn log_in_and_survey(
     cancel: &Cancel,
     progress: &mut dyn FnMut(JobProgress),
 ) -> Option<(Address, LoginResult)> {
-    let route = resolve_route(&request.alias);
+    let route = resolve_route(request);
     let address = request.address.or(route.address);
     let ssh_host = route.host.clone();
+    let mut login = route.login.or(&request.cluster.login);
+    login.identity = login.identity.map(|file| expand_tilde(&file.to_string_lossy()));
     progress(JobProgress::RouteResolved { name: request.name.clone(), route });
     let address = address?;
-    let member = Member {
-        name: request.name.clone(),
-        address,
-        login: request.cluster.login.clone(),
-        ssh_host,
-    };
+    let member = Member { name: request.name.clone(), address, login, ssh_host };
     let started_at = Instant::now();
     let login = match connector.connect(&member, cancel) {
         Ok(mut connection) => {
@@ -92,18 +95,54 @@ fn failed_login_stage(failure: &ConnectFailure) -> LoginStage {
     }
 }
 
-/// Looks the name up in ssh's configuration, then with this computer's resolver.
-fn resolve_route(alias: &str) -> SshRoute {
-    let config = Settings::for_alias(alias).ok().flatten();
-    let host = config.as_ref().map(|_| alias.to_owned());
-    let via = config.as_ref().map(|settings| settings.jump.clone()).unwrap_or_default();
-    let target = config.map_or_else(|| alias.to_owned(), |settings| settings.host);
-    // Names are only for logging in; peers need an address.
-    let resolved = target.parse::<IpAddr>().ok().or_else(|| {
-        let all = (target.as_str(), 22).to_socket_addrs().ok()?;
-        // Loopback addresses are useless to other nodes.
-        all.map(|address| address.ip()).find(|ip| !ip.is_loopback())
+/// Looks the name up in ssh's configuration, then with this computer's resolver. A typed or pasted
+/// login comes first, unless the configuration's entry is for the same server: that has more options.
+fn resolve_route(request: &LoginRequest) -> SshRoute {
+    let SshTarget { host: typed_host, login: typed } = (*request.target).clone();
+    let address = request.address.map(|address| address.ip().to_string());
+    let destination = typed_host.clone().or(address);
+    let entry = Settings::for_alias(&request.alias).ok().flatten().filter(|entry| {
+        request.target.is_empty()
+            || destination.as_ref().is_none_or(|host| *host == entry.host)
+                && typed.port.is_none_or(|port| port == entry.port)
     });
-    let address = resolved.and_then(|ip| ip.to_string().parse().ok());
-    SshRoute { host, address, via, target: Some(target) }
+    let (host, login, settings) = if let Some(entry) = entry {
+        let is_other_key =
+            |file: &PathBuf| !entry.identities.contains(&expand_tilde(&file.to_string_lossy()));
+        let login = Login {
+            user: typed.user.filter(|user| *user != entry.user),
+            identity: typed.identity.filter(is_other_key),
+            ..Login::default()
+        };
+        (Some(request.alias.clone()), login, Some(entry))
+    } else {
+        let destination = destination.filter(|_| !request.target.is_empty());
+        let settings =
+            destination.and_then(|host| Settings::for_host(&host, None, typed.port).ok());
+        (typed_host, typed, settings)
+    };
+    let target = settings.as_ref().map_or(&request.alias, |settings| &settings.host).clone();
+    let is_other_port = settings.as_ref().is_some_and(|settings| settings.port != SSH_PORT);
+    SshRoute {
+        host,
+        login,
+        key_name: settings.as_ref().map(Settings::known_hosts_name),
+        address: member_address(&target, is_other_port),
+        via: settings.map(|settings| settings.jump).unwrap_or_default(),
+        target: Some(target),
+    }
+}
+
+/// The address at which other members may reach the SSH server `host`. Names are only for logging in.
+fn member_address(host: &str, is_other_port: bool) -> Option<Address> {
+    let ip = match host.parse::<IpAddr>() {
+        // This is a forwarded port, as Vagrant's are.
+        Ok(ip) if ip == Ipv4Addr::LOCALHOST && is_other_port => return None,
+        Ok(ip) => ip,
+        Err(_) => {
+            let all = (host, SSH_PORT).to_socket_addrs().ok()?;
+            all.map(|address| address.ip()).find(|ip| !ip.is_loopback())?
+        }
+    };
+    ip.to_string().parse().ok()
 }

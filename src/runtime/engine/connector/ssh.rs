@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    path::PathBuf,
     sync::{
         Arc, Condvar, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -59,6 +60,8 @@ pub struct SshConnector {
     network: Network,
     /// The cluster file's jump host.
     jump: Option<String>,
+    fallback_known_hosts: Option<PathBuf>,
+    ignores_ssh_config: bool,
     /// Only for machines that were confirmed as disposable.
     guard: Option<MachineGuard>,
 }
@@ -80,6 +83,8 @@ impl SshConnector {
             powered_off: off,
             network: Network::Host,
             jump: None,
+            fallback_known_hosts: None,
+            ignores_ssh_config: false,
             guard: None,
         }
     }
@@ -109,6 +114,18 @@ impl SshConnector {
         Self { jump, ..self }
     }
 
+    /// Saves new host keys in `file` if ssh's settings would discard them.
+    #[must_use]
+    pub fn with_fallback_known_hosts(self, file: PathBuf) -> Self {
+        Self { fallback_known_hosts: Some(file), ..self }
+    }
+
+    /// Ignores `~/.ssh/config` for practice machines, which a `Host *` could lock out.
+    #[must_use]
+    pub fn for_practice(self, is_practice: bool) -> Self {
+        Self { ignores_ssh_config: is_practice, ..self }
+    }
+
     /// Refuses each login that `guard` does not allow, before any script runs.
     #[must_use]
     pub fn with_guard(self, guard: Option<MachineGuard>) -> Self {
@@ -132,6 +149,8 @@ impl SshConnector {
             powered_off: (Vec::new(), String::new()),
             network: self.network.clone(),
             jump: self.jump.clone(),
+            fallback_known_hosts: self.fallback_known_hosts.clone(),
+            ignores_ssh_config: self.ignores_ssh_config,
             guard: self.guard.clone(),
         }
     }
@@ -193,16 +212,14 @@ impl SshConnector {
         if off.contains(&member.name) {
             return Err(Box::new(failures::switched_off(&member.name, start)));
         }
-        let mut spec = HostSpec::for_member(&self.login, member);
+        let mut spec = self.host_spec(member);
         spec.accept_new_host_keys = self.accept_new_host_keys;
         spec.replaced = self.replaced.as_ref() == Some(&member.name);
-        spec.network = self.network.clone();
         spec.jump = member.jump_host(self.jump.as_deref()).map(|host| {
             // A member's own SSH settings do not apply to the jump host.
             let ssh_host = Some(host.to_owned());
             let jump = Member { login: Login::default(), ssh_host, ..member.clone() };
-            let jump = HostSpec::for_member(&self.login, &jump);
-            Box::new(HostSpec { network: self.network.clone(), ..jump })
+            Box::new(self.host_spec(&jump))
         });
         let prompter = LoginPrompter { cache: &self.prompter, cancel };
         let ssh = log_in(&spec, &self.keys, &prompter, cancel);
@@ -216,6 +233,15 @@ impl SshConnector {
             return Err(Box::new(failures::not_disposable(&member.name)));
         }
         Ok(ssh)
+    }
+
+    fn host_spec(&self, member: &Member) -> HostSpec {
+        HostSpec {
+            network: self.network.clone(),
+            fallback_known_hosts: self.fallback_known_hosts.clone(),
+            ignores_ssh_config: self.ignores_ssh_config,
+            ..HostSpec::for_member(&self.login, member)
+        }
     }
 
     fn with_etcd_login(&self, ssh: SshHost, cancel: &Cancel) -> Box<dyn Host> {

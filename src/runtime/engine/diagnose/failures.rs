@@ -42,6 +42,12 @@ fn login_finding(
         ConnectError::LoginRefused { .. } | ConnectError::Key { .. } => Key::LOGIN_REFUSED,
         ConnectError::Sudo(_) if !error.is_transient() => Key::NO_ROOT,
         ConnectError::Jump { error, .. } => return login_finding(node, error, reason, true),
+        ConnectError::WithBanner { error, .. } => {
+            return login_finding(node, error, reason, is_jump_host);
+        }
+        ConnectError::Waiting { .. } => Key::LOGIN_REFUSED_WAITING,
+        ConnectError::Proxy { .. } => Key::NO_WAY_IN_PROXY,
+        ConnectError::NoCommonAlgorithm { .. } => Key::NO_WAY_IN_ALGORITHMS,
         ConnectError::Busy { .. } => Key::NO_WAY_IN_BUSY,
         _ => Key::NO_WAY_IN,
     };

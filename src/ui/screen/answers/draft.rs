@@ -8,7 +8,7 @@ use super::{
     Answers, certificates,
     clients::ADDRESSES_FIELD,
     etcd::{PURPOSE_FIELD, VERSION_FIELD, purpose, version},
-    nodes::COLUMNS,
+    nodes::{COLUMNS, SshTarget},
 };
 use crate::{
     cluster::MemberName,
@@ -44,6 +44,9 @@ pub struct Draft {
     pub rows: Vec<(String, String)>,
     /// Host aliases for ssh, where they differ from the member's name.
     pub aliases: BTreeMap<MemberName, String>,
+    /// The way to log in, by the row's name, where it is not just the address.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub ssh: BTreeMap<String, SshTarget>,
     /// The SSH user; empty if none was given.
     pub user: String,
     /// The certificate folder; empty if none was given.
@@ -87,6 +90,7 @@ impl Draft {
             done,
             rows: rows.collect(),
             aliases: cx.answers.nodes.aliases.clone(),
+            ssh: cx.answers.nodes.targets.clone(),
             user: cx.answers.access.user().to_owned(),
             certificates: cx.answers.certificates.form.text(0).to_owned(),
             clients: cx.answers.clients.form.text(ADDRESSES_FIELD).to_owned(),
@@ -125,6 +129,7 @@ impl Draft {
         cx.answers.nodes.form = Form::new(COLUMNS, fields.collect());
         cx.answers.nodes.form.focus = cx.answers.nodes.form.fields.len();
         cx.answers.nodes.aliases.clone_from(&self.aliases);
+        cx.answers.nodes.targets.clone_from(&self.ssh);
         cx.answers.access.form.set(0, &self.user);
         cx.answers.certificates.form.set(0, &self.certificates);
         cx.answers.clients.form.set(ADDRESSES_FIELD, &self.clients);

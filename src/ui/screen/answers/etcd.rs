@@ -55,9 +55,9 @@ pub struct State {
 impl Default for State {
     fn default() -> Self {
         let fields = vec![
-            Field::new("Name", "icc-etcd"),
+            Field::suggested("Name", "icc-etcd"),
             Field::path("Saved in", "./icc-etcd"),
-            Field::new("Token", "icc-etcd"),
+            Field::suggested("Token", "icc-etcd"),
             Field::new("Data directory", DATA_DIR),
             Field::new("Used for", Application::Kubernetes.id()),
             Field::new("Version", version::RECOMMENDED),
@@ -152,9 +152,8 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
         members: members
             .into_iter()
             .map(|(name, address)| {
-                let ssh_host =
-                    cx.answers.nodes.routes.get(&name).and_then(|route| route.host.clone());
-                Member { name, address, login: Login::default(), ssh_host }
+                let nodes::SshTarget { host, login } = cx.answers.nodes.ssh_target(&name);
+                Member { name, address, login, ssh_host: host }
             })
             .collect(),
     })

@@ -5,6 +5,7 @@ mod address_list;
 mod login;
 mod paste;
 mod rows;
+mod ssh_target;
 
 use std::collections::BTreeMap;
 
@@ -13,12 +14,13 @@ pub(crate) use self::{
     address_list::{address_list, fill_rows},
     login::{on_route_resolved, retry_logins, start_logins},
     paste::{check_paste_size, parse_lists, split_user},
-    rows::row,
+    rows::{remove_untouched, row},
 };
 pub use self::{
     login::{LoginResult, LoginStage, SshRoute},
     paste::{PastedMembers, parse_paste},
     rows::{COLUMNS, RowError, describe_tolerance, member, members, rows},
+    ssh_target::SshTarget,
 };
 use crate::{
     cluster::{Address, MemberName},
@@ -34,6 +36,8 @@ pub struct State {
     pub routes: BTreeMap<MemberName, SshRoute>,
     /// Pasted host aliases, to give to ssh instead of the member's name.
     pub aliases: BTreeMap<MemberName, String>,
+    /// The typed or pasted way to log in, by the text of the row's name.
+    pub targets: BTreeMap<String, SshTarget>,
     /// Login results by address, so that they stay right when rows move.
     pub logins: BTreeMap<Address, LoginResult>,
     /// The result of the last paste, in a sentence.
@@ -49,9 +53,22 @@ impl Default for State {
             form: Form::new(COLUMNS, (1..=5).flat_map(row).collect()),
             routes: BTreeMap::new(),
             aliases: BTreeMap::new(),
+            targets: BTreeMap::new(),
             logins: BTreeMap::new(),
             paste_summary: None,
             paste_notes: Vec::new(),
+        }
+    }
+}
+
+impl State {
+    /// The SSH destination and settings for the cluster file.
+    pub(crate) fn ssh_target(&self, name: &MemberName) -> SshTarget {
+        match self.routes.get(name) {
+            Some(SshRoute { host, login, .. }) => {
+                SshTarget { host: host.clone(), login: login.clone() }
+            }
+            None => self.targets.get(name.as_str()).cloned().unwrap_or_default(),
         }
     }
 }

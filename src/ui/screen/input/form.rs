@@ -1,5 +1,7 @@
 //! Text fields: Enter or typing starts editing, Enter ends it, Esc undoes it.
 
+use std::mem::take;
+
 use tui_input::{Input, InputRequest};
 
 use super::keymap::Command;
@@ -22,11 +24,17 @@ pub struct Field {
     pub input: Input,
     /// Whether the field holds a local path, which enables tab completion.
     pub path: bool,
+    /// The text is a default that the user has not touched. Typing replaces it, even after Enter.
+    pub is_suggestion: bool,
 }
 
 impl Field {
     pub fn new(label: &'static str, text: &str) -> Self {
-        Self { label, input: Input::new(text.to_owned()), path: false }
+        Self { label, input: Input::new(text.to_owned()), path: false, is_suggestion: false }
+    }
+
+    pub fn suggested(label: &'static str, text: &str) -> Self {
+        Self { is_suggestion: true, ..Self::new(label, text) }
     }
 
     /// A field for a folder on this computer.
@@ -92,12 +100,13 @@ impl Form {
         self.original = self.fields.get(self.focus).map(|f| f.input.value().to_owned());
     }
 
-    /// Starts editing the selected field with this input; false if the button is selected.
+    /// Replaces the selected field's text with this input; false if the button is selected.
     pub fn begin_with(&mut self, request: InputRequest) -> bool {
         if self.on_button() {
             return false;
         }
         self.begin();
+        self.set(self.focus, "");
         self.edit(request);
         true
     }
@@ -132,6 +141,9 @@ impl Form {
         if self.editing()
             && let Some(field) = self.fields.get_mut(self.focus)
         {
+            if take(&mut field.is_suggestion) && matches!(request, InputRequest::InsertChar(_)) {
+                field.input.reset();
+            }
             field.input.handle(request);
         }
     }
@@ -171,6 +183,7 @@ impl Form {
             Command::Down => self.focus.saturating_add(self.columns).min(button),
             Command::Left | Command::Previous => self.focus.saturating_sub(1),
             Command::Right | Command::Next => self.focus.saturating_add(1).min(button),
+            Command::Last => button,
             _ => return false,
         };
         true

@@ -84,8 +84,11 @@ pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     // Whether the Access page needs input is unknown until one login has succeeded.
     let any_logged_in =
         cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
+    let has_failed = !any_logged_in
+        && cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::Failed { .. }));
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
         StepStatus::Pending if any_logged_in && !needs_input(cx, page) => StepStatus::Done,
+        StepStatus::Done if page == PageId::Access && has_failed => StepStatus::Pending,
         status => status,
     };
     pages.into_iter().enumerate().map(|(index, (page, name))| (status(index, page), name)).collect()

@@ -54,10 +54,11 @@ impl Page for Etcd {
         };
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
-            KeyHint::new(&[Command::Next], "field"),
             KeyHint::new(&[Command::Up, Command::Down, Command::Previous], ""),
-            KeyHint::new(&[Command::Retry], "check again"),
+            KeyHint::new(&[Command::Last], if form.on_button() { "" } else { "to Continue" }),
             KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Next], "field"),
+            KeyHint::new(&[Command::Retry], "check again"),
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(&[Command::Quit], "quit"),
         ];

@@ -2,6 +2,8 @@
 
 pub(crate) mod view;
 
+use std::collections::BTreeMap;
+
 use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
@@ -10,9 +12,9 @@ use crate::ui::screen::{
     answers::{
         access,
         nodes::{
-            COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, address_list,
-            describe_tolerance, fill_rows, member, members, parse_lists, parse_paste, retry_logins,
-            row, rows, split_user, start_logins,
+            COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, SshTarget, address_list,
+            describe_tolerance, fill_rows, member, members, parse_lists, parse_paste,
+            remove_untouched, retry_logins, row, rows, split_user, start_logins,
         },
     },
     input::{
@@ -56,7 +58,7 @@ impl Page for Nodes {
                     _ => "next gap",
                 },
             ),
-            KeyHint::new(&[Command::Previous, Command::Left, Command::Right], ""),
+            KeyHint::new(&[Command::Previous, Command::Left, Command::Right, Command::Last], ""),
             KeyHint::new(&[Command::Add], "add"),
             KeyHint::new(&[Command::Remove], "remove"),
             KeyHint::new(&[Command::Why], "why"),
@@ -76,7 +78,8 @@ impl Page for Nodes {
         }
         match member(form, form.row()) {
             _ if form.on_button() => {
-                format!("{} members: {}.", rows(form), describe_tolerance(rows(form)))
+                let count = rows(&used_rows(form));
+                format!("{count} members: {}.", describe_tolerance(count))
             }
             Err(RowError::Typo(corrected, _)) => {
                 format!("Press Enter to change row {} to {corrected}.", form.row() + 1)
@@ -97,6 +100,9 @@ impl Page for Nodes {
         if form.move_focus(command) {
             return Vec::new();
         }
+        if command == Command::Enter && form.on_button() {
+            remove_untouched(form);
+        }
         match command {
             Command::Back => return vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -107,6 +113,7 @@ impl Page for Nodes {
             }
             Command::Remove if !form.on_button() => {
                 let from = form.row() * COLUMNS;
+                cx.answers.nodes.targets.remove(form.text(from));
                 form.fields.drain(from..(from + COLUMNS).min(form.fields.len()));
                 form.focus = form.focus.min(form.fields.len());
             }
@@ -163,6 +170,12 @@ impl Page for Nodes {
 
     fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
         let text = cx.answers.nodes.form.text(field).to_owned();
+        if field.is_multiple_of(COLUMNS) {
+            rename_target(cx, before.trim(), &text);
+        } else if let Some((address, arguments)) = SshTarget::split_field(&text) {
+            let address = if address.is_empty() { before } else { address };
+            return set_target(cx, field, address, arguments, before);
+        }
         if !is_list(field, &text) {
             return on_row_edited(cx, field);
         }
@@ -172,6 +185,12 @@ impl Page for Nodes {
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         let form = &mut cx.answers.nodes.form;
+        if SshTarget::split_field(text).is_some() && !form.on_button() && !form.editing() {
+            form.focus = form.row() * COLUMNS + 1;
+            let (field, before) = (form.focus, form.text(form.focus).to_owned());
+            form.set(field, text.trim());
+            return Some(self.on_edit(cx, field, &before));
+        }
         if !form.editing() {
             return Some(paste(cx, text));
         }
@@ -189,12 +208,19 @@ impl Page for Nodes {
     }
 }
 
+/// The rows that Continue would keep.
+fn used_rows(form: &Form) -> Form {
+    let mut form = form.clone();
+    remove_untouched(&mut form);
+    form
+}
+
 /// What is wrong with the selected row, or with all rows if Continue is selected.
 fn problem(cx: &Context) -> Option<String> {
     let form = &cx.answers.nodes.form;
     match member(form, form.row()) {
         _ if form.editing() => None,
-        _ if form.on_button() => members(form).err(),
+        _ if form.on_button() => members(&used_rows(form)).err(),
         Err(RowError::Invalid(message)) => Some(format!("Row {}: {message}.", form.row() + 1)),
         Err(RowError::Empty | RowError::Typo(..)) => None,
         Ok((name, address)) => match cx.answers.nodes.logins.get(&address)? {
@@ -222,7 +248,7 @@ fn first_failed_connection(cx: &Context) -> Option<String> {
     let mut all = (0..rows(form)).filter_map(|row| member(form, row).ok());
     all.find_map(|(name, address)| match cx.answers.nodes.logins.get(&address)? {
         LoginResult::Failed { stage: LoginStage::Connect, reason } => {
-            Some(format!("{name}: {reason}"))
+            Some(format!("{name}: {reason}. To log in elsewhere, type: {address} ssh USER@HOST"))
         }
         _ => None,
     })
@@ -235,7 +261,9 @@ fn in_status_line(cx: &Context, problem: String) -> String {
 /// Whether `text`, in this field, has the addresses of several machines.
 fn is_list(field: usize, text: &str) -> bool {
     let addresses = || parse_paste(text).rows.into_iter().filter(|(_, ip)| !ip.is_empty()).count();
-    !field.is_multiple_of(COLUMNS) && (address_list(text).is_some() || addresses() > 1)
+    !field.is_multiple_of(COLUMNS)
+        && SshTarget::split_field(text).is_none()
+        && (address_list(text).is_some() || addresses() > 1)
 }
 
 /// Handles a list that was entered in an address field. Plain addresses fill the rows from that
@@ -273,6 +301,39 @@ fn skip_to_address(cx: &mut Context, request: InputRequest) {
     }
 }
 
+/// Keeps a row's login when its name changes.
+fn rename_target(cx: &mut Context, before: &str, name: &str) {
+    let targets = &mut cx.answers.nodes.targets;
+    if let Some(target) = targets.remove(before) {
+        targets.insert(name.to_owned(), target);
+    }
+}
+
+/// Handles `ADDRESS ssh ARGUMENTS` in an address field. A mistake stays there, to be corrected.
+fn set_target(
+    cx: &mut Context,
+    field: usize,
+    address: &str,
+    arguments: &str,
+    before: &str,
+) -> Vec<Effect> {
+    let nodes = &mut cx.answers.nodes;
+    let target = match SshTarget::parse(arguments) {
+        Ok(target) => target,
+        Err(message) => {
+            (nodes.form.focus, nodes.form.original) = (field, Some(before.to_owned()));
+            cx.notice = Some(message);
+            return Vec::new();
+        }
+    };
+    let name = nodes.form.text(field - 1).to_owned();
+    nodes.form.set(field, address);
+    nodes.routes.retain(|member, _| member.as_str() != name);
+    nodes.targets.insert(name, target);
+    nodes.targets.retain(|_, target| !target.is_empty());
+    on_row_edited(cx, field)
+}
+
 /// Retries the login for an edited row. In `user@host`, `user` becomes the SSH user.
 fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
     if let Some((user, host)) = split_user(cx.answers.nodes.form.text(index)) {
@@ -304,7 +365,7 @@ fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
 }
 
 fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
-    let PastedMembers { rows, aliases, users, summary: message, notes } = pasted;
+    let PastedMembers { rows, aliases, targets, users, summary: message, notes } = pasted;
     if rows.is_empty() {
         cx.notice = Some(message);
         return Vec::new();
@@ -315,10 +376,19 @@ fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
     cx.answers.nodes.paste_notes = notes;
     cx.answers.nodes.aliases = aliases.into_iter().collect();
     cx.answers.nodes.routes.clear();
+    let targets =
+        targets.into_iter().filter_map(|(row, target)| Some((rows.get(row)?.0.clone(), target)));
+    let targets: BTreeMap<_, _> = targets.collect();
+    if targets != cx.answers.nodes.targets {
+        cx.answers.nodes.logins.clear();
+    }
+    let needs_address =
+        rows.iter().position(|(name, address)| address.is_empty() && targets.contains_key(name));
+    cx.answers.nodes.targets = targets;
     // Select the first row with a mistake, so that Enter can correct it.
     let form = &cx.answers.nodes.form;
     let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty));
-    let typo = (0..self::rows(form)).find(invalid);
+    let typo = (0..self::rows(form)).find(invalid).or(needs_address);
     cx.answers.nodes.form.focus = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
     access::adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
 }

@@ -23,7 +23,8 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
         let pad = " ".repeat(cells.saturating_sub(text::width(&shown)));
         return vec![Span::styled(shown, style), pad.into()];
     }
-    editing_spans(value, field.input.cursor(), cells, [Style::new(), theme.selected])
+    let style = if field.is_suggestion { theme.selected } else { Style::new() };
+    editing_spans(value, field.input.cursor(), cells, [style, theme.selected])
 }
 
 /// Renders text with a cursor, exactly `cells` wide, including at least one cell of padding.

@@ -107,10 +107,17 @@ pub fn rows(cx: &Context) -> Vec<Row<'_>> {
 
 /// The member that showed the key; `None` for a jump host.
 fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<MemberName> {
-    find_member(cx, strip_port(&presented.host), presented.address)
+    let members = nodes::members(&cx.answers.nodes.form).ok()?;
+    let key_name = |name: &MemberName| cx.answers.nodes.routes.get(name)?.key_name.as_ref();
+    let mut names = members.into_iter().map(|(name, _)| name);
+    // Machines can share a host, and differ only in the port.
+    names.find(|name| key_name(name) == Some(&presented.host)).or_else(|| {
+        let member = find_member(cx, strip_port(&presented.host), presented.address);
+        member.filter(|name| key_name(name).is_none())
+    })
 }
 
-/// The member that ssh knows by this name or address.
+/// The only member that ssh knows by this name or address.
 pub fn member_by_host(cx: &Context, host: &str) -> Option<MemberName> {
     find_member(cx, host, None)
 }
@@ -127,7 +134,8 @@ fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option
             || host.parse() == Ok(address.ip())
             || ssh_target(name).as_deref() == Some(&host)
     };
-    members.into_iter().find(is_match).map(|(name, _)| name)
+    let mut matches = members.into_iter().filter(is_match).map(|(name, _)| name);
+    matches.next().filter(|_| matches.next().is_none())
 }
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.

@@ -62,6 +62,9 @@ pub(crate) fn on_user_edited(cx: &mut Context, before: &str) -> Vec<Effect> {
         cx.notice = Some(format!("The user {error}."));
         return Vec::new();
     }
+    let targets = &mut cx.answers.nodes.targets;
+    targets.values_mut().for_each(|target| target.login.user = None);
+    targets.retain(|_, target| !target.is_empty());
     log_in_as(cx, &user)
 }
 
@@ -70,7 +73,9 @@ pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
     let expected = cx.answers.access.user();
     match prompt {
         Prompt::Password { user, is_jump_host: false, .. } | Prompt::SudoPassword { user, .. } => {
-            !expected.is_empty() && user != expected
+            let mut targets = cx.answers.nodes.targets.values();
+            let is_of_row = targets.any(|target| target.login.user.as_ref() == Some(user));
+            !expected.is_empty() && user != expected && !is_of_row
         }
         _ => false,
     }

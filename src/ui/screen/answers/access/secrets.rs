@@ -54,12 +54,13 @@ pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
     let Some(mut secret) = cx.answers.access.secrets.pop_front() else { return Vec::new() };
     let is_passphrase = matches!(secret.prompt, Prompt::Passphrase { .. });
     let typed = Secret::from(secret.input.0.value_and_reset());
-    if typed.reveal().is_empty() && !is_passphrase {
+    if typed.reveal().is_empty() && secret.prompt.needs_text() {
         cx.notice = Some("Type it first, or press Esc to go back.".to_owned());
         cx.answers.access.secrets.push_front(secret);
         return Vec::new();
     }
-    let reply = if typed.reveal().is_empty() { Reply::No } else { Reply::Secret(typed) };
+    let is_skipped = is_passphrase && typed.reveal().is_empty();
+    let reply = if is_skipped { Reply::No } else { Reply::Secret(typed) };
     cx.answers.access.answered.push(secret.prompt);
     cx.answers.access.focus_moved = false;
     auto_focus(cx);

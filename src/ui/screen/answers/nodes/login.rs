@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::{
-    State,
+    SshTarget, State,
     rows::{COLUMNS, RowError, member, rows},
 };
 use crate::{
@@ -18,12 +18,22 @@ use crate::{
 pub struct SshRoute {
     /// The host name to give to ssh, if not the address.
     pub host: Option<String>,
+    /// The settings that ssh gets besides that name.
+    pub login: Login,
+    /// The machine's name in `known_hosts`, if that is not just its address.
+    pub key_name: Option<String>,
     /// The address the name resolves to, if this computer knows it.
     pub address: Option<Address>,
     /// Jump hosts.
     pub via: Vec<String>,
     /// The name or address that ssh finally connects to.
     pub target: Option<String>,
+}
+
+impl SshRoute {
+    fn unresolved(target: &SshTarget) -> Self {
+        Self { host: target.host.clone(), login: target.login.clone(), ..Self::default() }
+    }
 }
 
 /// The result of trying to log in to a node.
@@ -96,7 +106,7 @@ pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
 /// configuration.
 pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
     let Some(cluster) = draft_cluster(cx) else { return Vec::new() };
-    let State { form, logins, routes, aliases, .. } = &mut cx.answers.nodes;
+    let State { form, logins, routes, aliases, targets, .. } = &mut cx.answers.nodes;
     let mut effects = Vec::new();
     for row in 0..rows(form) {
         let (name, address) = match member(form, row) {
@@ -107,14 +117,16 @@ pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
             },
             _ => continue,
         };
+        let target = targets.get(name.as_str()).cloned().unwrap_or_default();
         match address {
             Some(address) => drop(logins.insert(address, LoginResult::Pending)),
-            None => drop(routes.insert(name.clone(), SshRoute::default())),
+            None => drop(routes.insert(name.clone(), SshRoute::unresolved(&target))),
         }
         let alias = aliases.get(&name).map_or(name.as_str(), String::as_str).to_owned();
         effects.push(Effect::Job(Job::TryLogin(LoginRequest {
             name,
             alias,
+            target: Box::new(target),
             address,
             cluster: Box::new(cluster.clone()),
         })));

@@ -1,25 +1,36 @@
 //! Finds the machines in pasted text of any format.
 //!
 //! `words` splits the text, `names` picks the names, and `machines` assigns the addresses to them.
+//! `logins` adds what an SSH configuration or an inventory says about them.
 //! This module turns the result into rows, and reports every address that did not become one.
 
+mod inventory;
 mod lists;
+mod logins;
 mod machines;
 mod names;
+mod ssh_hosts;
 #[cfg(test)]
 mod tests;
 mod vocabulary;
 mod words;
 
-use std::{collections::BTreeSet, net::IpAddr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
 
 use self::{
+    logins::DescribedHost,
     machines::Machine,
     vocabulary::Field,
     words::{Word, is_ipv6, parse_ip},
 };
-use super::rows::default_name;
-use crate::cluster::{Login, MemberName};
+use super::{SshTarget, rows::default_name};
+use crate::{
+    cluster::{Login, MemberName},
+    event::words::count,
+};
 
 /// The members found in a paste.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,6 +39,8 @@ pub struct PastedMembers {
     pub rows: Vec<(String, String)>,
     /// Members that ssh knows by another name, such as a full domain name.
     pub aliases: Vec<(MemberName, String)>,
+    /// The way to log in, by row, where it is not just the address.
+    pub targets: BTreeMap<usize, SshTarget>,
     /// Every `user` from `user@host`.
     pub users: BTreeSet<String>,
     /// The result, in a sentence.
@@ -104,7 +117,7 @@ pub fn parse_paste(text: &str) -> PastedMembers {
         text.lines().map(|line| line.split_once('#').unwrap_or((line, ""))).unzip();
     let content = content.join("\n");
     let words = words::split(&content);
-    let mut list = ListBuilder::default();
+    let mut list = ListBuilder { hosts: logins::described_hosts(&content), ..<_>::default() };
     let peers = machines::initial_cluster(&words);
     if !peers.is_empty() {
         list.add_machines(&peers, true);
@@ -114,7 +127,7 @@ pub fn parse_paste(text: &str) -> PastedMembers {
         // If the text also has the short name, that is the likelier entry in ssh's configuration.
         list.pasted.aliases.retain(|(name, _)| words.iter().all(|word| word.text != name.as_str()));
     } else {
-        for host in ssh_hosts(&content, &words) {
+        for host in host_names(&content, &words) {
             list.add_row(Some(host), "");
         }
     }
@@ -134,6 +147,11 @@ pub(crate) fn split_user(word: &str) -> Option<(&str, &str)> {
 struct ListBuilder {
     pasted: PastedMembers,
     has_names: bool,
+    hosts: Vec<DescribedHost>,
+    /// The addresses of the hosts that an inventory does not have in its group for etcd.
+    outside_group: BTreeSet<String>,
+    /// A row is reached through a jump host or a proxy, which a paste cannot set.
+    needs_ssh_config: bool,
     /// The skipped addresses and names, each with the reason. Those in `mentioned` are not
     /// reported.
     skipped: Vec<(String, String)>,
@@ -153,6 +171,22 @@ impl ListBuilder {
             named.filter_map(|machine| Some(canonical(machine.addresses.first()?.text))).collect();
         for machine in machines {
             let mut usable = Vec::new();
+            let first = machine.addresses.first().map_or("", |address| address.text);
+            let described = self.described(machine.name.map(|name| name.text), first).cloned();
+            if let Some(DescribedHost { name, other_group: Some(group), .. }) = &described {
+                self.skip(name, &format!("not in the group {group}"));
+                self.outside_group
+                    .extend(machine.addresses.iter().map(|word| canonical(word.text)));
+                continue;
+            }
+            // Such a row has a login, and the user adds its address.
+            if let Some(host) = described.filter(|host| host.target.host.is_some())
+                && (first.is_empty()
+                    || machine.addresses.len() == 1 && self.is_forwarded(&host, first))
+            {
+                self.add_row(machine.name, "");
+                continue;
+            }
             for address in &machine.addresses {
                 match skip_reason(machine, address).filter(|_| has_usable) {
                     Some(reason) => self.skip(address.text, reason),
@@ -189,8 +223,9 @@ impl ListBuilder {
 
     /// Returns the row's name, unless the row is a duplicate or over the limit.
     fn add_row(&mut self, host: Option<&Word<'_>>, address: &str) -> Option<String> {
-        let count = self.pasted.rows.len();
-        let name = host.map_or_else(|| default_name(count + 1), |h| short_name(h.text).to_owned());
+        let row_count = self.pasted.rows.len();
+        let name =
+            host.map_or_else(|| default_name(row_count + 1), |h| short_name(h.text).to_owned());
         let row = (name.clone(), address.to_owned());
         // Without addresses, `etcd.a.example` and `etcd.b.example` only look like duplicates.
         if !address.is_empty() && self.pasted.rows.contains(&row) {
@@ -202,10 +237,17 @@ impl ListBuilder {
             self.skip(address, &format!("second address of {name}"));
             return None;
         }
-        if count == MAX_ROWS {
+        if row_count == MAX_ROWS {
             let subject = if address.is_empty() { &name } else { address };
             self.skip(subject, &format!("the limit is {MAX_ROWS} rows"));
             return None;
+        }
+        if let Some(described) = self.described(host.map(|host| host.text), address).cloned() {
+            if let Some(group) = &described.other_group {
+                self.skip(&described.name, &format!("not in the group {group}"));
+                return None;
+            }
+            self.add_login(&name, address, described);
         }
         if let Some(host) = host {
             self.has_names = true;
@@ -246,11 +288,14 @@ impl ListBuilder {
         let runs = text.split(|c: char| !c.is_ascii_digit() && c != '.');
         let embedded = runs.map(|run| run.trim_matches('.')).filter(|run| parse_ip(run).is_some());
         for address in whole.chain(embedded) {
-            self.skip(address, reason);
+            if !self.outside_group.contains(&canonical(address)) {
+                self.skip(address, reason);
+            }
         }
     }
 
     fn finish(mut self, are_peers: bool) -> PastedMembers {
+        self.finish_logins();
         self.skipped.retain(|(subject, _)| self.mentioned.insert(subject.clone()));
         for group in self.skipped.chunk_by(|one, next| one.1 == next.1) {
             // Three IPv4 addresses and their reason fit on about one line.
@@ -259,14 +304,18 @@ impl ListBuilder {
                 self.pasted.notes.push(format!("Skipped {} ({}).", subjects.join(", "), part[0].1));
             }
         }
-        let PastedMembers { rows, notes, .. } = &self.pasted;
+        let PastedMembers { rows, notes, targets, .. } = &self.pasted;
         let only_names = rows.iter().all(|(_, address)| address.is_empty());
+        let has_hosts = targets.values().any(|target| target.host.is_some());
         let source = if are_peers { " from ETCD_INITIAL_CLUSTER" } else { "" };
         let summary = match rows.len() {
             0 if notes.is_empty() => {
                 "No members found. Paste one line each, with a name and an address.".to_owned()
             }
             0 => format!("No members found. {}", notes.join(" ")),
+            n if only_names && has_hosts => {
+                format!("Pasted {}; check the members' addresses", count(n, "SSH login"))
+            }
             1 if only_names => "Pasted 1 name; looking it up in your SSH config".to_owned(),
             n if only_names => format!("Pasted {n} names; looking them up in your SSH config"),
             1 if self.has_names => format!("Pasted 1 member{source}"),
@@ -301,7 +350,7 @@ fn skip_reason(machine: &Machine<'_>, address: &Word<'_>) -> Option<&'static str
 }
 
 /// The hosts in a text without addresses: labeled names, or a list of nothing but names.
-fn ssh_hosts<'a>(text: &str, words: &'a [Word<'a>]) -> Vec<&'a Word<'a>> {
+fn host_names<'a>(text: &str, words: &'a [Word<'a>]) -> Vec<&'a Word<'a>> {
     let is_valid = |word: &&Word<'_>| short_name(word.text).parse::<MemberName>().is_ok();
     let labeled = names::find(words).into_iter().map(|name| &words[name.index]);
     let labeled: Vec<_> = labeled.filter(is_valid).collect();

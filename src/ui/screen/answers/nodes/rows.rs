@@ -105,5 +105,17 @@ pub(super) fn default_name(n: usize) -> String {
 }
 
 pub(crate) fn row(name: &str, address: &str) -> [Field; COLUMNS] {
-    [Field::new("name", name), Field::new("address", address)]
+    let is_default = name.strip_prefix("icc-etcd-").is_some_and(|n| n.parse::<usize>().is_ok());
+    let name = if is_default { Field::suggested("name", name) } else { Field::new("name", name) };
+    [name, Field::new("address", address)]
+}
+
+/// Removes the last rows if the user has left them as they were. The first row stays.
+pub(crate) fn remove_untouched(form: &mut Form) {
+    let is_untouched = |form: &Form, row: usize| {
+        form.text(row * COLUMNS) == default_name(row + 1) && form.text(row * COLUMNS + 1).is_empty()
+    };
+    let Some(last) = (0..rows(form)).rfind(|row| !is_untouched(form, *row)) else { return };
+    form.fields.truncate((last + 1) * COLUMNS);
+    form.focus = form.focus.min(form.fields.len());
 }

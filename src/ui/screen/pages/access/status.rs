@@ -59,7 +59,7 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
         Some((_, HostKeyStatus::Known(location))) => {
             format!("The key of {name} is known: {}.", cx.describe_location(location))
         }
-        Some(_) => format!("You accepted the key of {name}. It is saved as ssh does it."),
+        Some(_) => format!("You accepted the key of {name}. You will not be asked again."),
         None => format!("{name} has not shown its key yet."),
     }
 }

@@ -260,7 +260,7 @@ pub(super) fn key_help(cx: &Context) -> Vec<String> {
         "",
         "Then paste the output here, for all machines at once. quorate compares the keys.",
         "",
-        "Accepted keys are added to ~/.ssh/known_hosts, as ssh does it.",
+        "Accepted keys are added to ~/.ssh/known_hosts. If your SSH config discards them, they go beside the cluster file.",
         "",
         "A key that has CHANGED is never accepted here. Press Enter on it to see both keys, and the \
          command that removes the old one.",

@@ -2,7 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
-use super::long_problem;
+use super::{long_problem, used_rows};
 use crate::{
     cluster::{Address, address::stray_loopback},
     event::words::{count, number},
@@ -12,7 +12,7 @@ use crate::{
         answers::nodes::{
             COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, member, members, rows,
         },
-        input::{keymap::Command, mouse::Target},
+        input::{form::Form, keymap::Command, mouse::Target},
         widgets::{
             buttons::buttons, field, names, panel::Panel, row_writer::RowWriter, text, theme::Theme,
         },
@@ -41,16 +41,22 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if below > 1 {
         draw_network(cx, theme, &mut Panel::new("The cluster").fill(theme, &mut writer, 1));
     }
+    buttons(cx, &mut writer, theme, form.on_button(), &continue_label(form));
+}
+
+fn continue_label(all_rows: &Form) -> String {
+    let form = &used_rows(all_rows);
+    let total = rows(form);
     let missing = (0..total).filter(|row| member(form, *row).is_err()).count();
     let addresses = (0..total).filter_map(|row| Some(member(form, row).ok()?.1));
-    let text = match (missing, members(form)) {
+    match (missing, members(form)) {
         (0, Err(_)) if stray_loopback(addresses).is_some() => "Continue (loopback row)".to_owned(),
         (0, Err(_)) => "Continue (duplicate row)".to_owned(),
+        (0, Ok(_)) if total < rows(all_rows) => format!("Continue with {}", number(total)),
         (0, Ok(_)) => "Continue".to_owned(),
         (1, _) => "Continue (1 row left)".to_owned(),
         (n, _) => format!("Continue ({n} rows left)"),
-    };
-    buttons(cx, &mut writer, theme, form.on_button(), &text);
+    }
 }
 
 fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -67,7 +73,13 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
         usize::from(cx.answers.nodes.paste_summary.is_some()) + 2 * usize::from(has_typo);
     let error_rows = error.map(|error| text::wrap(error, writer.width(), "  ", "  ").len());
     let result_rows = result_rows + error_rows.unwrap_or_default();
-    let shown = writer.visible(total, form.row(), 1 + result_rows + notes.len());
+    let targets = &cx.answers.nodes.targets;
+    let target_of = |row: usize| targets.get(form.text(row * COLUMNS));
+    // If there is no room for all logins, only that of the selected row is shown.
+    let other_rows = 1 + result_rows + notes.len();
+    let has_room = total + targets.len() + other_rows <= writer.rows_left();
+    let login_rows = if has_room { targets.len() } else { targets.len().min(1) };
+    let shown = writer.visible(total, form.row(), other_rows + login_rows);
     let hidden = total - shown.len();
     for row in shown {
         // A row with a mistake has no login to show, which leaves room for what was typed.
@@ -102,6 +114,10 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
         }
         line.extend(row_status(cx, row, writer.width().saturating_sub(line.width()), theme));
         writer.line(line);
+        if let Some(target) = target_of(row).filter(|_| has_room || row == form.row()) {
+            let indent = " ".repeat(5 + name_width);
+            writer.line(theme.muted(text::fit(&format!("{indent}{target}"), writer.width())));
+        }
     }
     let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
     if !form.editing() {
@@ -159,7 +175,14 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
             let looked_up = form.text(row * COLUMNS).parse().ok();
             let looked_up =
                 looked_up.is_some_and(|name| cx.answers.nodes.routes.contains_key(&name));
-            return if looked_up && form.text(row * COLUMNS + 1).is_empty() {
+            let name = form.text(row * COLUMNS);
+            let is_forwarded = cx.answers.nodes.targets.contains_key(name)
+                || cx.answers.nodes.routes.iter().any(|(known, route)| {
+                    known.as_str() == name && route.target.as_deref() == Some("127.0.0.1")
+                });
+            return if is_forwarded {
+                vec!["· type the address for the other members".into()]
+            } else if looked_up && form.text(row * COLUMNS + 1).is_empty() {
                 vec!["· your SSH config has no address for it".into()]
             } else {
                 vec!["·".into()]
@@ -340,17 +363,20 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
                 Some(LoginResult::Pending) | None => lines.push(format!("Connecting to {name}.")),
             }
             let route = cx.answers.nodes.routes.get(&name);
-            let host = route.and_then(|route| route.host.clone()).unwrap_or_else(|| address.to_string());
+            let mut target = cx.answers.nodes.ssh_target(&name);
+            let host = target.host.get_or_insert_with(|| address.to_string()).clone();
             lines.extend([
                 String::new(),
                 "To try it yourself:".to_owned(),
-                format!("  ssh {host}"),
+                format!("  {target}"),
                 String::new(),
             ]);
-            lines.push(if route.is_some_and(|route| route.host.is_some()) {
+            lines.push(if cx.answers.nodes.targets.contains_key(name.as_str()) {
+                format!("quorate logs in like that. The members use {address}.")
+            } else if route.is_some_and(|route| route.host.is_some()) {
                 format!("Your SSH config has an entry for {host}, and quorate uses it. The members use {address}.")
             } else {
-                format!("Your SSH config has no entry for {name}, so quorate uses its address.")
+                format!("Your SSH config has no entry for {name}, so quorate uses its address. To log in elsewhere, type: {address} ssh USER@HOST")
             });
         }
     }

@@ -10,6 +10,7 @@ use crate::{
         findings::{FindingId, placeholder},
         record::change::{Cost, Subject},
         script::layout,
+        side_ports,
         steps::OperationKind,
     },
     ui::screen::{
@@ -249,6 +250,10 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     let rules = cx.run.diagnoses().into_iter().find(|found| found.id() == FindingId::FirewallRules);
     if let Some(tool) = rules.as_ref().and_then(|found| found.value(placeholder::tool)) {
         changes.insert(3, ("Firewall", format!("opens etcd's ports in {tool}")));
+    }
+    let metrics_port = cx.spec.as_ref().and_then(|spec| side_ports::metrics_port(&spec.etcd));
+    if let Some(port) = metrics_port.filter(|_| rules.is_none() && !cx.practice()) {
+        changes.push(("Metrics", format!("on port {port}, for anyone who can reach the nodes")));
     }
     changes.extend(backups::policy(cx).map(|policy| {
         let BackupPolicy { schedule, keep, dir, .. } = policy;

@@ -98,7 +98,12 @@ fn every_layout_gives_three_rows_with_the_right_names() {
             let text = render(*layout, &rows);
             let pasted = parse_paste(&text);
             let choice = format!("{}: took 192.0.2.2, not 203.0.113.2.", names[1]);
-            if pasted.rows != rows || layout.1.contains("$B") != pasted.notes.contains(&choice) {
+            let is_login = pasted
+                .targets
+                .get(&1)
+                .is_some_and(|target| target.to_string() == "ssh 203.0.113.2");
+            let is_shown = is_login || pasted.notes.contains(&choice);
+            if pasted.rows != rows || layout.1.contains("$B") != is_shown {
                 failures.push(format!("{text}\n{pasted:?}"));
             }
         }
@@ -283,10 +288,13 @@ proptest! {
             let address = if needs_brackets { format!("[{ip}]") } else { ip.to_string() };
             format!("{} {noise} ", render(*layout, &[(name.clone(), address)]))
         }).collect();
-        let PastedMembers { rows, notes, .. } = parse_paste(&text);
+        let PastedMembers { rows, notes, targets, .. } = parse_paste(&text);
         let noted = notes.iter().flat_map(|note| note.trim_end_matches('.').split([' ', ',']));
+        let noted = noted.chain(targets.values().filter_map(|target| target.host.as_deref()));
         let shown: Vec<_> =
             rows.iter().map(|(_, ip)| ip.as_str()).chain(noted).filter_map(parse_ip).collect();
+        // A host outside the group for etcd is reported by its name instead.
+        prop_assume!(!notes.iter().any(|note| note.contains("(not in the group ")));
         for (_, _, ip, _) in &entries {
             prop_assert!(shown.contains(ip), "{ip} in {text}: {rows:?} {notes:?}");
         }
@@ -354,4 +362,57 @@ fn ssh_aliases_become_member_names() {
 fn a_missing_colon_before_the_port_is_left_for_the_row_to_report() {
     let rows = parse_paste("n4=https://198.18.30.352380").rows;
     assert_eq!(rows, [("n4".to_owned(), "198.18.30.352380".to_owned())]);
+}
+
+/// Each row with its login, the users, and the notes.
+fn with_logins(text: &str) -> (Vec<String>, Vec<String>, Vec<String>) {
+    let PastedMembers { rows, targets, users, notes, .. } = parse_paste(text);
+    let row = |(index, (name, address)): (usize, &(String, String))| {
+        let target = targets.get(&index).map(ToString::to_string).unwrap_or_default();
+        format!("{name} [{address}] {target}").trim_end().to_owned()
+    };
+    (rows.iter().enumerate().map(row).collect(), users.into_iter().collect(), notes)
+}
+
+#[test]
+fn vagrants_ssh_configuration_keeps_its_ports_and_keys_and_leaves_the_addresses_open() {
+    let host = |(name, port)| {
+        format!(
+            "Host {name}\n  HostName 127.0.0.1\n  User vagrant\n  Port {port}\n  \
+             UserKnownHostsFile /dev/null\n  StrictHostKeyChecking no\n  \
+             IdentityFile \"/my vms/{name}/private_key\"\n  IdentitiesOnly yes\n\n"
+        )
+    };
+    let (rows, users, notes) = with_logins(&[("n1", 2222), ("n2", 2200)].map(host).concat());
+    let expected = [
+        "n1 [] ssh 127.0.0.1 -p 2222 -i '/my vms/n1/private_key'",
+        "n2 [] ssh 127.0.0.1 -p 2200 -i '/my vms/n2/private_key'",
+    ];
+    assert_eq!(rows, expected);
+    assert_eq!(users, ["vagrant"]);
+    assert!(notes.is_empty(), "{notes:?}");
+}
+
+#[test]
+fn an_inventory_keeps_its_logins_and_only_the_group_for_etcd() {
+    let ini = "[kube_control_plane]\n\
+        n1 ansible_host=203.0.113.1 ip=192.0.2.1\n\
+        n2 ansible_host=203.0.113.2 ip=192.0.2.2 ansible_port=2222\n\
+        [etcd:children]\nkube_control_plane\n\
+        [kube_node]\nw1 ansible_host=203.0.113.4 ip=192.0.2.4\n\
+        [all:vars]\nansible_user=ubuntu\n";
+    let yaml = "all:\n  vars:\n    ansible_user: ubuntu\n  hosts:\n    \
+        n1:\n      ansible_host: 203.0.113.1\n      ip: 192.0.2.1\n    \
+        n2:\n      ansible_host: 203.0.113.2\n      ip: 192.0.2.2\n      ansible_port: 2222\n    \
+        w1:\n      ansible_host: 203.0.113.4\n      ip: 192.0.2.4\n  \
+        children:\n    etcd:\n      hosts:\n        n1:\n        n2:\n";
+    for text in [ini, yaml] {
+        let (rows, users, notes) = with_logins(text);
+        assert_eq!(
+            rows,
+            ["n1 [192.0.2.1] ssh 203.0.113.1", "n2 [192.0.2.2] ssh 203.0.113.2 -p 2222"]
+        );
+        assert_eq!(users, ["ubuntu"]);
+        assert_eq!(notes, ["Skipped w1 (not in the group etcd)."]);
+    }
 }
