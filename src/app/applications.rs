@@ -231,8 +231,8 @@ fn port_remarks(
     let admitted = loaded.firewall.as_ref();
     let admitted = admitted.map(|rules| if is_keyless { &rules.metrics } else { &rules.clients });
     let is_blocked = proof.is_some_and(|proof| proof.route == Route::Ssh);
-    if admitted.map_or(is_blocked, BTreeSet::is_empty) {
-        follow_ups.push(FollowUp::NotAdmitted { is_certain: is_blocked && admitted.is_some() });
+    if admitted.is_some_and(BTreeSet::is_empty) {
+        follow_ups.push(FollowUp::NotAdmitted { is_certain: is_blocked });
     }
     if let Some(closed) = client_network::finding(loaded).filter(|_| !is_keyless) {
         follow_ups.push(FollowUp::ClosedNetwork(Box::new(closed)));

@@ -57,9 +57,10 @@ pub fn key_beside(ca: &Path) -> PathBuf {
     ca.with_file_name(format!("{name}-key.pem"))
 }
 
-/// Covers the naming conventions of quorate, of the lab, and of `openssl` and kubeadm.
-fn candidate_key_paths(ca: &Path) -> [PathBuf; 3] {
-    [key_beside(ca), ca.with_file_name("ca-key.pem"), ca.with_extension("key")]
+/// Covers the naming conventions of quorate, of the lab, of `openssl` and kubeadm, and of easy-rsa.
+fn candidate_key_paths(ca: &Path) -> [PathBuf; 4] {
+    let easy_rsa = ca.with_file_name("private").join("ca.key");
+    [key_beside(ca), ca.with_file_name("ca-key.pem"), ca.with_extension("key"), easy_rsa]
 }
 
 impl Authority {

@@ -9,8 +9,8 @@ use std::{
 use super::files;
 
 /// Tells the user where to keep the key of a newly created CA.
-pub const ADVICE: &str = "Move ca-key.pem to a safe place, such as a password manager: anyone who \
-                          has it can issue certificates for this cluster. Its members do not need it.";
+pub const ADVICE: &str = "Keep ca-key.pem private, and out of git: anyone who has it can issue \
+                          certificates for this cluster. `connect` and `certs renew` need it there.";
 
 /// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
 /// name that any pattern matches, even a negated one, is not added.

@@ -12,7 +12,7 @@ use openssl::{
     error::ErrorStack,
     hash::MessageDigest,
     nid::Nid,
-    pkey::{HasPublic, PKey, PKeyRef, Private, Public},
+    pkey::{HasPublic, Id, PKey, PKeyRef, Private, Public},
     x509::{
         X509, X509Builder, X509Extension, X509Name,
         extension::{
@@ -31,8 +31,13 @@ const SERIAL_BITS: i32 = 127;
 
 /// An OpenSSL failure. The message follows "failed to issue certificates: ".
 #[derive(Debug, thiserror::Error)]
-#[error("OpenSSL: {0}")]
+#[error("a certificate or key cannot be processed ({})", reason(.0))]
 pub struct IssueError(#[from] ErrorStack);
+
+/// OpenSSL's own text also has error codes, and the names of its source files.
+fn reason(stack: &ErrorStack) -> &'static str {
+    stack.errors().iter().find_map(openssl::error::Error::reason).unwrap_or("no reason given")
+}
 
 /// A CA certificate and its signing key.
 pub struct Authority {
@@ -195,11 +200,18 @@ impl Authority {
         }
         let id = SubjectKeyIdentifier::new().build(&cert.x509v3_context(None, None))?;
         cert.append_extension(id)?;
-        let id = AuthorityKeyIdentifier::new()
-            .keyid(true)
-            .build(&cert.x509v3_context(Some(&self.cert), None))?;
-        cert.append_extension(id)?;
-        cert.sign(&self.key, MessageDigest::sha256())?;
+        // A version 1 CA, as `openssl x509 -req -signkey` makes it, has no key identifier.
+        if self.cert.subject_key_id().is_some() {
+            let context = cert.x509v3_context(Some(&self.cert), None);
+            let id = AuthorityKeyIdentifier::new().keyid(true).build(&context)?;
+            cert.append_extension(id)?;
+        }
+        // Ed25519 has its own hash.
+        let has_own_hash = self.key.id() == Id::ED25519;
+        cert.sign(
+            &self.key,
+            if has_own_hash { MessageDigest::null() } else { MessageDigest::sha256() },
+        )?;
         Ok(cert.build().to_pem()?)
     }
 }

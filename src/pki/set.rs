@@ -184,7 +184,7 @@ fn write_new(path: &Path, pem: &[u8], mode: u32, written: &mut Vec<PathBuf>) -> 
     let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
     written.push(path.to_owned());
     file.write_all(pem)?;
-    file.sync_all()
+    crate::base::atomic_file::sync(&file)
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ pub(crate) fn tests() -> Vec<Test> {
         fixture: cluster(3),
         body: Box::new(inspection::commands_that_inspect_run),
     };
-    let scripts = Script::all().into_iter().map(|script| Test {
+    let scripts = Script::all().into_iter().filter(Script::has_programs).map(|script| Test {
         name: script.name.clone(),
         fixture: script.fixture,
         body: Box::new(move |lab| reader::run(lab, &script)),

@@ -61,8 +61,9 @@ pub(super) fn get(
                 None if needs_new_ca || is_moving => Some(FollowUp::UntestedNewCa),
                 _ => is_moving.then_some(FollowUp::LeftOldCa),
             };
-            let certified = from_file_ca(loaded, request, new, is_own_folder)?;
-            return Ok((Certified { follow_ups: Vec::from_iter(follow_up), ..certified }, proof));
+            let mut certified = from_file_ca(loaded, request, new, folder, is_own_folder)?;
+            certified.follow_ups.extend(follow_up);
+            return Ok((certified, proof));
         }
         Err(error) => error,
     };
@@ -99,7 +100,8 @@ pub(super) fn get(
 fn from_file_ca(
     loaded: &LoadedCluster,
     request: &Request<'_>,
-    new: Credentials,
+    mut new: Credentials,
+    folder: &Path,
     is_own_folder: bool,
 ) -> Result<Certified> {
     let signer = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
@@ -109,6 +111,15 @@ fn from_file_ca(
         issuer: trust::signers(&accepted, &new.pair.cert_pem).pop_first(),
         ..ClientAccess::default()
     };
+    let mut follow_ups = Vec::new();
+    // Go accepts an intermediate as the end of a chain, but Python does not.
+    if request.client.kind == Application::Patroni {
+        let earlier = files::read(&folder.join(CA_FILE)).unwrap_or_default();
+        match trust::with_roots(&new.ca, &earlier) {
+            Ok(complete) => new.ca = complete,
+            Err(root) => follow_ups.push(FollowUp::MissingRoot { root }),
+        }
+    }
     let change = match new.origin {
         Origin::New if !is_own_folder => CertificateChange::Issued,
         Origin::New | Origin::Renewed => CertificateChange::Renewed,
@@ -117,10 +128,10 @@ fn from_file_ca(
     let (user, end_unix, is_due) = (new.common_name(), new.end_unix, new.is_due);
     let certificate = Some(Certificate { change, end_unix, is_due, user });
     let set = new.into_set(&request.client.file_stem());
-    Ok(Certified { set, certificate, way_in, follow_ups: Vec::new() })
+    Ok(Certified { set, certificate, way_in, follow_ups })
 }
 
-/// Keeps the old certificate, and trusts the new CA too. `None` if that is no way in either.
+/// Keeps the old certificate, and trusts the new CA too. `None` if the members refuse that too.
 fn with_both_cas(
     tester: &Tester<'_>,
     before: &Connection,

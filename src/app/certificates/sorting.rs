@@ -62,10 +62,18 @@ impl FolderContents {
             columns: sorted.judge_certificates_with(assignment, inspect),
             csr_keys: Vec::new(),
             problems: sorted.troubles.clone(),
-            in_place: sorted.in_place(assignment, folder),
+            in_place: sorted.in_place(assignment, folder).filter(is_renewable),
             saved_paths: assignment.paths(),
         }
     }
+}
+
+/// `certs renew` replaces only files in or below the CA's folder.
+fn is_renewable(paths: &TlsPaths) -> bool {
+    paths
+        .ca
+        .parent()
+        .is_some_and(|folder| paths.cert.starts_with(folder) && paths.key.starts_with(folder))
 }
 
 pub(crate) struct SortedFolder {
@@ -88,7 +96,13 @@ pub(crate) fn sort_folder(
 ) -> SortedFolder {
     let mut sorted = unlock_and_sort(&scan.files, &scan.folder, prompter, passphrases);
     let request_keys = sorted.take_keys(&read_request_keys(cluster_dir));
-    let (assignment, problems) = (sorted.serve(needs), collect_problems(&sorted, scan.skipped));
+    let assignment = sorted.serve(needs);
+    let mut problems = collect_problems(&sorted, scan.skipped);
+    problems.extend(assignment.missing_root().map(|root| {
+        let message =
+            format!("lacks the root CA, {root}: etcd works without it, but Patroni does not");
+        ("The folder".to_owned(), message)
+    }));
     SortedFolder { sorted, assignment, request_keys, problems }
 }
 

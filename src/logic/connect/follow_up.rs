@@ -11,6 +11,8 @@ pub enum FollowUp {
     LeftOldCa,
     /// The application has files from the new CA, which the members may not have yet.
     UntestedNewCa,
+    /// The members' CA is an intermediate, and the application also needs the CA named `root`.
+    MissingRoot { root: String },
     /// `[firewall]` admits no address to the application's port. `is_certain`: the firewall has
     /// blocked this computer, too.
     NotAdmitted { is_certain: bool },
@@ -42,6 +44,11 @@ impl FollowUp {
                 "These files work only once the members have the new CA, and `{up}` will drop \
                  the old one. Without --offline, {client} moves over with no outage."
             ),
+            Self::MissingRoot { root } => format!(
+                "{} cannot connect with these files yet: it needs the root CA, and {CA_FILE} has \
+                 only an intermediate. Append the certificate of {root} to {CA_FILE}.",
+                client.kind
+            ),
             Self::NotAdmitted { .. } => {
                 let key = if connection.expires_unix.is_some() { "clients" } else { "metrics" };
                 format!(
@@ -63,8 +70,12 @@ impl FollowUp {
                  accepts them until they expire."
             ),
         };
-        let is_problem =
-            matches!(self, Self::NotAdmitted { is_certain: true } | Self::ClosedNetwork(_));
+        let is_problem = matches!(
+            self,
+            Self::NotAdmitted { is_certain: true }
+                | Self::ClosedNetwork(_)
+                | Self::MissingRoot { .. }
+        );
         (if is_problem { Level::Problem } else { Level::Advice }, note)
     }
 }

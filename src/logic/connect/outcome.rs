@@ -272,7 +272,7 @@ impl Outcome {
             None => Some("These files were not tested on the members.".to_owned()),
             Some(Route::Direct) => None,
             Some(Route::Ssh) => Some(format!(
-                "This computer cannot reach the port on every member, so quorate asked over SSH. {} needs that port open.",
+                "This computer cannot reach the port on every member, so quorate asked over SSH. That does not show whether the machines of {} reach it.",
                 client.kind
             )),
             Some(Route::Namespace) => Some(format!(

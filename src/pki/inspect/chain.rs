@@ -12,7 +12,7 @@ use openssl::{
 };
 
 use super::{Bundle, CheckResult, Verdict};
-use crate::pki::describe;
+use crate::pki::{IssueError, describe};
 
 impl Bundle {
     pub(super) fn check_chain(&self) -> CheckResult {
@@ -22,7 +22,7 @@ impl Bundle {
                 return CheckResult::ok(format!("signed by {}", describe::issuer(&self.leaf)));
             }
             Ok(Some(refusal)) => refusal,
-            Err(error) => format!("OpenSSL: {error}"),
+            Err(error) => IssueError::from(error).to_string(),
         };
         let top = self.top_of_chain();
         let issuer = describe::issuer(top);

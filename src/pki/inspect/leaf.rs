@@ -97,14 +97,12 @@ impl Bundle {
         if missing.is_empty() {
             return CheckResult::ok("valid for localhost and 127.0.0.1");
         }
-        let message = format!(
-            "not valid for {}, which etcdctl uses on the node itself",
-            missing.join(" and ")
-        );
+        let message =
+            format!("not valid for {}; etcd itself needs only the address", missing.join(" and "));
         CheckResult::problem(
             Verdict::Look,
             message,
-            "Issue it again with the names DNS:localhost and IP:127.0.0.1.",
+            "For local clients, and to close the peer port, issue it again with DNS:localhost and IP:127.0.0.1.",
         )
     }
 

@@ -1,7 +1,7 @@
 //! Parses the scripts in `tests/advice`, whose README describes them.
 
 use std::{
-    fs,
+    env, fs,
     path::{Path, PathBuf},
 };
 
@@ -78,6 +78,13 @@ impl Script {
         files("test").into_iter().map(Self::read).collect()
     }
 
+    /// Whether this computer has the programs that the script's `needs` lines name.
+    pub(crate) fn has_programs(&self) -> bool {
+        let path = env::var_os("PATH").unwrap_or_default();
+        let mut programs = self.text.lines().filter_map(|line| line.strip_prefix("needs "));
+        programs.all(|program| env::split_paths(&path).any(|dir| dir.join(program).is_file()))
+    }
+
     fn read(path: PathBuf) -> Self {
         let text = fs::read_to_string(&path).expect("a script");
         let relative = path.strip_prefix(folder()).expect("a path").with_extension("");
@@ -94,7 +101,8 @@ impl Script {
         for (line, number) in self.text.lines().zip(1..) {
             match (line.strip_prefix("  "), joined.last_mut()) {
                 (Some(rest), Some((_, text))) => text.extend(["\n", rest]),
-                _ if line.is_empty() || line.starts_with('#') || line.starts_with("fixture ") => {}
+                _ if line.is_empty()
+                    || ["#", "fixture ", "needs "].iter().any(|start| line.starts_with(start)) => {}
                 _ => joined.push((number, line.to_owned())),
             }
         }

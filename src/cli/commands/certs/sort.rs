@@ -79,7 +79,9 @@ pub(crate) fn sort(
         return Ok(Exit::Incomplete);
     }
     if let Some(into) = into {
-        let set = assignment.set().wrap_err("failed to write the certificates as PEM")?;
+        let set = sorted
+            .set_with_ca_key(&assignment)
+            .wrap_err("failed to write the certificates as PEM")?;
         print_paths(&certificates::replace_with(set, into)?)?;
         let paths = assignment.paths();
         writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;

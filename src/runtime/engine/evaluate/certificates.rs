@@ -126,10 +126,14 @@ fn member_problems(
     let soon_days = config.expiry_warning_days;
     let need = Need { soon_days, ..Need::member(member.name.clone(), member.address.ip()) };
     let mut requirements = bundle.inspect(&need, now_unix);
+    // A cluster is healthy without the names that only some clients need.
+    requirements.retain(|row| {
+        row.verdict == Verdict::Wrong || !matches!(row.check, Check::Address | Check::Loopback)
+    });
     for requirement in &mut requirements {
         requirement.name_file(&config.cluster.tls.cert_of(&member.name));
     }
-    // By this computer's clock, so that a node's wrong clock is no reason to renew.
+    // This uses this computer's clock, because a node's wrong clock is no reason to renew.
     let is_due = bundle
         .ends()
         .is_some_and(|end| (end - config.started_unix).div_euclid(86_400) < i64::from(soon_days));
