@@ -23,7 +23,9 @@ use tempfile::TempDir;
 /// A folder with a cluster file, a CA and one shared certificate.
 fn cluster_folder() -> TempDir {
     let dir = TempDir::new().unwrap();
-    fs::write(dir.path().join("cluster.toml"), include_str!("../assets/cluster.toml")).unwrap();
+    // The lab's addresses give the IDs that it prints. No test here connects to them.
+    let text = include_str!("../assets/cluster.toml").replace("192.0.2.", "141.22.30.");
+    fs::write(dir.path().join("cluster.toml"), text).unwrap();
     quorate(&dir, "certs issue --into .").assert().success();
     dir
 }

@@ -7,9 +7,9 @@ use proptest::prelude::*;
 use super::*;
 use crate::cluster::{Address, EtcdVersion, etcd::Source};
 
-/// The cluster in the sample file.
+/// The cluster in the sample file, at the lab's addresses, whose IDs the lab prints.
 pub(crate) fn lab() -> Cluster {
-    read(SAMPLE, Path::new("/lab"), None).unwrap().cluster
+    read(&SAMPLE.replace("192.0.2.", "141.22.30."), Path::new("/lab"), None).unwrap().cluster
 }
 
 const SAMPLE: &str = include_str!("../../../assets/cluster.toml");
@@ -26,8 +26,8 @@ fn the_sample_is_the_lab() {
     assert_eq!(cluster.tls.cert, Path::new("/lab/kubernetes.pem"));
     let members: Vec<_> =
         cluster.members.iter().map(|m| format!("{}={}", m.name, m.address)).collect();
-    assert_eq!(members.first().unwrap(), "icc-etcd-1=141.22.30.32");
-    assert_eq!(members.last().unwrap(), "icc-etcd-5=141.22.30.36");
+    assert_eq!(members.first().unwrap(), "icc-etcd-1=192.0.2.32");
+    assert_eq!(members.last().unwrap(), "icc-etcd-5=192.0.2.36");
     assert_eq!((members.len(), cluster.quorum(), cluster.tolerates()), (5, 3, 2));
 }
 
@@ -134,25 +134,25 @@ fn says_the_line_what_is_wrong_and_what_would_be_right() {
             "line 22: the data directory \"/my data\" contains ' '; use letters, digits and '/', '.', '_', '-'",
         ),
         (
-            "address = \"141.22.30.32\"",
-            "adress = \"141.22.30.32\"",
+            "address = \"192.0.2.32\"",
+            "adress = \"192.0.2.32\"",
             "line 34: unknown key \"adress\" in [[members]]; did you mean \"address\"?",
         ),
         (
-            "address = \"141.22.30.35\"",
+            "address = \"192.0.2.35\"",
             "",
             "line 44: address is missing in [[members]]; add address = \"192.0.2.32\"",
         ),
         (
-            "\"141.22.30.35\"",
-            "\"141.22.30.352380\"",
-            "line 46: the address \"141.22.30.352380\" is not an IP address; is the ':' missing \
-             in 141.22.30.35:2380?",
+            "\"192.0.2.35\"",
+            "\"192.0.2.352380\"",
+            "line 46: the address \"192.0.2.352380\" is not an IP address; is the ':' missing \
+             in 192.0.2.35:2380?",
         ),
         (
-            "\"141.22.30.35\"",
-            "\"141.22.30.34\"",
-            "line 46: the address 141.22.30.34 is already used in line 42; each member needs its \
+            "\"192.0.2.35\"",
+            "\"192.0.2.34\"",
+            "line 46: the address 192.0.2.34 is already used in line 42; each member needs its \
              own",
         ),
         (
@@ -231,12 +231,13 @@ fn paths_start_at_the_file_or_at_home() {
 #[test]
 fn windows_line_ends_and_a_byte_order_mark_are_read() {
     let text = format!("\u{feff}{}", SAMPLE.replace('\n', "\r\n"));
-    assert_eq!(read(&text, Path::new("/lab"), None).unwrap().cluster, lab());
+    let cluster = |text| read(text, Path::new("/lab"), None).unwrap().cluster;
+    assert_eq!(cluster(&text), cluster(SAMPLE));
 }
 
 #[test]
 fn errors_from_copying_and_pasting_name_their_cause() {
-    let address = "141.22.30.32";
+    let address = "192.0.2.32";
     let name = "\"icc-etcd\"";
     let member = "name = \"icc-etcd-1\"";
     let with_host = |host: &str| format!("{member}\nssh_host = \"{host}\"");
@@ -282,7 +283,7 @@ fn unusual_hosts_users_and_loopback_clusters_are_accepted() {
     {
         assert_eq!(open(format!("{SAMPLE}ssh_host = \"{host}\"")).warnings.len(), warnings);
     }
-    assert_eq!(open(SAMPLE.replace("141.22.30.", "127.0.1.")).cluster.members.len(), 5);
+    assert_eq!(open(SAMPLE.replace("192.0.2.", "127.0.1.")).cluster.members.len(), 5);
     let cluster = open(SAMPLE.replace("root", r"LAB\\jo")).cluster;
     assert_eq!(cluster.login, Login::of(r"LAB\jo").unwrap());
     assert_eq!(open(write(&cluster)).cluster, cluster);

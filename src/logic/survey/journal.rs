@@ -1,6 +1,6 @@
 //! Reads the end of etcd's journal on a node, for a user who follows it.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use serde_json::{Map, Value};
 
@@ -49,7 +49,14 @@ impl JournalTail {
     /// `None` if nothing is new.
     pub fn parse(output: &str) -> Option<Self> {
         let cursor = output.lines().next()?.strip_prefix("cursor")?.trim();
-        let newest = output.lines().rev().filter_map(JournalEntry::parse).take(MAX_ENTRIES);
+        let priority = |line| match str::split_once(line, ' ')? {
+            ("warning", time) => Some((time, Level::Warning)),
+            ("error", time) => Some((time, Level::Error)),
+            _ => None,
+        };
+        let priorities = output.lines().filter_map(priority).collect();
+        let parse = |line| JournalEntry::parse(line, &priorities);
+        let newest = output.lines().rev().filter_map(parse).take(MAX_ENTRIES);
         let mut entries: Vec<_> = newest.collect();
         entries.reverse();
         Some(Self { cursor: sanitize::truncated_line(cursor, MAX_TEXT_CHARS), entries })
@@ -57,14 +64,14 @@ impl JournalTail {
 }
 
 impl JournalEntry {
-    /// Parses `1790000000.123456 etcd[71]: MESSAGE`.
-    fn parse(line: &str) -> Option<Self> {
+    /// Parses `1790000000.123456 etcd[71]: MESSAGE`. `priorities` has the journal's own levels, by time.
+    fn parse(line: &str, priorities: &BTreeMap<&str, Level>) -> Option<Self> {
         let (time, rest) = line.split_once(' ')?;
         let at_unix = time.split_once('.')?.0.parse().ok()?;
         let (_, text) = rest.split_once(": ")?;
         let (level, message, fields) = match json_fields(text) {
             Some(fields) => from_json(&fields),
-            None => from_text(text),
+            None => from_text(text, priorities.get(time).copied().unwrap_or(Level::Info)),
         };
         // JSON can hide escape sequences from the transport's sanitizer.
         let [message, fields] =
@@ -100,15 +107,15 @@ fn from_json(fields: &Map<String, Value>) -> (Level, String, String) {
 }
 
 /// Up to 3.4, etcd logs `DATE TIME W | package: message`, and 3.4's Raft library logs
-/// `raftDATE TIME WARN: message`. systemd's lines have no level.
-fn from_text(text: &str) -> (Level, String, String) {
+/// `raftDATE TIME WARN: message`. Any other line has only its `priority`.
+fn from_text(text: &str, priority: Level) -> (Level, String, String) {
     let separator = if text.starts_with("raft") { ": " } else { " | " };
     let (head, message) = text.split_once(separator).unwrap_or(("", text));
     let level = match head.rsplit(' ').next() {
         Some("W" | "WARN") => Level::Warning,
         Some("E" | "C" | "ERROR" | "FATAL") => Level::Error,
         Some("I" | "N" | "D" | "INFO" | "DEBUG") => Level::Info,
-        _ => return (Level::Info, text.to_owned(), String::new()),
+        _ => return (priority, text.to_owned(), String::new()),
     };
     (level, message.to_owned(), String::new())
 }
@@ -116,6 +123,15 @@ fn from_text(text: &str) -> (Level, String, String) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_line_without_a_level_gets_the_journals_priority() {
+        let output = "cursor s=1\n1.000001 etcd[7]: ready\n1.000002 etcd[7]: slow\n\
+                      1.000003 etcd[7]: cannot open\nwarning 1.000002\nerror 1.000003\n";
+        let entries = JournalTail::parse(output).unwrap().entries;
+        let levels: Vec<_> = entries.iter().map(|entry| entry.level).collect();
+        assert_eq!(levels, [Level::Info, Level::Warning, Level::Error]);
+    }
 
     fn entry(message: &str) -> (Level, String, String) {
         let tail =

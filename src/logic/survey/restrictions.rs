@@ -3,6 +3,7 @@
 use std::fmt::{self, Display};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a separate line of the survey")]
 pub struct Restrictions {
     /// A read-only folder at or above the one for upstream releases.
     pub read_only_release: Option<String>,
@@ -15,6 +16,10 @@ pub struct Restrictions {
     pub has_read_only_etc: bool,
     /// `/usr/local/bin` or `/usr/local/sbin` is read-only or missing.
     pub has_read_only_local: bool,
+    /// The node is a container in which systemd cannot mount a unit's sandbox.
+    pub forbids_sandbox: bool,
+    /// etcd is not installed, and apt has no source but an installation DVD.
+    pub lacks_mirror: bool,
     pub packages: Option<PackageRestriction>,
     /// The resolved folder for upstream releases, if fapolicyd runs without a rule for it.
     pub untrusted_releases: Option<String>,
@@ -56,6 +61,8 @@ impl Restrictions {
             ("noexec_release", [path]) => self.noexec_release = Some((*path).to_owned()),
             ("closed_release", [mode, path @ ..]) => self.closed_release = closed(mode, path),
             ("closed_data", [mode, path @ ..]) => self.closed_data = closed(mode, path),
+            ("nosandbox", _) => self.forbids_sandbox = true,
+            ("nomirror", _) => self.lacks_mirror = true,
             ("readonly_etc", _) => self.has_read_only_etc = true,
             ("readonly_local", _) => self.has_read_only_local = true,
             ("nopackages", ["readonly"]) => self.packages = Some(PackageRestriction::ReadOnlyUsr),

@@ -10,6 +10,14 @@ report_closed() (
   [ -z "$closed" ] || echo "$1 $(stat -L -c %a "$closed") $closed" >&3
 ) 3>&1 >/dev/null 2>&1
 
+# Whether this is a container that cannot mount the sandbox of quorate's unit, as LXC without nesting.
+forbids_sandbox() {
+  [ -r /run/systemd/container ] && read -r container </run/systemd/container
+  [ "${container:-systemd-nspawn}" != systemd-nspawn ] || return 1
+  set -- systemd-run --quiet --collect --service-type=oneshot
+  ! "$@" -p ProtectSystem=strict -p PrivateDevices=yes -p ProtectKernelModules=yes true && "$@" true
+} 2>/dev/null
+
 # Prints what an immutable or hardened system forbids.
 survey_restrictions() {
   for dir in /opt/etcd /opt /; do [ ! -d $dir ] || break; done
@@ -28,6 +36,8 @@ survey_restrictions() {
   { [ "$data" = /var/lib/etcd ] && [ ! -L "$data" ]; } || report_closed closed_data "$data"
   [ -w /etc/systemd ] || echo readonly_etc
   { [ -w /usr/local/bin ] && [ -w /usr/local/sbin ]; } || echo readonly_local
+
+  [ "$state" = active ] || ! forbids_sandbox || echo nosandbox
 
   obstacle=
   [ ! -e /var/lib/dpkg/info/dpkg.postrm ] || [ -x /var/lib/dpkg/info/dpkg.postrm ] || obstacle=noexec

@@ -115,6 +115,8 @@ survey_packages() {
   if ! { is_installed etcd-server && is_installed etcd-client; } && ! [ -x /opt/etcd/current/etcd ]; then
     apt-cache policy etcd etcd-server etcd-client 2>/dev/null |
       awk '/^[a-z]/ { name = $1; sub(":", "", name) } $1 == "Candidate:" { print "offer", name, $2 }'
+    grep -hsE '^[[:space:]]*(deb[[:space:]]|URIs:)' /etc/apt/sources.list /etc/apt/sources.list.d/*.list \
+      /etc/apt/sources.list.d/*.sources | grep -qv cdrom: || echo nomirror
     grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
   fi
   held=$(stat -c %i /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock 2>/dev/null)

@@ -3,7 +3,7 @@
 //! curl or wget does the transfer, because they know this computer's proxy and its trusted CAs.
 
 use std::{
-    fs,
+    fs::{self, File},
     io::{self, Read},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
@@ -20,13 +20,11 @@ use crate::{
     runtime::ssh::Cancel,
 };
 
-/// Each program with its options. The next two arguments are the file and the URL.
+/// Each program with its options, before the URL. It writes to its standard output, because a
+/// confined one, such as the curl snap, has a temporary folder of its own.
 const DOWNLOADERS: [(&str, &[&str]); 2] = [
-    (
-        "curl",
-        &["-fsSLg", "--connect-timeout", "10", "-y", "30", "--max-filesize", "1000000000", "-o"],
-    ),
-    ("wget", &["-nv", "-t", "1", "-T", "30", "-O"]),
+    ("curl", &["-fsSLg", "--connect-timeout", "10", "-y", "30", "--max-filesize", "1000000000"]),
+    ("wget", &["-nv", "-t", "1", "-T", "30", "-O", "-"]),
 ];
 /// The downloaders give up only on silence, so a trickle would never end.
 const TIMEOUT: Duration = Duration::from_mins(30);
@@ -77,7 +75,8 @@ fn fetch_within(timeout: Duration, url: &str, cancel: &Cancel) -> Result<Vec<u8>
     let describe = |error: io::Error| error.to_string();
     let folder = tempfile::tempdir().map_err(describe)?;
     let file: PathBuf = folder.path().join("download");
-    let mut child = start_downloader(url, &file).ok_or("neither curl nor wget is installed")?;
+    let output = File::create(&file).map_err(describe)?;
+    let mut child = start_downloader(url, &output).ok_or("neither curl nor wget is installed")?;
     let status = loop {
         if let Some(status) = child.try_wait().map_err(describe)? {
             break status;
@@ -106,11 +105,11 @@ fn fetch_within(timeout: Duration, url: &str, cancel: &Cancel) -> Result<Vec<u8>
     Err(reasons.next().unwrap_or_else(|| format!("the download ended with {status}")))
 }
 
-fn start_downloader(url: &str, file: &Path) -> Option<Child> {
+fn start_downloader(url: &str, output: &File) -> Option<Child> {
     DOWNLOADERS.iter().find_map(|(program, options)| {
         let mut command = Command::new(program);
-        command.args(*options).arg(file).arg(url);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().ok()
+        command.args(*options).arg(url).stdout(output.try_clone().ok()?);
+        command.stdin(Stdio::null()).stderr(Stdio::piped()).spawn().ok()
     })
 }
 

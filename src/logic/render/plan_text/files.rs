@@ -157,7 +157,7 @@ mod tests {
     fn a_fresh_machine_gets_every_file() {
         let files = first_member_changes(|_, _| ());
         let counts: Vec<_> = files.iter().map(FileChange::counts).collect();
-        assert_eq!(counts, [(1, 0), (1, 0), (1, 0), (17, 0), (20, 0)]);
+        assert_eq!(counts, [(1, 0), (1, 0), (1, 0), (17, 0), (21, 0)]);
         assert!(files[2].diff[0].starts_with("+ <kubernetes-key.pem: 0 bytes, sha256 "));
     }
 

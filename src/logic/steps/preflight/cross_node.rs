@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
+    cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance, kubeadm},
     event::{Severity, words},
     logic::{
         findings::{self, Diagnosis, Key, values},
@@ -25,6 +25,7 @@ pub fn check_across_nodes(
     let mut found = check_clocks(nodes);
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
+    found.extend(check_mirrors(nodes));
     found.extend(check_reboots(cluster, nodes));
     found.extend(firewall::findings::of_cluster(cluster, nodes));
     found
@@ -38,6 +39,17 @@ pub fn forget_unreached_peers(cluster: &Cluster, nodes: &mut BTreeMap<MemberName
     for node in nodes.values_mut() {
         node.facts.peer_ports.retain(|peer, _| !unreached.contains(peer));
     }
+}
+
+/// One node with a mirror, or with the packages, is enough: the others copy them from there.
+fn check_mirrors(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosis> {
+    let has_no_source = |node: &SurveyedNode| {
+        node.facts.obstacles.restrictions.lacks_mirror
+            && node.facts.offered.is_none()
+            && node.inputs.etcd.version.is_none()
+    };
+    (!nodes.is_empty() && nodes.values().all(has_no_source))
+        .then(|| findings::found(Key::NO_MIRROR, None, values!(version = kubeadm::RECOMMENDED)))
 }
 
 fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
@@ -91,6 +103,10 @@ fn check_duplicates(
                 values!(others = words::list(&others)),
             ));
         }
+        // Each clone is reported once, with the first machine that it resembles.
+        let earlier = || names.iter().take(index).map(|(_, facts)| facts);
+        let has_new_id = earlier().all(|facts| facts.machine_id != first.machine_id);
+        let has_new_keys = earlier().all(|facts| facts.host_keys.is_disjoint(&first.host_keys));
         for (b, second) in names.iter().skip(index + 1) {
             let shares_address = has_address_of(first, b) || has_address_of(second, a);
             if shares_address && !are_distinct(first, second) {
@@ -101,14 +117,14 @@ fn check_duplicates(
                 ));
                 continue;
             }
-            if !first.machine_id.is_empty() && first.machine_id == second.machine_id {
+            if has_new_id && !first.machine_id.is_empty() && first.machine_id == second.machine_id {
                 found.push(findings::found(
                     Key::CLONED_MACHINE,
                     None,
                     values!(first = a, second = b),
                 ));
             }
-            if !first.host_keys.is_disjoint(&second.host_keys) {
+            if has_new_keys && !first.host_keys.is_disjoint(&second.host_keys) {
                 found.push(findings::found(
                     Key::CLONED_HOST_KEY,
                     None,

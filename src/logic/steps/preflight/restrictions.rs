@@ -15,7 +15,7 @@ pub(super) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     if node.facts.is_foreign() && !node.inputs.may_move_aside {
         return Vec::new();
     }
-    let checks = [check_etc, check_packages, check_data_parents, check_fapolicyd];
+    let checks = [check_etc, check_packages, check_data_parents, check_fapolicyd, check_sandbox];
     checks.into_iter().filter_map(|check| check(node)).collect()
 }
 
@@ -52,6 +52,12 @@ fn check_fapolicyd(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let may_be_blocked =
         installs_release(node) || node.release().is_some() && !node.facts.etcd_runs();
     may_be_blocked.then(|| node_finding(node, Key::FAPOLICYD, values!(dir = dir)))
+}
+
+/// The unit of Debian's package has no sandbox.
+fn check_sandbox(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    (node.facts.obstacles.restrictions.forbids_sandbox && node.release().is_some())
+        .then(|| node_finding(node, Key::SANDBOX_FORBIDDEN, values!()))
 }
 
 fn installs_release(node: &NodeContext<'_>) -> bool {

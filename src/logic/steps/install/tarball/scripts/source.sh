@@ -10,14 +10,15 @@ fetch_directly() {
   from=$1 to=$2
   shift 2
   if command -v curl >/dev/null; then
-    set -- "$@" curl -fsSL --connect-timeout 10 -y 30 -o "$to" "$from"
+    set -- "$@" curl -fsSL --connect-timeout 10 -y 30 "$from"
   elif command -v wget >/dev/null; then
-    set -- "$@" wget -nv -t 1 -T 30 -O "$to" "$from"
+    set -- "$@" wget -nv -t 1 -T 30 -O - "$from"
   else
     said="cannot download $from: neither curl nor wget is installed"
     return 1
   fi
-  said=$(ulimit -f 2097152; "$@" 2>&1) && return
+  # The shell opens the file, because AppArmor or a snap can confine curl to a few folders.
+  said=$(ulimit -f 2097152; "$@" 2>&1 >"$to") && return
   status=$?
   said=$(echo "$said" | sed -En 's/^curl: \([0-9]+\) (The requested URL returned error: )?//p; s/.*(ERROR|failed:|^wget:) //p')
   said="cannot download $from: $(echo "${said:-no answer}" | head -n 1)"

@@ -131,7 +131,7 @@ fn only_an_old_apt_falls_back_to_curl_after_a_denial() {
     for (apt, succeeds) in [("2.6.1", false), ("2.0.10", true)] {
         let mocks = format!(
             "cd {}; printf '#!/bin/sh\\necho {apt}\\n' >dpkg-query; chmod 755 dpkg-query; PATH=$PWD:$PATH\n\
-             curl() {{ cp \"${{8##*/}}\" \"$7\"; }}\n",
+             curl() {{ cat \"${{6##*/}}\"; }}\n",
             dir.path().display()
         );
         for script in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {

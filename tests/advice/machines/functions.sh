@@ -1,0 +1,92 @@
+# Functions for the table of machines that people bring. Each goes through the wizard, in tmux.
+FOLDER=new/icc-etcd
+export USER=root LOGNAME=root
+
+terminal() { tmux -S "$HOME/tmux.socket" -f /dev/null -u "$@"; }
+
+# await TEXT [SECONDS]
+await() {
+  for _ in $(seq $((${2:-30} * 5))); do
+    if terminal capture-pane -p | grep -qF -- "$1"; then return; fi
+    sleep 0.2
+  done
+  terminal capture-pane -p
+  echo "the screen never showed: $1" >&2
+  return 1
+}
+
+# press KEY…: counts the keys in the file `keys`.
+press() {
+  printf '%s\n' "$@" >>keys
+  terminal send-keys "$@"
+}
+
+# Pastes the standard input.
+paste_in() { terminal load-buffer - && terminal paste-buffer -p; }
+
+# The user's key, in the place where ssh looks for it.
+install_key() { install -D -m 600 "$LAB/id_ed25519" .ssh/id_ed25519; }
+
+plain_list() { for n in 1 2 3; do echo "icc-etcd-$n ${1:-$NET.}$((31 + n))"; done; }
+
+open_wizard() {
+  mkdir new
+  trap 'terminal kill-server 2>/dev/null || :' EXIT
+  LANG=C.UTF-8 terminal new-session -d -x 80 -y 24 -c "$PWD/new" "$PROGRAM"
+  await 'Set up your own servers'
+  press Down
+  await '▸ Set up your own servers'
+  press Enter
+  await 'paste a list'
+}
+
+# From the Nodes page, with Continue selected.
+accept_keys() {
+  await '! new'
+  press Enter
+  for n in 1 2 3; do
+    await "icc-etcd-$n showed this key"
+    press Enter
+    await 'Accept this key'
+    press Down Enter
+  done
+}
+
+# From the Access page to the review.
+choose_defaults() {
+  await 'Logged in to all three'
+  press Enter
+  await '▸ Certificates'
+  press Enter
+  await '▸ Name'
+  # Only these machines need the folder, because they cannot download the release. So its keys do not count.
+  terminal send-keys Down Down Down Down Down Down
+  await '▸ Release from'
+  terminal send-keys -l "$RELEASES/v3.6.17"
+  terminal send-keys Enter
+  press End Enter
+}
+
+run_plan() {
+  await '▸ Run all steps' 60
+  press Enter
+  await 'Change them'
+  press Down Enter
+  await 'Your cluster is up.' 240
+  await 'icc-etcd-3'
+  terminal send-keys q
+}
+
+# What every cluster of the table has to survive, without a question.
+live_on() {
+  quorate check "$FOLDER" || [ $? = "${CHECK_STATUS:-0}" ]
+  quorate status "$FOLDER"
+  on 1 etcdctl put kept yes
+  quorate restart "$FOLDER"
+  on 3 'systemctl stop etcd; rm -r /var/lib/etcd/member'
+  quorate up "$FOLDER"
+  [ "$(on 3 etcdctl get kept --print-value-only)" = yes ]
+}
+
+# The network device of this computer that has the machines' subnet.
+bridge() { ip -o address show to "$HERE" | awk '{ print $2 }'; }
