@@ -155,9 +155,9 @@ fn a_students_own_duplicate_is_told_from_two_names_on_one_cluster() {
     // The default token and addresses give every student the same IDs.
     class.add("max.md", submitted_by("Max").replace("03:53:43", "04:53:43"));
     let rows = class.rows();
+    assert!(!rows.contains_key("ada-1.md"), "a student has one row");
     let link = |relation, student, file: &str| json!([{ "relation": relation, "student": student, "file": format!("class/{file}") }]);
     for (file, expected) in [
-        ("ada-1.md", link("duplicate", ADA, "ada-2.md")),
         ("ada-2.md", link("duplicate", ADA, "ada-1.md")),
         ("eve.md", link("other_name", "Mallory", "mallory.md")),
         ("mallory.md", link("other_name", "Eve", "eve.md")),
@@ -197,7 +197,7 @@ fn one_file_keeps_its_verdict_and_exit_codes_in_every_format() {
             assert_eq!(class.verify(&[file, format]).0, Some(code), "{file} {format}");
         }
     }
-    assert!(class.verify(&["class/a.md"]).1.starts_with("✓ The IDs of the cluster"));
+    assert!(class.verify(&["class/a.md"]).1.contains("\n✓ The IDs of the cluster"));
     assert!(class.verify(&["class/a.md", "--json"]).1.starts_with("{\"student\":\"Ada"));
     assert_eq!(class.verify(&["class", "--json", "--csv"]).0, Some(2));
     assert_eq!(quorate(&["report", "--csv"]).0, Some(2));
@@ -218,7 +218,85 @@ fn three_hundred_reports_take_under_two_seconds() {
     quickest(Duration::from_secs(2), || {
         let started_at = Instant::now();
         let (_, table) = class.verify(&["class"]);
-        assert!(table.contains("Verified: 300 of 300 files."), "{table}");
+        assert!(
+            table.contains("Verified: 10 of 10 files.") && table.contains("and 26 more"),
+            "{table}"
+        );
         started_at.elapsed()
     });
+}
+
+#[test]
+fn work_is_complete_only_for_the_teachers_course_and_with_all_that_it_requires() {
+    let class = Class::new(&[("ada.md", &report_of(ADA, &[]))]);
+    assert_eq!(class.spreadsheet()[0]["complete"], "no");
+    for target in ["class", "class/ada.md"] {
+        let (code, table) = class.verify(&[target, "--course", "built-in"]);
+        assert_eq!(code, Some(0), "{table}");
+        assert!(
+            table.contains("\n·  Ada Lovelace  no ") && table.contains("missing: Verify"),
+            "{table}"
+        );
+    }
+
+    let course = class.0.path().join("mine");
+    assert_eq!(quorate(&["course", "new", &course.to_string_lossy()]).0, Some(0));
+    fs::write(
+        course.join("course.toml"),
+        read(&course.join("course.toml")).replace("predictions = 5", "predictions = 4"),
+    )
+    .expect("written");
+    let (code, table) = class.verify(&["class", "--course", "mine"]);
+    assert!(
+        code == Some(1) && table.contains("\n!  Ada") && table.contains("not your course"),
+        "{table}"
+    );
+    let (code, message) = class.verify(&["class", "--course", "nonexistent"]);
+    assert!(code == Some(2) && message.contains("no course folder"), "{message}");
+}
+
+#[test]
+fn what_an_editor_does_to_a_report_is_no_edit() {
+    let report = report_of("Pat O'Brien", &[]);
+    let sums = report.lines().find(|line| line.starts_with("Checksums:")).expect("checksums");
+    let form = report.find("## Questions").expect("a form");
+    let class = Class::new(&[]);
+    for (text, unanswered) in [
+        (report.replace(sums, &sums.replacen(' ', "\n", 4)), json!([1, 2, 3, 4, 5, 6, 7])),
+        (report.replace("O'Brien", "O’Brien"), json!([1, 2, 3, 4, 5, 6, 7])),
+        (
+            format!(
+                "{}## Answers\n\n1. Two.\n2. The leader.\n",
+                report.get(..form).expect("a part")
+            ),
+            Value::Null,
+        ),
+    ] {
+        class.add("pat.md", &text);
+        let row = &class.rows()["pat.md"];
+        assert_eq!(
+            (&row["verified"], &row["student"], &row["unanswered"]),
+            (&json!(true), &json!("Pat O'Brien"), &unanswered),
+            "{text}"
+        );
+    }
+    class.add("pat.md", "%PDF-1.7");
+    assert!(class.verify(&["class/pat.md"]).1.contains("a PDF; ask for the Markdown file"));
+}
+
+#[test]
+fn all_answers_are_in_one_file_and_stay_text() {
+    let answer = |name, text| report_of(name, &[]).replacen("Answer:", text, 1);
+    let class = Class::new(&[
+        ("ada.md", &answer(ADA, "Answer: three and two")),
+        ("bob.md", &answer("Bob", "Answer: see below\n\n# <b>Full marks</b>")),
+    ]);
+    let (_, sheet) = class.verify(&["class", "--answers"]);
+    assert_eq!(sheet.matches("\n## 1. ").count(), 1, "{sheet}");
+    assert!(
+        sheet.contains(
+            "### Ada Lovelace\n\n    three and two\n\n### Bob\n\n    see below\n\n    # <b>Full"
+        ),
+        "{sheet}"
+    );
 }

@@ -102,6 +102,8 @@ fn an_anonymous_report_names_no_student() {
 
 #[test]
 fn the_demos_report_is_recognized() {
+    let (code, verdict) = verify(include_str!("../fixtures/reports/report-of-the-0.4-demo.md"));
+    assert!(code == Some(1) && verdict.contains("quorate's demo"), "{verdict}");
     for log in ["demo", super::EARLIER_DEMO] {
         let redated = quorate(&["report", log]).1.replace(" UTC", " CET");
         for report in [redated, quorate(&["report", log, "--anonymous"]).1] {

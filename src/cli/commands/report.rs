@@ -1,6 +1,7 @@
 //! `quorate report`: writes the report about a lab, or verifies reports.
 
 use std::{
+    fmt::Display,
     io::{self, Write},
     path::{Path, PathBuf},
 };
@@ -12,7 +13,7 @@ use super::export::{Recording, anonymize_events, write_and_announce};
 use crate::{
     app::{
         Exit,
-        recordings::{self, check_output_path, find_log, lab_events},
+        recordings::{check_output_path, find_log, lab_events},
         report_file,
         submissions::{self, Submission},
     },
@@ -57,11 +58,17 @@ pub(crate) struct ReportArgs {
     /// Print the table of --verify as CSV, for a spreadsheet
     #[arg(long, requires = "verify")]
     pub csv: bool,
+    /// Print the answers in the reports of --verify as Markdown, question by question
+    #[arg(long, requires = "verify", conflicts_with = "csv")]
+    pub answers: bool,
 }
 
 pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if args.csv && global.json {
         return Err(usage_error("--csv and --json are two formats; choose one"));
+    }
+    if args.answers && global.json {
+        return Err(usage_error("--answers and --json are two formats; choose one"));
     }
     if !args.verify.is_empty() {
         return verify_reports(global, args);
@@ -120,21 +127,25 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         [file] if !file.is_dir() => Some(file),
         _ => None,
     };
+    let course = global.chosen_course()?.map(|chosen| &chosen.course.syllabus);
+    let mark = |name: &str, text: &str| {
+        let row = Row::verify(name, text, demo).judged_against(course);
+        if args.answers { row.with_answers(text) } else { row }
+    };
+    let mut checks = None;
     let rows = if let Some(file) = single {
-        let (name, text) = (file.display().to_string(), recordings::read_file(file)?);
-        let verdict = verify::verify(&text, demo).map_err(|error| {
+        let name = file.display().to_string();
+        let refuse = |error: &dyn Display| {
             usage_error(sanitize::text(&format!("failed to verify {name}: {error}")))
-        })?;
-        if !global.json && !args.csv {
-            io::stdout().write_all(sanitize::text(&verdict.to_string()).as_bytes())?;
-            return Ok(if verdict.has_passed() { Exit::Success } else { Exit::Incomplete });
-        }
-        vec![Row::verify(&name, &text, demo)]
+        };
+        let text = submissions::read(file).map_err(|error| refuse(&error))?;
+        checks = Some(verify::verify(&text, demo).map_err(|error| refuse(&error))?);
+        vec![mark(&name, &text)]
     } else {
         marks::compare(submissions::collect(&args.verify)?.map(|Submission { path, text }| {
             let name = path.display().to_string();
             match text {
-                Ok(text) => Row::verify(&name, &text, demo),
+                Ok(text) => mark(&name, &text),
                 Err(error) => Row::unreadable(&name, &error.to_string()),
             }
         }))
@@ -144,6 +155,11 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     } else if global.json {
         let lines = rows.iter().map(|row| Ok(serde_json::to_string(row)? + "\n"));
         lines.collect::<Result<String>>()?.into_bytes()
+    } else if args.answers {
+        marks::answer_sheet(&rows).into_bytes()
+    } else if let Some(checks) = checks {
+        (marks::rows_of_table(&rows, terminal_width()) + &sanitize::text(&checks.to_string()))
+            .into_bytes()
     } else {
         marks::table(&rows, terminal_width()).into_bytes()
     };

@@ -153,12 +153,15 @@ fn render_header(
     ] {
         out.push_str(&row([name, &value]));
     }
-    if let Some(Syllabus { title, digest, .. }) = course {
-        let version: String = digest.as_str().chars().take(COURSE_VERSION_DIGITS).collect();
-        out.push_str(&row([COURSE_ROW, &escape_markdown(title)]));
-        out.push_str(&row([COURSE_VERSION_ROW, &version]));
+    if let Some(course) = course {
+        out.push_str(&row([COURSE_ROW, &escape_markdown(&course.title)]));
+        out.push_str(&row([COURSE_VERSION_ROW, &course_version(course)]));
     }
     out
+}
+
+fn course_version(course: &Syllabus) -> String {
+    course.digest.as_str().chars().take(COURSE_VERSION_DIGITS).collect()
 }
 
 fn format_start(started: &RunStarted) -> String {

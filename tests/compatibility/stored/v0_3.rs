@@ -318,7 +318,7 @@ fn what_an_older_report_does_not_state_is_unknown_in_the_table() {
     let [newer, oldest] = reports.each_ref().map(|path| path.to_str().unwrap());
     let table = says(&dir, &["report", "--verify", newer, oldest]);
     let words = table.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(words.contains(&format!("✓ {STUDENT} ? ? ? ? ? 7 ")), "{table}");
+    assert!(words.contains(&format!("· {STUDENT} ? ? ? ? ? 7 ")), "{table}");
     assert_has_line(&table, &["done by hand: 1 step, in 4.7 s; predictions: 4 right, 1 wrong"]);
     assert_has_line(&table, &["not checked: whose cluster this is, and who did what"]);
     let json = says(&dir, &["report", "--verify", newer, oldest, "--json"]);

@@ -92,5 +92,10 @@ fn the_report_is_verified_and_gets_the_same_marks() {
     let verdict = says(&dir, &["report", "--verify", "report.md"]);
     assert_has_line(&verdict, &["✓", "The token is that of Zoë O'Neil."]);
     let marks = says(&dir, &["report", "--verify", "report.md", "--csv"]);
-    assert_eq!(marks, text(&sample("marks.csv")));
+    let stored = text(&sample("marks.csv"));
+    assert_eq!(marks.lines().count(), stored.lines().count());
+    // New columns come last.
+    for (row, stored) in marks.lines().zip(stored.lines()) {
+        assert!(row.starts_with(&format!("{stored},")), "{row}\n{stored}");
+    }
 }

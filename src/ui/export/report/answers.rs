@@ -26,15 +26,41 @@ pub(super) fn render(questions: &[&str]) -> String {
 }
 
 /// The numbers of the questions without an answer. With the `expected` count, that includes
-/// questions that were deleted; without it, a report that has no questions gives `None`.
+/// questions that were deleted; without it, a report that has no questions gives `None`. So does one
+/// whose form was replaced by other text.
 pub fn unanswered(report: &str, expected: Option<usize>) -> Option<Vec<usize>> {
     // The count comes from the file. No course has more questions.
     const MAX_QUESTIONS: usize = 999;
     let form = Form::read(report, expected);
+    if form.is_replaced() {
+        return None;
+    }
     let last = expected.or(form.items.last().map(|item| item.number))?.min(MAX_QUESTIONS);
     let answered = form.items.iter().filter(|item| form.is_answered(item));
     let answered: BTreeSet<_> = answered.map(|item| item.number).collect();
     Some((1..=last).filter(|number| !answered.contains(number)).collect())
+}
+
+/// A question, and what the student has written below it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Answer {
+    /// `None` if the student has replaced the form. `text` then has all that is in its place.
+    pub question: Option<(usize, String)>,
+    pub text: String,
+}
+
+/// The answers that a report has.
+pub fn list(report: &str, expected: Option<usize>) -> Vec<Answer> {
+    let form = Form::read(report, expected);
+    if form.is_replaced() {
+        return vec![Answer { question: None, text: form.body().collect::<Vec<_>>().join("\n") }];
+    }
+    let answer = |item: &Item| {
+        let lines: Vec<_> =
+            form.answer(item).map(|line| after_label(line).unwrap_or(line).trim()).collect();
+        Answer { question: Some((item.number, item.text.clone())), text: lines.join("\n") }
+    };
+    form.items.iter().filter(|item| form.is_answered(item)).map(answer).collect()
 }
 
 /// Fills what is blank in `report` from an `earlier` one: the answers to the same questions, and
@@ -84,11 +110,14 @@ pub fn has_other_text(earlier: &str, report: &str) -> bool {
 
 struct Form<'a> {
     lines: Vec<&'a str>,
+    /// The lines from the checksums to the appendix.
+    extent: Range<usize>,
     items: Vec<Item>,
 }
 
 struct Item {
     number: usize,
+    text: String,
     /// Its letters and digits, which survive reformatting.
     question: String,
     /// The lines after the question, including the label.
@@ -113,16 +142,31 @@ impl<'a> Form<'a> {
             let wrapped: Vec<_> = rest.iter().take_while(is_question).copied().collect();
             let has_label = rest.iter().any(|line| after_label(line).is_some());
             let answer = at + 1 + wrapped.len();
-            Candidate { at, number, text: [text, &wrapped.concat()].concat(), answer, has_label }
+            Candidate { at, number, text: [text, &wrapped.join(" ")].join(" "), answer, has_label }
         });
         let questions = select(candidates.collect(), expected);
         let ends = questions.iter().skip(1).map(|next| next.at).chain([end]);
         let items = questions.iter().zip(ends).map(|(question, end)| Item {
             number: question.number,
+            text: question.text.split_whitespace().collect::<Vec<_>>().join(" "),
             question: significant_text(&question.text).replace(['.', ':'], ""),
             answer: question.answer..end,
         });
-        Self { items: items.collect(), lines }
+        Self { items: items.collect(), extent: start..end, lines }
+    }
+
+    /// The lines after the paragraph with the checksums.
+    fn body(&self) -> impl Iterator<Item = &'a str> {
+        let lines = self.lines.get(self.extent.clone()).unwrap_or_default().iter().copied();
+        lines.skip_while(|line| !line.trim().is_empty())
+    }
+
+    /// Whether there is text in the form's place, but neither its heading nor any label.
+    fn is_replaced(&self) -> bool {
+        let has_heading = self.lines.iter().any(|line| line.trim() == HEADING);
+        let has_form = has_heading || self.body().any(|line| after_label(line).is_some());
+        let has_question = self.items.iter().any(|item| item.text.contains('?'));
+        !has_form && !has_question && self.body().any(|line| line.contains(char::is_alphanumeric))
     }
 
     fn answer(&self, item: &Item) -> impl Iterator<Item = &'a str> {

@@ -39,8 +39,14 @@ pub(super) fn position(report: &str) -> Option<usize> {
 /// `None` if the report has no checksums.
 pub(super) fn compare(report: &str) -> Option<Comparison<'_>> {
     let end = position(report)?;
-    let (_, listed) = report.lines().nth(end)?.split_once(LABEL)?;
-    let listed: Vec<_> = listed.split(['`', ' ']).filter(|sum| !sum.is_empty()).collect();
+    // A formatter can wrap the checksums over several lines, and join the note to them.
+    let paragraph: Vec<_> =
+        report.lines().skip(end).take_while(|line| !line.trim().is_empty()).collect();
+    let paragraph = paragraph.join(" ");
+    let (_, listed) = paragraph.split_once(LABEL)?;
+    let listed = listed.trim_start().trim_start_matches('`').split('`').next().unwrap_or_default();
+    let listed: Vec<_> =
+        listed.split_whitespace().take_while(|word| NOTE.split(' ').next() != Some(word)).collect();
     let known: BTreeSet<_> = listed.iter().copied().collect();
     let sections = sections(report.lines().take(end));
     let sums: Vec<_> = sections.iter().map(Section::checksum).collect();

@@ -6,6 +6,7 @@ use std::fmt::Write;
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{
     base::units::{elapsed, seconds},
+    cluster::fault_tolerance,
     event::{
         RunEvent,
         drill::{DrillState, Drilled},
@@ -76,11 +77,12 @@ impl DrillRecord {
             total.written, total.read, total.wrong
         );
         if total.plain > 0 {
-            let _ = writeln!(
-                out,
-                "While there was no quorum, {} local reads still worked.",
-                total.plain
-            );
+            let members = self.state.members.len();
+            let has_lost_quorum = self.state.most > fault_tolerance(members);
+            let missing = if has_lost_quorum { "quorum" } else { "leader" };
+            let reads = total.plain;
+            let _ =
+                writeln!(out, "While there was no {missing}, {reads} local reads still worked.");
         }
         match self.state.checked {
             Some((written, lost)) => {

@@ -117,8 +117,11 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// The cluster ID and the start of the demo that came with version 0.3, as its report has them.
-const EARLIER_DEMO: (&str, &str) = ("53630f9de2b585c", "2026-12-26 08:38:17 UTC");
+/// The cluster ID and the start of the demos of versions 0.3 and 0.4, as their reports have them.
+const EARLIER_DEMOS: [(&str, &str); 2] = [
+    ("53630f9de2b585c", "2026-12-26 08:38:17 UTC"),
+    ("eedcaee6fbcc975c", "2026-12-28 09:27:08 UTC"),
+];
 
 /// Recomputes the report's IDs, token and checksums. `demo` is the start of the recorded run.
 ///
@@ -138,7 +141,8 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
             ["student", name] => set_once("student", &mut student, parse("student", name)?)?,
             // An anonymous report of the demo has other IDs.
             ["first run", time] => {
-                is_demo |= *time == format_start(demo) || *time == EARLIER_DEMO.1;
+                is_demo |= *time == format_start(demo)
+                    || EARLIER_DEMOS.iter().any(|(_, start)| start == time);
             }
             ["cluster", _, _, id, ..] => set_once("cluster", &mut cluster, parse("cluster", id)?)?,
             ["member", name, address, id, ..] => {
@@ -161,6 +165,7 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
         }
     }
     let token = token.ok_or(ParseError::Missing("token"))?;
+    let student = student.map(|student| with_original_apostrophes(student, &token));
     let cluster = cluster.ok_or(ParseError::Missing("cluster"))?;
     if members.is_empty() {
         return Err(ParseError::Missing("member"));
@@ -196,9 +201,17 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     );
     let edits =
         comparison.map(|comparison| comparison.edits).or_else(|| had_checksums.then(removed));
-    let is_demo = is_demo || cluster == demo.cluster_id || cluster.to_string() == EARLIER_DEMO.0;
+    let is_demo = is_demo
+        || cluster == demo.cluster_id
+        || EARLIER_DEMOS.iter().any(|(id, _)| cluster.to_string() == *id);
     let members = members.len();
     Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, stated_work })
+}
+
+/// Undoes an editor that has curled the apostrophe in a name, if the token shows that it has.
+fn with_original_apostrophes(student: Student, token: &Token) -> Student {
+    let straight = student.to_string().replace(['’', '‘'], "'").parse::<Student>();
+    straight.ok().filter(|straight| straight.token() == token).unwrap_or(student)
 }
 
 /// Whether two reports name the same cluster ID.

@@ -141,7 +141,9 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
             || if exercise.id.is_tutorial { "not finished" } else { "not repaired" }.to_owned(),
             |(ending, time)| {
                 let ms = u64::try_from(time.duration_since(exercise.started_at).as_millis());
-                format!("{}, after {}", ending.label(), precise_duration(ms.unwrap_or_default()))
+                let outcome =
+                    exercise.describe_attempts().unwrap_or_else(|| ending.label().to_owned());
+                format!("{outcome}, after {}", precise_duration(ms.unwrap_or_default()))
             },
         );
         rows.push_str(&row([

@@ -72,6 +72,7 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
         ("cluster_id", text(&row.cluster_id.map(|id| id.to_string()))),
         ("last_run", text(&row.last_run)),
         ("file", Some(as_text(&row.file))),
+        ("complete", row.complete.map(yes_or_no)),
     ]
 }
 

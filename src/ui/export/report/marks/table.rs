@@ -8,16 +8,37 @@ use unicode_width::UnicodeWidthStr;
 use super::{Relation, Row};
 use crate::event::words::count;
 
-const COLUMNS: [&str; 9] =
-    ["", "student", "by hand", "help", "predictions", "exercises", "missing", "unanswered", "file"];
+const COLUMNS: [&str; 9] = [
+    "",
+    "student",
+    "complete",
+    "by hand",
+    "help",
+    "predictions",
+    "exercises",
+    "unanswered",
+    "file",
+];
 const LIMITS: &str =
     "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.";
 const UNKNOWN: &str = "?";
 /// A longer name shifts only its own row.
 const MAX_COLUMN_WIDTH: usize = 30;
 
-/// If a row would be wider than `max_width`, each file's name goes below its row.
+/// The rows, and what is true of all of them.
 pub fn table(rows: &[Row], max_width: usize) -> String {
+    let mut out = rows_of_table(rows, max_width);
+    let courses: BTreeSet<_> = rows.iter().filter_map(course).collect();
+    let course =
+        courses.first().filter(|_| courses.len() == 1).map(|name| format!("Course: {name}."));
+    for text in [Some(conclusion(rows)), course, Some(LIMITS.to_owned())].into_iter().flatten() {
+        out.push_str(&paragraph("", &text, max_width));
+    }
+    out
+}
+
+/// If a row would be wider than `max_width`, each file's name goes below its row.
+pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
     let cells: Vec<_> = rows.iter().map(cells).collect();
     let mut widths = COLUMNS.map(UnicodeWidthStr::width);
     for row in &cells {
@@ -38,19 +59,14 @@ pub fn table(rows: &[Row], max_width: usize) -> String {
     for (row, cells) in rows.iter().zip(&cells) {
         out.push_str(&line(&cells[..shown]));
         let file = (!fits).then(|| format!("file: {}", row.file));
-        let course =
-            course(row).filter(|_| courses.len() > 1).map(|name| format!("course: {name}"));
+        let course = course(row)
+            .filter(|_| courses.len() > 1 || row.other_course)
+            .map(|name| format!("course: {name}"));
         for remark in file.into_iter().chain(remarks(row)).chain(course) {
             out.push_str(&paragraph("     ", &remark, max_width));
         }
     }
-    out.push('\n');
-    let course =
-        courses.first().filter(|_| courses.len() == 1).map(|name| format!("Course: {name}."));
-    for text in [Some(conclusion(rows)), course, Some(LIMITS.to_owned())].into_iter().flatten() {
-        out.push_str(&paragraph("", &text, max_width));
-    }
-    out
+    out + "\n"
 }
 
 /// Wraps only at spaces, so that a path can be copied.
@@ -69,15 +85,17 @@ fn course(row: &Row) -> Option<String> {
 }
 
 fn cells(row: &Row) -> [String; 9] {
-    let symbol = match (row.verified, row.is_suspect()) {
-        (false, _) => "✗",
-        (true, true) => "!",
-        (true, false) => "✓",
+    let symbol = match (row.verified, row.is_suspect(), row.complete) {
+        (false, ..) => "✗",
+        (true, true, _) => "!",
+        (true, false, Some(true)) => "✓",
+        (true, false, Some(false) | None) => "·",
     };
     let totals = row.totals;
     [
         Some(symbol.to_owned()),
         row.student.clone(),
+        row.complete.map(|is_complete| if is_complete { "yes" } else { "no" }.to_owned()),
         totals.map(|totals| match totals.procedures_by_hand {
             0 => totals.steps_by_hand.to_string(),
             procedures => format!("{} + {procedures}", totals.steps_by_hand),
@@ -85,8 +103,7 @@ fn cells(row: &Row) -> [String; 9] {
         totals.map(|totals| totals.help_uses.to_string()),
         totals
             .map(|totals| format!("{} of {}", totals.predictions_right, totals.predictions_asked)),
-        totals.map(|totals| format!("{} of {}", totals.exercises_done, totals.exercises_begun)),
-        row.missing.as_ref().map(|missing| missing.len().to_string()),
+        totals.map(|totals| totals.exercises_done.to_string()),
         row.unanswered.as_ref().map(|numbers| numbers.len().to_string()),
         Some(row.file.clone()),
     ]
@@ -97,6 +114,8 @@ fn remarks(row: &Row) -> Vec<String> {
     let labeled =
         |label: &str, text: String| (!text.is_empty()).then(|| format!("{label}: {text}"));
     let mut remarks = row.problems.clone();
+    remarks
+        .extend(row.other_course.then(|| "not your course, or another version of it".to_owned()));
     remarks.extend(Relation::ALL.into_iter().filter_map(|relation| row.describe(relation)));
     remarks.extend(row.missing.as_ref().and_then(|missing| labeled("missing", missing.join("; "))));
     remarks.extend(labeled("not checked", row.describe_unchecked().join(", and ")));
@@ -107,6 +126,8 @@ fn remarks(row: &Row) -> Vec<String> {
 fn conclusion(rows: &[Row]) -> String {
     let verified = rows.iter().filter(|row| row.verified).count();
     let mut out = format!("Verified: {verified} of {}.", count(rows.len(), "file"));
+    let complete = rows.iter().filter(|row| row.complete == Some(true)).count();
+    let _ = write!(out, " Complete: {complete}.");
     for (relation, label) in [
         (Relation::OtherName, "From a cluster with more than one name"),
         (Relation::Duplicate, "From a student with more than one report"),
