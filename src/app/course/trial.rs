@@ -4,6 +4,7 @@ mod exercise;
 mod lab;
 mod runs;
 mod shell;
+mod syntax;
 
 use std::{
     sync::{
@@ -15,7 +16,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-pub(crate) use self::lab::{TestLab, default_options};
+pub(crate) use self::{
+    lab::{TestLab, default_options},
+    syntax::check_scripts,
+};
 use super::CourseRequestError;
 use crate::{
     app::{

@@ -29,6 +29,7 @@ use crate::{
     base::platform,
     cli::{
         args::GlobalArgs,
+        error::usage_error,
         machines::{explained_root_command, start_error},
         output::print_note,
     },
@@ -118,6 +119,9 @@ fn new(global: &GlobalArgs, argument: &str) -> Result<Exit> {
 
 fn test(global: &GlobalArgs, args: &TestArgs) -> Result<Exit> {
     let chosen = ChosenCourse::open(&args.folder)?;
+    trial::check_scripts(chosen.course).map_err(|error| {
+        usage_error(folder::describe(chosen.folder().unwrap_or(Path::new("built-in")), &error))
+    })?;
     let exercises = trial::select(chosen.course, &args.exercise)?;
     let scope =
         Scope { course: chosen.course, exercises, has_predictions: args.exercise.is_empty() };

@@ -19,16 +19,36 @@ pub(crate) fn explain(text: &str, number: usize) -> Option<String> {
         return Some(format!("found {}; delete it or retype the line", character::describe(ch)));
     } else if code.trim() == "[members]" {
         "[members] has single brackets; use [[members]] for each member"
+    } else if code.trim() == "[step]" {
+        "[step] has single brackets; write [[step]] for each step"
+    } else if ["yes", "no", "on", "off", "True", "False"].contains(&value(&code)) {
+        "write true or false, or put a text in quotes"
     } else if code.starts_with('>') {
         "the line is quoted as in an email; remove the '>' from each line"
     } else if code.starts_with("```") {
         "found a Markdown code fence; delete this line"
     } else if line.contains('"') && has_unknown_escape(line) {
         "a backslash starts an escape; write it twice, or use single quotes"
+    } else if has_inner_quotes(value(line)) {
+        "a quote inside the text ends it; use ''' around a text with quotes"
     } else {
         return None;
     };
     Some(message.to_owned())
+}
+
+/// What follows the first `=`.
+fn value(line: &str) -> &str {
+    line.split_once('=').map_or("", |(_, value)| value.trim())
+}
+
+fn has_inner_quotes(value: &str) -> bool {
+    ['"', '\''].into_iter().any(|quote| {
+        let inner = value.strip_prefix(quote).and_then(|rest| rest.strip_suffix(quote));
+        inner.is_some_and(|inner| {
+            !inner.starts_with(quote) && inner.replace("\\\"", "").contains(quote)
+        })
+    })
 }
 
 /// Removes the comment and all complete strings, where any character is valid.
@@ -50,4 +70,20 @@ fn outside_strings(line: &str) -> String {
 fn has_unknown_escape(line: &str) -> bool {
     let code = line.split('#').next().unwrap_or_default().replace("\\\\", "");
     code.split('\\').skip(1).any(|rest| !rest.starts_with(['b', 't', 'n', 'f', 'r', '"']))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_teachers_slips_get_their_correction() {
+        for (line, advice) in [
+            (r#"command = "etcdctl put a "b c"" "#, "use ''' around"),
+            ("questions = yes", "write true or false"),
+            ("[step]", "write [[step]]"),
+        ] {
+            assert!(explain(line, 1).is_some_and(|message| message.contains(advice)), "{line}");
+        }
+    }
 }

@@ -202,11 +202,12 @@ impl Test<'_> {
             }
             shell.enter(&placeholders.fill(step.command.as_deref().unwrap_or_default()));
             if !eventually(|| self.passes(member, index).unwrap_or(false)) {
-                self.passes(member, index)?;
-                let problem = format!(
-                    "the check still fails a minute after its command; the shell's last line is: {}",
-                    shell.last_line()
-                );
+                let evidence = match self.failure(member, index)?.filter(|line| !line.is_empty()) {
+                    Some(line) => format!("it prints: {line}"),
+                    None => format!("the shell's last line is: {}", shell.last_line()),
+                };
+                let problem =
+                    format!("the check still fails a minute after its command; {evidence}");
                 return Err(self.check_error(index, problem));
             }
             self.require_earlier_steps(member, index)?;
@@ -233,14 +234,20 @@ impl Test<'_> {
     }
 
     fn passes(&self, member: &Member, index: usize) -> TestResult<bool> {
+        Ok(self.failure(member, index)?.is_none())
+    }
+
+    /// The last line that a check prints if it fails; `None` if it passes.
+    fn failure(&self, member: &Member, index: usize) -> TestResult<Option<String>> {
         let checks = self.exercise.checks(&self.trial.loaded.cluster, member, 0);
-        let Some((_, check)) = checks.get(index) else { return Ok(false) };
+        let Some((_, check)) = checks.get(index) else { return Ok(Some(String::new())) };
         let output =
             Node::connect(&*self.trial.connector, member).and_then(|mut node| node.output(check));
         let output = output.map_err(|error| {
             self.check_error(index, format!("the check does not finish {error}"))
         })?;
-        Ok(output.status == 0)
+        let last_line = || output.last_line().unwrap_or_default().to_owned();
+        Ok((output.status != 0).then(last_line))
     }
 
     fn attempt(&self) -> Attempt<'_> {
