@@ -1,2 +1,3 @@
 install_openssl
 writes_through_others >"$start.writes"
+rm -f "$start.watched"

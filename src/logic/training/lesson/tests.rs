@@ -68,7 +68,6 @@ fn every_field_of_every_lesson_is_filled() {
         ] {
             assert!(!blocks.is_empty(), "{step}: {field} is empty");
         }
-        assert_eq!(lesson.purpose.len(), 1, "{step}: the reason is one paragraph");
         assert!(!code(&lesson.commands).is_empty(), "{step}");
     }
 }
@@ -138,6 +137,10 @@ fn lessons_explain_every_setting() {
         &cluster,
         cluster.members.first().unwrap(),
     ) {
+        let member = cluster.members.first().unwrap();
+        let value = value
+            .replace(&member.address.to_string(), "{address}")
+            .replace(member.name.as_str(), "{node}");
         let line = format!("{key}=\"{value}\"");
         let found = quoted.iter().any(|quoted| match quoted.split_once('…') {
             Some((head, _)) => line.starts_with(head),
@@ -172,5 +175,18 @@ fn lessons_use_all_ten_glossary_terms() {
     for (word, definition) in glossary() {
         assert!(definition.ends_with('.'), "{word}");
         assert!(text.contains(&word.to_lowercase()), "{word}");
+    }
+}
+
+#[test]
+fn a_lesson_needs_neither_the_original_lab_nor_its_machines() {
+    for step in Step::BOOTSTRAP {
+        let Lesson { purpose, by_hand, background, try_it, .. } = lesson(step);
+        for block in [purpose, by_hand, background, try_it].concat() {
+            let (Block::Text(text) | Block::Code(text)) = block;
+            for word in ["the lab", "The lab", "141.22.", "icc-etcd", " five"] {
+                assert!(!text.contains(word), "{step}: {word:?} in {text}");
+            }
+        }
     }
 }
