@@ -95,7 +95,7 @@ pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration
 /// Reads the captions in `file`, or else those of the log that `query` selects.
 pub(crate) fn open_narration(query: &str, file: Option<&Path>) -> Result<Narration> {
     match file {
-        Some(file) => parse_narration(file, &read_file(file)?),
+        Some(file) => Ok(parse_narration(file, &read_file(file)?)?.with_defaults()),
         None if query == "demo" => parse_narration(Path::new(query), NARRATION),
         None => read_narration(&find_log(query)?),
     }
@@ -106,8 +106,8 @@ pub(crate) fn shown_chapters(log: &RunLogReader, excerpt: &Excerpt) -> Result<Ve
     Ok(excerpt.chapters(log.chapters(), log.end_ms()).map_err(RecordingError::Excerpt)?)
 }
 
-/// Reads captions or a report that the user has named.
-pub(crate) fn read_file(path: &Path) -> Result<String> {
+/// Reads captions that the user has named.
+fn read_file(path: &Path) -> Result<String> {
     Ok(read_text(path)
         .map_err(|error| RecordingError::Unreadable { path: path.to_owned(), error })?)
 }
@@ -115,7 +115,8 @@ pub(crate) fn read_file(path: &Path) -> Result<String> {
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    read_text(&path).map_or_else(|_| Ok(Narration::default()), |text| parse_narration(&path, &text))
+    let narration = read_text(&path).ok().map(|text| parse_narration(&path, &text)).transpose()?;
+    Ok(narration.unwrap_or_default().with_defaults())
 }
 
 fn parse_narration(path: &Path, text: &str) -> Result<Narration> {

@@ -6,7 +6,7 @@ use tempfile::NamedTempFile;
 use super::{EARLIER_DEMO, HEALTHY, exported, players::screens, quorate, read};
 
 /// A file with captions, and the argument that names it.
-fn captions(text: &str) -> (NamedTempFile, String) {
+pub(super) fn captions(text: &str) -> (NamedTempFile, String) {
     let file = NamedTempFile::new().expect("a file");
     std::fs::write(&file, text).expect("written");
     let argument = format!("--captions={}", file.path().display());
@@ -36,11 +36,13 @@ fn seconds(cast: &str) -> f64 {
 fn a_cut_chapter_and_its_time_are_in_no_export() {
     let (_file, cut) =
         captions("chapter = [{ at = 'drill', cut = true }, { at = 'drill-restart', skip = true }]");
-    let [whole, rest] = [&[][..], &[cut.as_str()]].map(|more| export(EARLIER_DEMO, "a.cast", more));
+    let (_file, uncut) = captions("chapter = [{ at = 'drill-restart', skip = true }]");
+    let [whole, rest] = [&uncut, &cut].map(|edit| export(EARLIER_DEMO, "a.cast", &[edit]));
     let shows_drill = |cast: &str| screens(cast).concat().concat().contains("stopped by you");
     assert!(shows_drill(&whole) && !shows_drill(&rest));
     let marks = cast_events(&whole, "m");
-    let drill = marks[6].0 - marks[4].0;
+    let index = marks.iter().position(|(_, title)| title == "Drill").expect("a drill");
+    let drill = marks[index + 1].0 - marks[index].0;
     assert!((seconds(&whole) - drill - seconds(&rest)).abs() < 0.1, "{marks:?}");
     assert!(export(EARLIER_DEMO, "a.svg", &["--animate"]).contains("stopped by you"));
     assert!(!export(EARLIER_DEMO, "a.svg", &["--animate", &cut]).contains("stopped by you"));
@@ -111,7 +113,8 @@ fn a_poster_comes_first_and_a_hold_adds_its_seconds() {
     assert!(
         screens[0].concat().contains("Your cluster is up") && screens[1][1].contains("▸ Preflight")
     );
-    let added = seconds(&cast) - seconds(&export(HEALTHY, "a.cast", &[]));
+    let (_file, unheld) = captions("chapter = [{ at = 'install' }, { at = 'end' }]");
+    let added = seconds(&cast) - seconds(&export(HEALTHY, "a.cast", &[&unheld]));
     assert!((added - 8.5).abs() < 0.01, "{added}");
     assert!(export(HEALTHY, "a.svg", &[&edit]).contains("Coming up."));
     for hold in ["-1", "61", "nan", "'long'"] {
@@ -135,4 +138,18 @@ fn an_anonymous_export_leaves_out_the_wizards_pages() {
         .map(|more| export("demo", "a.cast", more));
     assert_eq!(titles(&named), ["Which machines?", "What is it for?", "The plan"]);
     assert_eq!(titles(&anonymous), ["The plan"]);
+}
+
+#[test]
+fn without_any_editing_each_chapter_has_a_caption_and_a_drill_ends_on_its_result() {
+    let cast = export("tests/fixtures/screens/drill.ndjson", "a.cast", &[]);
+    let screens = screens(&cast);
+    assert!(screens.iter().all(|rows| !rows[23].trim().is_empty()), "a frame has no caption");
+    let times = cast_events(&cast, "o");
+    let result = screens.iter().position(|rows| rows.concat().contains("None was lost"));
+    let shown = seconds(&cast) - times[result.expect("a result")].0;
+    assert!(
+        screens.last().is_some_and(|rows| rows.concat().contains("None was lost")) && shown >= 1.2,
+        "{shown}"
+    );
 }

@@ -274,7 +274,7 @@ fn the_picture_is_drawn_by_librsvg() {
 #[test]
 fn a_presenters_captions_are_in_every_export_and_no_keys_are() {
     let (dir, captions) = exported(HEALTHY, "run.toml", &[]);
-    let install = "title = \"Install\"\nsays = \"\"";
+    let install = "title = \"Install\"\nsays = \"Every machine gets the same etcd.\"";
     let edited = "title = \"Packages\"\nsays = \"Debian serves icc-etcd-1 first.\"";
     std::fs::write(&captions, read(&captions).replace(install, edited)).expect("written");
     let log = dir.path().join("run.ndjson");

@@ -2,6 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
+use quorate::runtime::history::narration::Narration;
 use quorate::ui::export::frames::{RenderOptions, render_frames};
 
 use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows};
@@ -33,11 +34,11 @@ fn a_cast_reproduces_every_frame() {
         let (_dir, cast) = exported(log, "a.cast", &[]);
         let mut ours = Vec::new();
         let events = events(log);
-        let Ok(()) =
-            render_frames(&events, &super::chapters(&events), &RenderOptions::default(), |shot| {
-                ours.push(rows(shot.buffer));
-                Ok::<(), std::convert::Infallible>(())
-            });
+        let chapters = Narration::default().with_defaults().annotate(&super::chapters(&events));
+        let Ok(()) = render_frames(&events, &chapters, &RenderOptions::default(), |shot| {
+            ours.push(rows(shot.buffer));
+            Ok::<(), std::convert::Infallible>(())
+        });
         // A chapter that does not change the screen has no output event.
         ours.dedup();
         let mut theirs = screens(&read(&cast));
@@ -49,7 +50,11 @@ fn a_cast_reproduces_every_frame() {
 
 #[test]
 fn a_cast_is_what_the_format_says() {
-    let (_dir, cast) = exported(HEALTHY, "a.cast", &["--idle", "0.5"]);
+    let unheld = ["ready", "certificates", "install", "configure", "start", "end"];
+    let (_file, unheld) = super::cutting::captions(
+        &unheld.map(|key| format!("[[chapter]]\nat = '{key}'\n")).concat(),
+    );
+    let (_dir, cast) = exported(HEALTHY, "a.cast", &["--idle", "0.5", &unheld]);
     let cast = read(&cast);
     let header: serde_json::Value =
         serde_json::from_str(cast.lines().next().expect("a header")).expect("a header");

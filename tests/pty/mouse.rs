@@ -29,7 +29,8 @@ fn click(session: &mut Session, label: &str) {
 #[test]
 fn clicks_and_the_wheel_drive_a_replay() {
     let mut session = replay(&[]);
-    click(&mut session, "━━━━━━━━");
+    // The longest chapter.
+    click(&mut session, &"━".repeat(14));
     session.wait_for("▸ Install");
     click(&mut session, "icc-etcd-3");
     session.wait_for("▸ icc-etcd-3");

@@ -88,7 +88,7 @@ fn a_live_run_is_followed_past_its_verdict() {
     session.wait_for("Space play");
     session.wait_for("REPLAY of");
     session.press("\x1b[H");
-    session.wait_for("Paused in Preflight");
+    session.wait_for("quorate checks every machine");
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
     session.press("q");
@@ -113,7 +113,7 @@ fn end_jumps_to_the_last_event_of_a_long_log() {
     session.wait_for("Your cluster is up.");
     session.wait_for("Skipped the last line");
     session.press("\x1b[H");
-    session.wait_for("in Preflight");
+    session.wait_for("quorate checks every machine");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
 }
@@ -155,7 +155,7 @@ fn a_replay_stays_within_its_bounds() {
     session.wait_for("✓ Preflight");
     session.press("\x1b[F");
     session.wait_for("The end.");
-    session.wait_for("✓ Configure");
+    session.wait_for("▸ Configure");
     assert!(!session.text().contains("Your cluster is up."), "{}", session.text());
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);

@@ -140,7 +140,10 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     let mut run = Recording::open(global.quiet, &args.log)?;
     // A template for captions has to list the skipped chapters too.
     if kind != Format::Captions {
-        let excerpt = args.bounds.excerpt(&args.log, args.captions.as_deref())?;
+        let mut excerpt = args.bounds.excerpt(&args.log, args.captions.as_deref())?;
+        if matches!(kind, Format::Gif | Format::Mp4) {
+            excerpt.narration.open_on_result(run.log.chapters());
+        }
         run.chapters = shown_chapters(&run.log, &excerpt)?;
     }
     let at_ms = args.at.as_deref().map(|moment| run.time_of(moment)).transpose()?;

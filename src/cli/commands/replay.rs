@@ -57,7 +57,7 @@ pub(crate) struct PlaybackArgs {
     /// The longest pause, in seconds; 0 keeps the original pauses [default: 2]
     #[arg(long, value_parser = parse_seconds, value_name = "SECONDS")]
     pub idle: Option<f64>,
-    /// Pause at each chapter
+    /// Pause at the end of each chapter
     #[arg(long)]
     pub stops: bool,
     #[command(flatten)]

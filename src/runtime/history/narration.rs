@@ -4,12 +4,34 @@ use std::{collections::HashMap, fmt::Write, time::Duration};
 
 use serde::{Deserialize, Deserializer, de::Error};
 
-use super::chapters::Chapter;
+use super::chapters::{Chapter, STILL_MS};
 use crate::base::{sanitize, units::elapsed};
 
 const MAX_HOLD_SECONDS: f64 = 60.0;
 /// The title of skipped chapters that have no chapter before them.
 const LEAD_IN: &str = "Beginning";
+
+/// The key, the caption and the hold of each chapter that a presenter need not narrate.
+const DEFAULTS: [(&str, &str, u64); 13] = [
+    ("preflight", "quorate checks every machine, and changes nothing.", 0),
+    ("ready", "The plan. Nothing changes until it is approved.", STILL_MS),
+    ("members", "The member list changes one member at a time.", 0),
+    ("certificates", "Certificates let each member prove who it is.", STEP_HOLD_MS),
+    ("install", "Every machine gets the same etcd.", STEP_HOLD_MS),
+    (
+        "configure",
+        "Each member learns its name, its addresses, and who the others are.",
+        STEP_HOLD_MS,
+    ),
+    ("start", "A member is ready once a majority runs and has elected a leader.", STILL_MS),
+    ("verify", "quorate asks every member, and compares the answers.", 0),
+    ("reset", "etcd is stopped, and its files and data are moved aside.", 0),
+    ("end", "The result of the run.", STILL_MS),
+    ("drill", "A client keeps writing while a member is stopped.", STEP_HOLD_MS),
+    ("drill-restart", "The member returns. Then every acknowledged write is looked up.", STILL_MS),
+    ("wizard-nodes", "The wizard logs in to each machine, and changes nothing.", 0),
+];
+const STEP_HOLD_MS: u64 = 1200;
 
 /// A parsed narration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -85,6 +107,34 @@ impl Narration {
         Ok(narration)
     }
 
+    /// Adds a caption, and a pause on the result, for each chapter that has no entry.
+    #[must_use]
+    pub fn with_defaults(mut self) -> Self {
+        for (key, says, hold_ms) in DEFAULTS {
+            if self.chapter.iter().all(|entry| entry.at != key) {
+                let (at, says) = (key.to_owned(), says.to_owned());
+                self.chapter.push(ChapterCaption {
+                    at,
+                    title: None,
+                    says,
+                    skip: false,
+                    cut: false,
+                    hold_ms,
+                });
+            }
+        }
+        self
+    }
+
+    /// Without a poster of the presenter's own, opens on the first result, if that is shown.
+    pub fn open_on_result(&mut self, logged: &[Chapter]) {
+        let is_shown = self.annotate(logged).iter().any(|chapter| chapter.key == "end");
+        if self.poster.is_none() && is_shown {
+            let says = "The result first, and then how it came about.".to_owned();
+            self.poster = Some(Poster { at: "end".to_owned(), title: "quorate".to_owned(), says });
+        }
+    }
+
     /// Gives each chapter its title and caption, and drops those to skip or to cut.
     pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
         let mut occurrences: HashMap<&str, usize> = HashMap::new();
@@ -121,12 +171,19 @@ pub fn template(chapters: &[Chapter]) -> String {
                     #   skip = true    makes it a part of the chapter before it\n\
                     #   hold = 3       shows its last frame for 3 more seconds\n"
         .to_owned();
-    for Chapter { ms, key, title, caption, .. } in chapters {
+    for Chapter { ms, key, title, caption, .. } in
+        &Narration::default().with_defaults().annotate(chapters)
+    {
         let [key, title, says] =
             [key.as_str(), title, caption.as_deref().unwrap_or_default()].map(toml::Value::from);
         let time = elapsed(*ms);
         let _ =
             write!(text, "\n# {time}\n[[chapter]]\nat = {key}\ntitle = {title}\nsays = {says}\n");
+        if let Some((.., ms)) =
+            DEFAULTS.iter().find(|(other, _, ms)| key.as_str() == Some(other) && *ms > 0)
+        {
+            let _ = writeln!(text, "hold = {}", Duration::from_millis(*ms).as_secs_f64());
+        }
     }
     text
 }
@@ -164,6 +221,8 @@ mod tests {
     #[test]
     fn a_starter_changes_nothing_until_it_is_filled_in() {
         let chapters = ["ready", "Jo's \"mark\"", "ready"].map(chapter);
-        assert_eq!(Narration::parse(&template(&chapters)).unwrap().annotate(&chapters), chapters);
+        let by_default = Narration::default().with_defaults().annotate(&chapters);
+        assert!(by_default[0].caption.is_some() && by_default[0].hold_ms > 0);
+        assert_eq!(Narration::parse(&template(&chapters)).unwrap().annotate(&chapters), by_default);
     }
 }

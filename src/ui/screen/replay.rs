@@ -11,7 +11,7 @@ use crate::{
     base::units::TimeStyle,
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
-    ui::screen::{Effect, Exit, Model, RunMode, StepStatus, follow_replay},
+    ui::screen::{Effect, Exit, Model, RunMode, follow_replay},
 };
 
 /// How far Left and Right seek.
@@ -37,7 +37,7 @@ pub struct State {
     pub playing_since: Option<(Duration, u64)>,
     /// In percent of the original speed.
     pub speed: u32,
-    /// Pause at the start of each chapter.
+    /// Pause on the last frame of each chapter.
     pub pause_at_chapters: bool,
     /// The run is still going: new events are shown as they arrive.
     pub following: bool,
@@ -131,7 +131,7 @@ pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
         let before = replay.position_ms;
         let run_before = replay.run_ms();
         replay.position_ms = to.min(replay.length());
-        let stop = replay.chapters.iter().map(|chapter| chapter.ms);
+        let stop = replay.chapters.iter().map(|next| next.ms.saturating_sub(1));
         let stop = stop
             .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
             .min();
@@ -296,22 +296,16 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
     Vec::new()
 }
 
-pub(crate) fn status_line(model: &Model, replay: &State) -> String {
+pub(crate) fn status_line(replay: &State) -> String {
     if replay.following {
         return "You are watching a run in another terminal. Nothing can be changed here."
             .to_owned();
     }
-    if let Some(caption) = replay.current_chapter().and_then(|chapter| chapter.caption.clone()) {
-        return caption;
-    }
-    match (replay.playing_since.is_some(), replay.position_ms == replay.length()) {
-        (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),
-        (false, true) => "The end. PgUp goes back; Space plays it from the start.".to_owned(),
-        (false, false) => {
-            let steps = model.breadcrumbs();
-            let current = steps.iter().find(|(status, _)| *status == StepStatus::Current);
-            let step = current.map_or("the result", |(_, title)| title);
-            format!("Paused in {step}. Look at any node, log or command; Space continues.")
-        }
+    let is_at_end = replay.playing_since.is_none() && replay.position_ms == replay.length();
+    match (replay.current_chapter().and_then(|chapter| chapter.caption.clone()), is_at_end) {
+        (Some(caption), true) => format!("The end. {caption}"),
+        (Some(caption), false) => caption,
+        (None, true) => "The end. PgUp goes back; Space plays it from the start.".to_owned(),
+        (None, false) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),
     }
 }

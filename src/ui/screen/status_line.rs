@@ -36,7 +36,7 @@ pub fn status_line(model: &Model) -> String {
         Some(Overlay::Why | Overlay::Table | Overlay::Script) | None => {}
     }
     if let Some(replay) = &model.replay {
-        return replay::status_line(model, replay);
+        return replay::status_line(replay);
     }
     model.current_page().status_line(model)
 }

@@ -19,8 +19,14 @@ pub fn follow_replay(model: &mut Model) {
     let awaits_drill =
         run.predictions.all().last().is_some_and(|last| last.question.step == Step::Drill);
     model.page = match (run.ended, &view) {
-        // The result of a drill stays visible until the run is over, or an exercise begins.
-        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
+        // The result of a drill stays visible until an exercise or the next run begins.
+        _ if run
+            .drill
+            .as_ref()
+            .is_some_and(|drill| !drill.ended || run.exercise_events.is_empty()) =>
+        {
+            PageId::Drill
+        }
         (Some(_), _) if awaits_drill && !has_moved_on && !run.was_unhealthy => PageId::Drill,
         (Some(_), _) => PageId::Cluster,
         (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
