@@ -58,6 +58,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         intent: Intent::Up,
         practice: true,
         student: None,
+        begun_by_hand: Vec::new(),
         course: None,
         approved: true,
         request: Arc::default(),

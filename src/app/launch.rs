@@ -95,6 +95,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         practice: false,
         student: student(loaded).map(|student| student.to_string()),
         course: None,
+        begun_by_hand: Vec::new(),
         approved: false,
         keep_open: false,
         request: Arc::default(),

@@ -160,6 +160,9 @@ fn run_once(
         runs::continued_lab(earlier.filter(|run| run.has_same_cluster(&started)))
     });
     let earlier_runs = earlier_runs.unwrap_or_default();
+    let course = config.course.unwrap_or_default();
+    let live = live::State::after(course, &earlier_runs);
+    config.begun_by_hand = live.earlier.unfinished().map(|(node, _)| node.clone()).collect();
     let (prompter, questions) = terminal::prompter();
     login.relay.set(Some(Arc::new(prompter)));
     let connector = for_cluster(&login.connector, loaded);
@@ -174,7 +177,6 @@ fn run_once(
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
     let RunConfig { intent, approved: is_approved, .. } = config;
     let request = Arc::clone(&config.request);
-    let course = config.course.unwrap_or_default();
     let (run, events) = Run::start(config, connector, edits.clone(), claim)?;
     if has_exercises {
         services.enable_exercises(run.commands());
@@ -191,7 +193,7 @@ fn run_once(
         mode,
         request,
         course,
-        live: live::State::after(course, &earlier_runs),
+        live,
         home: Some(ssh_config::home()),
         practice_dir: loaded.custom_practice_dir(),
         is_disposable: loaded.disposable && !loaded.practice,

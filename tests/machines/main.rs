@@ -145,6 +145,7 @@ mod tui {
     pub(crate) mod clients;
     pub(crate) mod common_mistakes;
     pub(crate) mod confirmation;
+    pub(crate) mod continuing;
     pub(crate) mod course;
     pub(crate) mod dashboard;
     pub(crate) mod drill;

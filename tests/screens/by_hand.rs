@@ -180,7 +180,7 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
     update(&mut model, Msg::Resized(80, 24));
     if hides_commands {
         press(&mut model, KeyCode::Char('h'));
-        assert!(ui_text(&model).contains("without its commands; h shows them"));
+        assert_eq!(model.lab_work().hides_commands, Some(true));
     }
     press(&mut model, KeyCode::Char('s'));
     let task = TaskId::new(step, "settings");

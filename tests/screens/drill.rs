@@ -124,7 +124,10 @@ fn what_the_drill_asks_for() {
         assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Drill(DrillStep::End))]));
         // The page stays open until all members are back.
         assert_eq!(model.page, PageId::Drill);
+        // So does its result.
         emit(&mut model, Drilled::Ended);
+        assert_eq!(model.page, PageId::Drill);
+        enter(&mut model);
         assert_eq!(model.page, PageId::Cluster);
     }
     let mut model = drill(157_000);

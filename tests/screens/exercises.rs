@@ -279,7 +279,8 @@ fn tutorials() -> impl Iterator<Item = &'static Exercise> {
 }
 
 fn progress(done: usize) -> String {
-    format!(" {done} of {} done", Course::built_in().exercises.len())
+    // The list also has five steps, the predictions and the drill.
+    format!(" {done} of {} done", Course::built_in().exercises.len() + 7)
 }
 
 /// A log whose survey finds etcd on the nodes.

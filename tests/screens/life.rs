@@ -100,6 +100,10 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         if page == PageId::Drill && !begun {
             continue;
         }
+        // A recording stays on the result of a drill.
+        if page == PageId::Cluster && life.model.run.drill.is_some() {
+            continue;
+        }
         // Shell output is not recorded.
         let most = if page == PageId::ByHand { 10 } else { usize::from(window.1) };
         let lived = rows(&life.model, window);
@@ -114,8 +118,9 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         let again = rows(&open(again, State::default(), run, false), (window.0, window.1 + 1));
         for (row, cells) in lived.iter().enumerate().take(most) {
             assert!(filmed.get(row) == Some(cells), "film, {ms} ms, row {row}: {page:?}");
-            // A replay has its own header, sidebar and footer.
-            let body = (1..usize::from(window.1) - 2).contains(&row) && window.0 < 108;
+            // A replay has its own header, sidebar and footer, and an empty row for the menu.
+            let is_menu = row == usize::from(window.1) - 3 && cells.contains('▸');
+            let body = (1..usize::from(window.1) - 2).contains(&row) && window.0 < 108 && !is_menu;
             assert!(!body || again.get(row) == Some(cells), "replay, {ms} ms, row {row}: {page:?}");
         }
         pages.push(page);
@@ -142,8 +147,8 @@ fn a_run_at_once_is_shown_again_and_filmed_as_it_was() {
 /// Covers a lesson with its choices, a step done by hand with a hint, and the verdict.
 #[test]
 fn a_run_step_by_step_is_shown_again_and_filmed_as_it_was() {
-    // The third choice opens the shell, and F2 returns to the lesson.
-    let by_hand: &[KeyCode] = &[Down, Down, Enter, F(2)];
+    // The second choice opens the shell, and F2 returns to the lesson.
+    let by_hand: &[KeyCode] = &[Down, Enter, F(2)];
     let keys: &[(u64, &[KeyCode])] = &[
         (800, &[Enter, Enter]),
         (820, by_hand),
@@ -168,6 +173,5 @@ fn a_drill_is_shown_again_and_filmed_as_it_was() {
     for window in SIZES {
         let pages = compare(DRILL, keys, 40, window);
         assert!(pages.iter().filter(|page| **page == PageId::Drill).count() > 10, "{pages:?}");
-        assert!(pages.contains(&PageId::Cluster), "{pages:?}");
     }
 }

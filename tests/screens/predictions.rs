@@ -166,7 +166,7 @@ fn operators_are_never_asked() {
 #[test]
 fn a_replay_has_the_question_and_the_answer() {
     let mut lab = Lab::guided(RunMode::Practice);
-    lab.send(Msg::Key(KeyCode::Right.into()));
+    lab.send(Msg::Key(KeyCode::Tab.into()));
     lab.press('2');
     let frame = render_still(&lab.log, u64::MAX, &RenderOptions::default());
     let frame: String = frame.content.iter().map(Cell::symbol).collect();
@@ -209,7 +209,7 @@ fn the_page_does_not_answer_an_open_question() {
     assert_snapshot!("predict-open", ui_text(&setup.model));
     let mut drill = drill_until("The leader stops.");
     for (lab, answer) in
-        [(&mut setup, "only root reads the key"), (&mut drill, "you stop one: safe")]
+        [(&mut setup, "nobody else may read it"), (&mut drill, "you stop one: safe")]
     {
         for (columns, rows) in [(80, 24), (200, 50)] {
             let screen = draw(&lab.model, columns, rows).backend().to_string();

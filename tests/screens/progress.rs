@@ -90,7 +90,7 @@ fn nothing_is_claimed_before_the_plan_is_ready() {
 #[test]
 fn the_replay_of_a_repair_reviews_its_changes() {
     let screen = ui_text(&replayed(super::ROLLED_BACK, 2000));
-    assert!(screen.contains("1. Restart icc-etcd-2") && screen.contains("▸ Run all"), "{screen}");
+    assert!(screen.contains("1. Restart icc-etcd-2") && !screen.contains("Run all"), "{screen}");
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn an_upload_shows_its_bytes() {
 fn lesson(log: &str) -> String {
     let mut model = model_at(log, 3000);
     model.overlay = Some(Overlay::Why);
-    super::draw(&model, 200, 50).backend().to_string()
+    super::draw(&model, 200, 150).backend().to_string()
 }
 
 #[test]
@@ -152,6 +152,6 @@ fn the_install_lesson_follows_the_method() {
 #[test]
 fn an_operator_reads_nothing_about_the_lab() {
     let production = HEALTHY.replace("\"practice\":true", "\"practice\":false");
-    assert!(lesson(HEALTHY).contains("The lab"));
+    assert!(lesson(HEALTHY).contains("original lab"));
     assert!(!lesson(&production).contains(" lab"), "{}", lesson(&production));
 }

@@ -173,8 +173,8 @@ fn a_talk_stops_at_every_chapter() {
         }
         stops += 1;
     }
-    // Review, four steps, verify and the end.
-    assert_eq!((model.page, stops), (PageId::Cluster, 7));
+    // Preflight, the review, four steps, Verify and the result.
+    assert_eq!((model.page, stops), (PageId::Cluster, 8));
 }
 
 #[test]

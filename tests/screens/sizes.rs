@@ -102,7 +102,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             model_at(NO_PACKAGES, end),
             model_at(FOREIGN_DATA, end),
             model_at(DRILL, 8_000),
-            replayed(DRILL, end),
+            replayed(HEALTHY, end),
             model_at(HEALTHY, end),
             model_at(AGREES, end),
         ],

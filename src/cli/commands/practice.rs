@@ -151,9 +151,7 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
             let dir = custom_dir(&options).map(|dir| format!(" --dir {dir}")).unwrap_or_default();
             print_note(
                 global,
-                &format!(
-                    "stopped; the disks are kept. To start them again: quorate practice up{dir}"
-                ),
+                &format!("stopped; the disks are kept. To continue: quorate practice{dir}"),
             )?;
             Ok(Exit::Success)
         }

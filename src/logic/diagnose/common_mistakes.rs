@@ -39,6 +39,8 @@ pub fn find(
     // Once a learner is up, quorate's status polls reach its peer port and are refused, which etcd
     // logs as a certificate mismatch. So that counts only while the member is still starting.
     found.retain(|f| waiting_finding.is_some() || f.id() != FindingId::SanDnsMismatch);
+    // Until etcd has tried to start, a key that it cannot read is only a task that is still open.
+    found.retain(|f| !start_log.is_empty() || f.id() != FindingId::KeyNotReadable);
     found.extend(waiting_finding);
     let mut seen = Vec::new();
     found.retain(|f| {
@@ -162,17 +164,19 @@ mod tests {
                 "https://141.22.30.352380 has no colon before the port",
             ),
             ("is:  ETCD_LISTEN_PEER_URLS=http://141.22.30.32:2380", "http-and-https", "not https"),
-            (
-                "/etc/etcd/kubernetes-key.pem cannot be read by etcd: root:root 600",
-                "key-not-readable",
-                "cannot read /etc/etcd/kubernetes-key.pem",
-            ),
         ] {
             let found = find(&cluster, member, &[line.to_owned()], &[]);
             assert_eq!(found.iter().map(Diagnosis::id).collect::<Vec<_>>(), [id], "{line}");
             assert!(found[0].finding().says.contains(fragment), "{}", found[0].finding().says);
             assert!(!found[0].finding().remedy.is_empty());
         }
+        let open_task = "/etc/etcd/kubernetes-key.pem cannot be read by etcd: root:root 600";
+        assert_eq!(find(&cluster, member, &[open_task.to_owned()], &[]), []);
+        let failed_start = "open /etc/etcd/kubernetes-key.pem: permission denied";
+        assert_eq!(
+            find(&cluster, member, &[], &[failed_start.to_owned()])[0].id(),
+            "key-not-readable"
+        );
         let expected = format!("is: ETCD_INITIAL_CLUSTER={}", cluster.initial_cluster());
         assert_eq!(find(&cluster, member, &[expected, "is: ETCD_X=$y".to_owned()], &[]), vec![]);
     }

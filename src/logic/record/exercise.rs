@@ -47,6 +47,8 @@ pub enum ExerciseAction {
     StepPassed {
         step: usize,
     },
+    /// An exam was handed in, and has failed a check.
+    NotPassed,
     /// The user has finished the exercise by hand. A repair by quorate has no such event; the log
     /// shows it as a later run that succeeds.
     #[serde(rename = "repaired_by_hand")]

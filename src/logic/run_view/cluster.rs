@@ -41,6 +41,8 @@ pub enum MemberState {
     Starting,
     /// etcd answers, but has no quorum.
     Waiting,
+    /// etcd has no leader for the moment, while a majority runs.
+    Electing,
     Up,
     /// etcd answers, and has no vote yet.
     Learner,
@@ -81,6 +83,7 @@ impl MemberState {
             Self::NotStarted => "unstarted",
             Self::Starting => "starting",
             Self::Waiting => "no quorum",
+            Self::Electing => "electing",
             Self::Up => "started",
             Self::Learner => "learner",
             Self::Down => "down",
@@ -118,7 +121,7 @@ impl ClusterState {
     /// The number of voters that are up. One that answers without a quorum counts only while the
     /// cluster is forming or no voter serves; otherwise it must be cut off from those that do.
     pub fn up(&self) -> usize {
-        let serving = self.count(MemberState::Up);
+        let serving = self.count(MemberState::Up) + self.count(MemberState::Electing);
         let counts_waiting = serving == 0 || self.health == ClusterHealth::Forming;
         serving + if counts_waiting { self.count(MemberState::Waiting) } else { 0 }
     }

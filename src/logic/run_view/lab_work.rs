@@ -1,9 +1,9 @@
 //! What the user has done in all runs of a lab, and with how much help. The screen and the
 //! report both count with it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{RunView, by_hand::CommandsSeen};
+use super::{RunView, by_hand::CommandsSeen, predictions::Prediction};
 use crate::{
     cluster::MemberName,
     event::{
@@ -28,11 +28,15 @@ pub struct LabWork {
     pub help_uses: usize,
     /// The step and the question of each prediction that was answered before its step began.
     pub predictions: BTreeSet<(Step, String)>,
+    /// The first answer to the question before each step of the setup, by step and question.
+    pub first_answers: BTreeMap<(Step, String), String>,
     pub has_drilled: bool,
     /// Whether checklists hide their commands; `None` if the user has never chosen.
     pub hides_commands: Option<bool>,
     /// The steps of the setup that are done, by the user or by quorate.
     pub finished: BTreeSet<(MemberName, Step)>,
+    /// The steps of the setup, each with its node, whose checklist the user has opened.
+    begun: BTreeSet<(MemberName, Step)>,
     /// The steps, each with its node, whose checklist showed the commands without a request.
     /// Includes steps done by hand for which the log does not record this.
     commands_shown: BTreeSet<(MemberName, Step)>,
@@ -134,6 +138,11 @@ impl LabWork {
             };
             let shown = SETUP_STEPS.into_iter().filter(is_shown);
             self.commands_shown.extend(shown.map(|step| (node.clone(), step)));
+            let is_opened = |step: &Step| {
+                run.changes.is_empty() && run.by_hand.commands_seen(node, *step).is_some()
+            };
+            self.begun
+                .extend(SETUP_STEPS.into_iter().filter(is_opened).map(|step| (node.clone(), step)));
         }
         for node in &run.nodes {
             let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
@@ -148,6 +157,11 @@ impl LabWork {
         self.predictions.extend(
             answered.map(|prediction| (prediction.question.step, prediction.question.text.clone())),
         );
+        for Prediction { question, predicted, .. } in run.predictions.all() {
+            if let Some(answer) = predicted.clone().filter(|_| question.step != Step::Drill) {
+                self.first_answers.entry((question.step, question.text.clone())).or_insert(answer);
+            }
+        }
         self.has_drilled |= run.drill_began_ms.is_some();
         self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
         if run.went && !run.changes.is_empty() {
@@ -207,6 +221,11 @@ impl LabWork {
         } else {
             Procedure::Join
         }
+    }
+
+    /// The steps of the setup that the user has begun by hand, and that nobody has finished.
+    pub fn unfinished(&self) -> impl Iterator<Item = &(MemberName, Step)> {
+        self.begun.difference(&self.finished)
     }
 
     /// Whether the user has done this step of the setup on some node.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role};
 use crate::{
-    cluster::{Address, MemberId, MemberName},
+    cluster::{Address, MemberId, MemberName, quorum},
     event::{
         Intent, Observation, RunEvent, RunState, Step, StepOutcome, TaskOutcome,
         drill::Drilled,
@@ -90,7 +90,7 @@ impl MemberTracker {
             RunEvent::StepEnded { node, step, outcome, .. } => {
                 self.end_step(ms, run, node, *step, *outcome);
             }
-            RunEvent::Drill { what } => self.follow_drill(ms, what),
+            RunEvent::Drill { what } => self.follow_drill(ms, run, what),
             _ => {}
         }
     }
@@ -170,11 +170,16 @@ impl MemberTracker {
         self.set(ms, node.as_str(), state);
     }
 
-    fn follow_drill(&mut self, ms: u64, event: &Drilled) {
+    fn follow_drill(&mut self, ms: u64, run: &RunState, event: &Drilled) {
         match event {
             Drilled::Member { node, up, leader, term } => {
+                let seen = run.drill.as_ref().and_then(|drill| drill.member(node));
                 let state = match (up, leader) {
-                    (false, _) => MemberState::Down,
+                    (false, _) if seen.is_some_and(|seen| seen.stopped.is_some()) => {
+                        MemberState::Down
+                    }
+                    // On a busy computer, a member that runs can miss a poll.
+                    (false, _) => MemberState::Unknown,
                     (true, None) => MemberState::Waiting,
                     (true, Some(_)) => MemberState::Up,
                 };
@@ -341,11 +346,15 @@ impl MemberTracker {
             member.state = match fresh(&member.name).map(|last_seen| last_seen.state) {
                 Some(MemberState::Up) if !member.is_voter => MemberState::Learner,
                 Some(MemberState::Up) => stopped(&member.name).unwrap_or(MemberState::Up),
+                Some(MemberState::Waiting) => stopped(&member.name).unwrap_or(MemberState::Waiting),
                 Some(MemberState::NotStarted) if member.is_voter && self.has_existed => {
                     MemberState::Down
                 }
                 state => state.unwrap_or_default(),
             };
+        }
+        if is_watched {
+            mark_election(&mut members);
         }
         let serves =
             |member: &Member| matches!(member.state, MemberState::Up | MemberState::Learner);
@@ -430,7 +439,8 @@ impl MemberTracker {
 
     fn health(&self, state: &ClusterState) -> ClusterHealth {
         let all = |wanted: &[MemberState]| state.members.iter().all(|m| wanted.contains(&m.state));
-        let (up, unknown) = (state.count(MemberState::Up), state.count(MemberState::Unknown));
+        let up = state.count(MemberState::Up) + state.count(MemberState::Electing);
+        let unknown = state.count(MemberState::Unknown);
         if all(&[MemberState::Unknown]) {
             ClusterHealth::Unknown
         } else if self.all_are(MemberState::NotStarted) && unknown == 0 && !self.has_existed {
@@ -450,6 +460,20 @@ impl MemberTracker {
         } else {
             ClusterHealth::NoQuorum
         }
+    }
+}
+
+/// A drill cuts no connection. So unless a majority is known to be stopped, the members that have
+/// no leader are electing one.
+fn mark_election(members: &mut [Member]) {
+    let voters = || members.iter().filter(|member| member.is_voter);
+    let is_stopped =
+        |member: &&Member| matches!(member.state, MemberState::Down | MemberState::Starting);
+    if voters().count() - voters().filter(is_stopped).count() < quorum(voters().count()) {
+        return;
+    }
+    for member in members.iter_mut().filter(|member| member.state == MemberState::Waiting) {
+        member.state = MemberState::Electing;
     }
 }
 

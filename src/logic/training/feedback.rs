@@ -15,6 +15,16 @@ const EXPECTED: &str = "should be: ";
 /// More missing settings than this are only counted.
 const MAX_MISSING_SHOWN: usize = 3;
 
+/// A line of the settings that differs from the plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WrongSetting<'a> {
+    pub key: &'a str,
+    /// `None` if the line is missing.
+    pub actual: Option<&'a str>,
+    /// `None` if the line has to go.
+    pub expected: Option<&'a str>,
+}
+
 /// A view of a probe's output.
 #[derive(Clone, Copy, Debug)]
 pub struct Feedback<'a>(pub &'a [String]);
@@ -38,7 +48,7 @@ impl<'a> Feedback<'a> {
 
     /// One reason for each mistake. Empty if the task is merely not done yet.
     pub fn mistakes(self) -> Vec<String> {
-        let settings = self.wrong_settings();
+        let settings = self.describe_wrong_settings();
         if !self.0.iter().any(|line| line == MISTAKE) {
             self.risk().take(1).map(str::to_owned).collect()
         } else if settings.is_empty() {
@@ -48,22 +58,37 @@ impl<'a> Feedback<'a> {
         }
     }
 
-    /// One line for each wrong or missing setting, shortened to the part of the value that differs.
-    pub fn wrong_settings(self) -> Vec<String> {
+    /// The lines with a wrong value, and then those that are missing.
+    pub fn wrong_settings(self) -> Vec<WrongSetting<'a>> {
         let mut wrong = Vec::new();
-        let mut missing = Vec::new();
-        let mut actual = None;
+        let mut found = None;
         for line in self.lines() {
             let Some(expected) = line.strip_prefix(EXPECTED) else {
-                actual = line.strip_prefix(ACTUAL).and_then(|rest| rest.trim().split_once('='));
+                found = line.strip_prefix(ACTUAL).and_then(|rest| rest.trim().split_once('='));
                 continue;
             };
-            match (actual.take(), expected.split_once('=')) {
-                (Some((key, actual)), Some((_, expected))) => {
+            let (actual, expected) = (found.take(), expected.split_once('='));
+            wrong.extend(actual.or(expected).map(|(key, _)| WrongSetting {
+                key,
+                actual: actual.map(|(_, value)| value),
+                expected: expected.map(|(_, value)| value),
+            }));
+        }
+        wrong.sort_by_key(|setting| setting.actual.is_none());
+        wrong
+    }
+
+    /// One line for each wrong or missing setting, shortened to the part of the value that differs.
+    fn describe_wrong_settings(self) -> Vec<String> {
+        let mut wrong = Vec::new();
+        let mut missing = Vec::new();
+        for WrongSetting { key, actual, expected } in self.wrong_settings() {
+            match (actual, expected) {
+                (Some(actual), Some(expected)) => {
                     wrong.push(format!("{key}: {}", describe_difference(actual, expected)));
                 }
-                (Some((key, _)), None) => wrong.push(format!("{key}: remove this line")),
-                (None, setting) => missing.extend(setting.map(|(key, _)| key)),
+                (Some(_), None) => wrong.push(format!("{key}: remove this line")),
+                (None, _) => missing.push(key),
             }
         }
         match missing.as_slice() {

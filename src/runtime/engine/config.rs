@@ -4,7 +4,7 @@ use std::{error::Error, path::PathBuf, sync::Arc};
 
 use super::{node::Node, vault::Vault};
 use crate::{
-    cluster::{Cluster, Identity},
+    cluster::{Cluster, Identity, MemberName},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     logic::{
         reconcile::KnownCluster,
@@ -28,6 +28,9 @@ pub struct RunConfig {
     pub student: Option<String>,
     /// The course that the log names; `None` on live machines.
     pub course: Option<&'static Course>,
+    /// The nodes on which the student has left a step by hand unfinished. Their wrong files are
+    /// the student's own.
+    pub begun_by_hand: Vec<MemberName>,
     /// The user has approved changes in advance.
     pub approved: bool,
     /// After its verdict, the run keeps accepting commands until the user leaves.

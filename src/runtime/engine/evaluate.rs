@@ -192,6 +192,11 @@ pub fn before_run(
         found.extend(steps::check_across_nodes(cluster, surveys));
         found.extend(client_network::finding(config.vault.spec()));
     }
+    let is_students = |f: &Diagnosis| {
+        f.is(Key::FILE_IN_THE_WAY)
+            && f.node.as_ref().is_some_and(|node| config.begun_by_hand.contains(node))
+    };
+    found.retain(|f| !is_students(f));
     // A missed restore explains why the node's data looks foreign.
     let missed = found.iter().filter(|f| f.id() == FindingId::MissedRestore);
     let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();

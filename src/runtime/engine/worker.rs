@@ -524,11 +524,14 @@ impl Worker {
             let passed = answer.status == 0;
             let probe_output = output_lines(answer);
             first_open = first_open.or((!passed).then(|| task.id.clone()));
+            let known = Feedback(self.last_probe.output(&task.id)).mistakes();
             if self.last_probe.update_task(&task.id, passed, &probe_output) {
                 let id = task.id.clone();
                 let says = probe_output.clone();
                 self.emit(RunEvent::Probed { node: node.clone(), task: id, holds: passed, says });
-                for reason in Feedback(&probe_output).mistakes() {
+                // One edit is one mistake, however many lines it gets wrong.
+                let mut reasons = Feedback(&probe_output).mistakes().into_iter();
+                if let Some(reason) = reasons.find(|reason| !known.contains(reason)) {
                     let work = Work::Step { step, task: Some(task.id.name.clone()) };
                     self.emit(Mistake { node: node.clone(), work, reason });
                 }

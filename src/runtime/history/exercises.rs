@@ -24,6 +24,8 @@ pub struct ExerciseRecord {
     pub hints: Vec<(Option<usize>, Hint)>,
     /// How many steps of a tutorial have passed.
     pub steps_passed: usize,
+    /// How often an exam was handed in without passing.
+    pub failed_attempts: usize,
     /// `None` while the exercise is in progress.
     pub end: Option<(Ending, Timestamp)>,
 }
@@ -51,11 +53,26 @@ impl ExerciseRecord {
         nodes: Vec<MemberName>,
         started_at: Timestamp,
     ) -> Self {
-        Self { id, title, nodes, started_at, hints: Vec::new(), steps_passed: 0, end: None }
+        Self {
+            id,
+            title,
+            nodes,
+            started_at,
+            hints: Vec::new(),
+            steps_passed: 0,
+            failed_attempts: 0,
+            end: None,
+        }
     }
 
     pub fn is_done(&self) -> bool {
         matches!(self.end, Some((Ending::Done(_), _)))
+    }
+
+    /// `passed, attempt 6`, for an exam that has passed after it had failed.
+    pub fn describe_attempts(&self) -> Option<String> {
+        let attempt = self.failed_attempts + 1;
+        (self.is_done() && attempt > 1).then(|| format!("passed, attempt {attempt}"))
     }
 
     /// The most help that was opened for a step, or with `None` for a fault as a whole.
@@ -84,6 +101,7 @@ impl ExerciseRecord {
         match *action {
             ExerciseAction::Helped { hint, step } => self.hints.push((step, hint)),
             ExerciseAction::StepPassed { step } => self.steps_passed = step.saturating_add(1),
+            ExerciseAction::NotPassed => self.failed_attempts += 1,
             ExerciseAction::DoneByHand => self.end = Some((Ending::Done(By::Person), time)),
             ExerciseAction::GivenUp => self.end = Some((Ending::GivenUp, time)),
             ExerciseAction::SettingUp { .. }

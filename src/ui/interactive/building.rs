@@ -98,6 +98,7 @@ fn show_progress(
         ..Context::default()
     });
     page.pages.building.machines_exist = machines_exist;
+    page.pages.building.members_up.truncate(model.machine_count());
     let (exit, _) =
         terminal::show_build_progress(terminal, page, work).failed_to("use the terminal")?;
     Ok(match exit {

@@ -26,7 +26,11 @@ use crate::{
     cluster::ClusterName,
     event::Intent,
     pki::gitignore,
-    runtime::{history::draft, practice::Options, ssh::ssh_config},
+    runtime::{
+        history::draft,
+        practice::{self, Mode, Options},
+        ssh::ssh_config,
+    },
     ui::{
         screen::{
             self, Context, MenuItem, Model, OpenedFrom, PageId,
@@ -36,7 +40,8 @@ use crate::{
     },
 };
 
-/// Opens the wizard, optionally with the practice machines selected.
+/// Opens the wizard, optionally with the practice machines selected. If they exist, their lab opens
+/// at once.
 pub(crate) fn open(
     options: &Options,
     course: Option<&ChosenCourse>,
@@ -46,6 +51,12 @@ pub(crate) fn open(
     let syllabus = course.map(|chosen| &chosen.course.syllabus);
     model.notice = syllabus.map(|syllabus| format!("Course: {}", syllabus.title));
     let mut terminal = terminal::Session::default();
+    if select_practice && has_lab(options) {
+        match run_practice(&mut terminal, options, course, &mut model)? {
+            NextAction::Exit(exit) => return Ok(exit),
+            NextAction::Back { is_up } => model = reopen(model, is_up),
+        }
+    }
     let login = SharedLogin::new(false);
     let own_file = Arc::default();
     loop {
@@ -104,6 +115,15 @@ pub(crate) fn open(
     }
 }
 
+/// Whether practice machines exist, and can start without anything being installed.
+fn has_lab(options: &Options) -> bool {
+    existing_machines(options).is_some() && practice::missing_tools(Mode::of(options)).is_empty()
+}
+
+fn existing_machines(options: &Options) -> Option<usize> {
+    practice::status(options).ok().map(|machines| machines.len()).filter(|count| *count > 0)
+}
+
 fn initial_model(options: &Options, select_practice: bool) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
@@ -115,7 +135,7 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
     let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
     model.pages.welcome.unfinished = saved;
     let named = options.course.as_ref().map(|course| course.names.len());
-    model.pages.welcome.machines = options.machines.or(named).unwrap_or_default();
+    model.practice_machines = options.machines.or_else(|| existing_machines(options)).or(named);
     model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
     // The command line asked for practice, so keep it selected.
     model.pages.welcome.has_user_selection = select_practice;

@@ -208,6 +208,8 @@ pub struct Context {
     pub student: Option<Student>,
     /// The drill opens once this run has found the cluster healthy.
     pub opens_drill: bool,
+    /// How many practice machines exist, or the command line or the course asks for.
+    pub practice_machines: Option<usize>,
     /// The run starts without waiting at its plan.
     pub is_approved: bool,
     /// The cluster file of this run; `None` in a replay.
@@ -380,6 +382,18 @@ impl Context {
         self.live.earlier.clone().with(&self.run)
     }
 
+    /// Whether the student has left a setup after Start, so that only Verify is still to do.
+    pub(crate) fn resumes_at_verify(&self) -> bool {
+        let has_done = |step| self.live.earlier.finished.iter().any(|(_, done)| *done == step);
+        self.practice() && has_done(Step::Start) && !has_done(Step::Verify)
+    }
+
+    /// How many practice machines there are, or will be.
+    pub(crate) fn machine_count(&self) -> usize {
+        const BY_DEFAULT: usize = 5;
+        self.practice_machines.unwrap_or(BY_DEFAULT)
+    }
+
     /// A path with `~` for the user's home directory.
     pub fn path(&self, path: &Path) -> String {
         let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
@@ -408,6 +422,20 @@ impl Context {
         }
         let steps = self.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
+    }
+
+    /// Like [`Self::step`], but a step stays until a node has begun the next one. A recording
+    /// pauses on that moment.
+    pub(crate) fn begun_step(&self) -> Option<Step> {
+        let step = self.step()?;
+        let is_between = self.page == PageId::Run && self.run.went && self.running();
+        let latest = self
+            .run
+            .nodes
+            .iter()
+            .filter_map(|node| node.ended.last().map(|(step, ..)| *step).max(node.step))
+            .max();
+        Some(latest.filter(|latest| is_between && *latest < step).unwrap_or(step))
     }
 
     /// The step at which an unfinished setup resumes: the first one that earlier sessions did not

@@ -40,10 +40,21 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
     (title.to_owned(), description)
 }
 
-/// The command line that repeats this run's operation.
+/// `quorate practice` and `verb`, if the run is on practice machines.
+pub(crate) fn lab_command(cx: &Context, verb: &str) -> Option<String> {
+    let dir =
+        cx.practice_dir.as_ref().map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
+    let is_lab = cx.mode == super::RunMode::Practice && !cx.is_disposable;
+    is_lab.then(|| format!("quorate practice{verb}{}", dir.unwrap_or_default()))
+}
+
+/// The command line that repeats this run's operation. A lab has one command for all else.
 pub fn command(cx: &Context) -> String {
     let operation = &cx.request.operation;
     let kind = cx.run.operation_kind();
+    if let Some(command) = lab_command(cx, "").filter(|_| kind == OperationKind::Apply) {
+        return command;
+    }
     let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
     // A replay does not have the run's request, so it shows placeholders.
     let subject = match kind {

@@ -2,7 +2,8 @@
 //! and before each stop in the drill. The student's answer is compared with what the cluster then
 //! does.
 //!
-//! A question is not modal: continuing without an answer skips it. Its state is kept in the run's
+//! A question is not modal: continuing without an answer skips it. Only the first choice of a step
+//! waits for an answer that the course requires. A question's state is kept in the run's
 //! records.
 
 mod observe;
@@ -67,7 +68,16 @@ pub(crate) fn advance(model: &mut Model) -> Option<Effect> {
     }
     let due = due_question(model)?;
     let is_asked = last.is_some_and(|last| !last.has_begun && last.question == due);
-    (!is_asked).then(|| record(&mut model.cx, PredictionEvent::Asked(due)))
+    (!is_asked).then(|| ask(&mut model.cx, due))
+}
+
+/// An answer from an earlier visit stays, because the student has read the lesson since.
+fn ask(cx: &mut Context, question: AskedQuestion) -> Effect {
+    cx.predicting = State::Recording;
+    let earlier = cx.live.earlier.first_answers.get(&(question.step, question.text.clone()));
+    let answer = earlier.cloned().map(|answer| PredictionEvent::Predicted { answer });
+    let events = [PredictionEvent::Asked(question)].into_iter().chain(answer);
+    Effect::Send(RunCommand::Record(events.map(Into::into).collect()))
 }
 
 fn can_ask(cx: &Context) -> bool {
@@ -109,7 +119,8 @@ fn due_question(model: &Model) -> Option<AskedQuestion> {
     let down = match topic {
         Topic::Drill { down_after_stop } => down_after_stop?,
         Topic::Setup { is_running, .. } => {
-            let is_setup = model.running() && !run.was_running && run.changes.is_empty();
+            let is_new = !run.was_running || model.resumes_at_verify();
+            let is_setup = model.running() && is_new && run.changes.is_empty();
             let was_asked =
                 |prediction: &Prediction| prediction.has_begun && prediction.question.step == step;
             let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
@@ -165,6 +176,13 @@ pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
     let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
     is_shown && has_room && (is_open || is_coming)
+}
+
+/// Whether the question about `step` is open, and the course requires more answers.
+pub(crate) fn is_required(cx: &Context, step: Step) -> bool {
+    let required = cx.run.course.as_ref().map(|course| course.required.predictions);
+    awaits_answer(cx, step)
+        && required.is_some_and(|required| cx.lab_work().predictions.len() < required)
 }
 
 /// Why the cluster has answered as it did, if the student has predicted something else.

@@ -23,6 +23,7 @@ pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
 const F4: &str = "\x1bOS";
+const UP: &str = "\x1b[A";
 pub(super) const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
@@ -45,8 +46,25 @@ pub(super) fn run_step(session: &mut Session, next: &str) {
 }
 
 pub(super) fn start_step(session: &mut Session) {
-    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
+    select(session, "Run it on ");
     session.press("\r");
+}
+
+/// Moves the pointer of guided mode to the choice that begins with `label`.
+pub(super) fn select(session: &mut Session, label: &str) {
+    session.wait_longer(&format!(" {label}"), STEP_TIMEOUT_FACTOR);
+    let screen = session.text();
+    let is_before = screen.rfind(&format!(" {label}")) < screen.rfind('▸');
+    session.choose(if is_before { UP } else { DOWN }, &format!("▸ {label}"));
+}
+
+/// Gives the first answer to a question that is open.
+pub(super) fn answer_if_asked(session: &mut Session) {
+    if session.text().contains("Predict first") {
+        session.wait_for("PREDICT");
+        session.press("1");
+        session.wait_until_gone("Predict first");
+    }
 }
 
 pub(super) fn open_next_step(session: &mut Session, next: &str) {
@@ -54,9 +72,8 @@ pub(super) fn open_next_step(session: &mut Session, next: &str) {
     session.press("\r");
 }
 
-/// Runs the last step, checks the result, and quits.
+/// Waits for the last step, checks the result, and quits.
 pub(super) fn finish_run(mut session: Session) {
-    start_step(&mut session);
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
     session.press("q");
@@ -68,8 +85,8 @@ pub(super) fn finish_run(mut session: Session) {
 
 /// Opens the shell pane from the guided page.
 pub(super) fn open_shell(session: &mut Session) {
-    session.wait_longer("Do it by hand on ", STEP_TIMEOUT_FACTOR);
-    session.choose(DOWN, "Enter open a shell");
+    select(session, "Do it by hand");
+    answer_if_asked(session);
     session.press("\r");
     session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
 }

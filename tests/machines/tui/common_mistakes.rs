@@ -116,17 +116,17 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
         command: &lab_commands(Step::Configure),
         exits: true,
         undo: &[("clear; rm -f /etc/default/etcd", "✗ settings as planned")],
-        explanation: "was not filled in",
+        explanation: "was copied as it was",
     };
     assert_diagnosed(lab, &mut session, &template);
-    session.wait_for("has no colon before");
+    session.wait_for("Write ETCD_LISTEN_PEER_URLS=");
     let key = "/etc/etcd/kubernetes-key.pem";
     let right = format!("chgrp etcd {key}; chmod 0640 {key}");
     let closed = Mistake {
         command: &format!("chown root:root {key}; chmod 0600 {key}"),
         exits: true,
         undo: &[(&right, "✓ etcd can read its key")],
-        explanation: &format!("cannot read {key}"),
+        explanation: &format!("{key} cannot be read"),
     };
     assert_diagnosed(lab, &mut session, &closed);
     // Configure the node correctly, so that only the start is wrong.

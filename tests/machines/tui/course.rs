@@ -6,7 +6,7 @@ use quorate::logic::training::course::Course;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    by_hand::{DOWN, F3, STEP_TIMEOUT_FACTOR, open_shell},
+    by_hand::{F3, STEP_TIMEOUT_FACTOR, open_shell},
     exercises::{RIGHT, shell_node},
     guided::open,
 };
@@ -55,7 +55,7 @@ fn do_greeting(session: &mut Session) -> String {
     session.choose(RIGHT, "Enter exercises");
     session.press("\r");
     session.wait_for("╭ Exercises");
-    session.choose(DOWN, "Say hello.");
+    super::exercises::select_entry(session, "Say hello.");
     session.wait_longer("Enter start", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     let node = shell_node(session);

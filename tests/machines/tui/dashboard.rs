@@ -28,7 +28,6 @@ pub(crate) fn the_dashboard_is_cheap_follows_the_journal_and_offers_only_real_re
     session.wait_longer("Enter open", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("following", STEP_TIMEOUT_FACTOR);
-    session.wait_for("0/s");
 
     let (before, started_at) = (cpu_time(&session), Instant::now());
     while let Some(left) = OBSERVED.checked_sub(started_at.elapsed()) {
@@ -36,7 +35,7 @@ pub(crate) fn the_dashboard_is_cheap_follows_the_journal_and_offers_only_real_re
     }
     let used = cpu_time(&session).saturating_sub(before);
     assert!(used < OBSERVED / 50, "{used:?} of {OBSERVED:?} is over 2% of a core");
-    assert!(session.text().contains("peak 0/s"), "polls write nothing\n{}", session.text());
+    assert!(!session.text().contains("/s "), "polls write nothing\n{}", session.text());
 
     session.press("l");
     lab.run_on("icc-etcd-1", "printf 'a new \\033[2Jentry\\n' | systemd-cat -t etcd\necho another one | systemd-cat -t etcd\n");

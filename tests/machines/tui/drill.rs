@@ -5,7 +5,11 @@ use std::{path::Path, time::Duration};
 
 use quorate::{
     event::{RunEvent, drill::Drilled},
-    logic::training::drill::RESTART_AFTER_SECS,
+    logic::{
+        record::Record,
+        run_view::{RunView, cluster::ClusterHealth},
+        training::drill::RESTART_AFTER_SECS,
+    },
 };
 use rustix::process::Signal;
 use tempfile::TempDir;
@@ -128,6 +132,42 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     let keys =
         lab.run_on("icc-etcd-1", &format!(". /etc/profile.d/etcdctl.sh; ETCDCTL_API=3 {keys}"));
     assert_eq!(keys, "", "the keys are taken away");
+}
+
+pub(crate) fn in_thirty_drills_an_election_is_never_called_a_lost_quorum(lab: &Lab) {
+    let mut session = open_cluster(lab, lab.state());
+    let watch = |session: &mut Session, text: &str| {
+        session.wait_until(text, STEP_TIMEOUT_FACTOR, |screen| {
+            assert!(!screen.contains("NO QUORUM") && !screen.contains("no majority"), "{screen}");
+            screen.contains(text)
+        });
+    };
+    for _ in 0..30 {
+        for (text, key) in [
+            ("Enter drill", "\r"),
+            ("Enter stop it", "\r"),
+            ("without a leader:", "\x1b"),
+            ("▸ Back to the cluster", "\r"),
+        ] {
+            watch(&mut session, text);
+            session.press(key);
+        }
+    }
+    session.close();
+
+    // A replay can show the state after any record.
+    let mut view = RunView::default();
+    let mut stops = 0;
+    for line in read_run_log(lab.state()).lines() {
+        let record: Record = serde_json::from_str(line).expect("a record");
+        stops +=
+            usize::from(matches!(record.event, RunEvent::Drill { what: Drilled::Stopping { .. } }));
+        view.apply(&record);
+        assert_ne!(view.cluster(Some(record.ms)).health, ClusterHealth::NoQuorum, "{line}");
+    }
+    assert_eq!(stops, 30);
+    let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
+    assert!(report.contains("was no leader") && !report.contains("was no quorum"), "{report}");
 }
 
 pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {

@@ -50,11 +50,13 @@ pub(crate) fn every_exercise_is_done_with_only_the_screen(lab: &Lab) {
 /// each tutorial, and for each fault, quits and comes back.
 pub(crate) fn do_all(open: &dyn Fn() -> Session, expected: &[&Exercise]) {
     let mut session = open();
+    // The list also has five steps, the predictions and the drill.
+    let total = expected.len() + 7;
     let before_exam: Vec<_> = expected.iter().filter(|exercise| !exercise.is_exam()).collect();
     for (done, exercise) in before_exam.iter().enumerate() {
         open_page(&mut session);
-        session.wait_for(&format!(" {done} of {} done", expected.len()));
-        session.choose(DOWN, &format!("▸ · {}", exercise.public_title()));
+        session.wait_for(&format!(" {done} of {total} done"));
+        select_entry(&mut session, &format!("▸ · {}", exercise.public_title()));
         session.wait_longer("Enter start", STEP_TIMEOUT_FACTOR);
         session.press("\r");
         if exercise.is_fault() {
@@ -65,7 +67,7 @@ pub(crate) fn do_all(open: &dyn Fn() -> Session, expected: &[&Exercise]) {
     }
     reopen(&mut session, open);
     open_page(&mut session);
-    session.wait_for(&format!(" {} of {} done", before_exam.len(), expected.len()));
+    session.wait_for(&format!(" {} of {total} done", before_exam.len()));
 }
 
 pub(super) fn open_page(session: &mut Session) {
@@ -73,6 +75,12 @@ pub(super) fn open_page(session: &mut Session) {
     session.choose(RIGHT, "Enter exercises");
     session.press("\r");
     session.wait_for("╭ Exercises");
+}
+
+/// Moves the pointer until the page shows `text`. It begins on required work, which can be below.
+pub(super) fn select_entry(session: &mut Session, text: &str) {
+    session.choose("\x1b[A", "├ Predictions");
+    session.choose(DOWN, text);
 }
 
 fn reopen(session: &mut Session, open: &dyn Fn() -> Session) {

@@ -43,7 +43,11 @@ pub(super) fn take(session: &mut Session, choice: &str) {
 }
 
 pub(super) fn wait_for_step(session: &mut Session, step: &str) {
-    session.wait_longer(&format!("Step {step}. Nothing happens until"), STEP_TIMEOUT_FACTOR);
+    let hints =
+        ["Nothing happens until", "Opens a shell"].map(|hint| format!("Step {step}. {hint}"));
+    session.wait_until(step, STEP_TIMEOUT_FACTOR, |screen| {
+        hints.iter().any(|hint| screen.contains(hint))
+    });
 }
 
 pub(super) fn verify(session: &mut Session) {

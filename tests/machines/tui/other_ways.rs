@@ -4,7 +4,7 @@
 use std::fs;
 
 use super::{
-    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, run_step, start_guided, start_step},
+    by_hand::{F2, STEP_TIMEOUT_FACTOR, answer_if_asked, run_step, select, start_guided},
     checklist::{ETCDCTL, shown_command},
     guided::{LOSE_DATA, backup_path, choose_guided, open, take, verify, wait_for_step},
 };
@@ -130,8 +130,8 @@ fn by_hand(session: &mut Session, addresses: &[String], choice: &str, attempts: 
 }
 
 fn open_checklist(session: &mut Session, choice: &str) {
-    session.wait_longer(choice, STEP_TIMEOUT_FACTOR);
-    session.choose(DOWN, "Enter open a shell");
+    select(session, choice);
+    answer_if_asked(session);
     session.press("\r");
     wait_for_prompt(session);
 }
@@ -170,8 +170,8 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let addresses = addresses(lab);
     let mut session = start_guided(lab, lab.state(), (80, 24));
     for (next, ways) in SETUP {
-        for (node, attempts) in NODES.into_iter().zip(ways) {
-            by_hand(&mut session, &addresses, &format!("Do it by hand on {node}"), attempts);
+        for attempts in ways {
+            by_hand(&mut session, &addresses, "Do it by hand", attempts);
         }
         run_step(&mut session, next);
     }
@@ -179,7 +179,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     lab.run_on(NODES[1], "grep -q ^alias /etc/profile.d/etcdctl.sh.2*\n");
 
     // Quitting needs no dialog, and the next visit continues with the user's ticks.
-    open_checklist(&mut session, "Do it by hand on icc-etcd-1");
+    open_checklist(&mut session, "Do it by hand");
     assert!(!session.text().contains("is waiting"), "{}", session.text());
     assert_mistakes(lab, &["read by anyone", "no package etcd", "alone", "10.9.8.7"]);
     session.press(&format!("{F2}q"));
@@ -189,11 +189,13 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let plan = session.text();
     assert!(plan.contains("✓ Configure") && plan.contains("▸ Start"), "{plan}");
     session.press("\r");
-    session.wait_longer("Do it by hand on ", STEP_TIMEOUT_FACTOR);
+    wait_for_prompt(&mut session);
+    session.press(&format!("{F2}\r"));
+    session.wait_longer("Do it by hand", STEP_TIMEOUT_FACTOR);
     let screen = session.text();
     assert!(screen.contains("Step 5 of 6") && screen.matches("✓ by you").count() == 6, "{screen}");
 
-    open_checklist(&mut session, "Do it by hand on icc-etcd-1");
+    open_checklist(&mut session, "Do it by hand");
     let wrong = ("systemctl enable --runtime etcd", "lasts only until the next boot");
     attempt(&mut session, &addresses, &[wrong]);
     let start = "systemctl daemon-reload; systemctl enable --now --no-block etcd";
@@ -214,8 +216,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         ("etcdctl del quorate/proof", "✗ your test value"),
         ("date | etcdctl put quorate/proof", DONE),
     ];
-    by_hand(&mut session, &addresses, "Do it by hand on ", &attempts);
-    start_step(&mut session);
+    by_hand(&mut session, &addresses, "Do it by hand", &attempts);
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     session.wait_for_exit();

@@ -30,14 +30,14 @@ const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40)
 /// Facts inside the panels with readings that a log has too.
 const LOGGED_FACTS: [&str; 3] = ["disk writes", "etcd", "certificates"];
 
-/// Returns the page's cells with their styles. Skips the header, progress bar, status line and key
-/// hints, which differ in a replay.
+/// Returns the page's cells with their styles. Skips the header, menu, progress bar, status line and
+/// key hints, which differ in a replay.
 fn page(session: &mut Session, (columns, rows): (usize, usize)) -> Vec<Vec<String>> {
     // Nothing is animated at this point, so silence means that the frame is complete.
     while session.read(SETTLE_TIME) {}
     let cell = |cell: &avt::Cell| format!("{:?} {:?}", cell.char(), cell.pen());
     let row = |line: &avt::Line| line.cells().iter().take(columns).map(cell).collect();
-    session.screen.screen().visible_lines().take(rows - 2).skip(1).map(row).collect()
+    session.screen.screen().visible_lines().take(rows - 3).skip(1).map(row).collect()
 }
 
 /// The characters of the page and of the hints below it.
@@ -64,8 +64,10 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
 /// only the content does: polls add the quota and the last backup.
 fn unlogged_areas(live: &[String]) -> Vec<Rect> {
     let details = panel(live, "Details").map(|area| area.inner(Margin::new(1, 1)));
-    let vital_signs = panel(live, "Vital signs").expect("the panel");
-    [Some(vital_signs), panel(live, "etcd's journal"), details].into_iter().flatten().collect()
+    [panel(live, "Vital signs"), panel(live, "etcd's journal"), details]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// The area of the panel whose upper edge has `title`.

@@ -83,7 +83,7 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     ] {
         open_next_step(&mut session, step);
         predict(&mut session, question, answer);
-        session.press("\r");
+        start_step(&mut session);
         session.wait_longer(verdict, STEP_TIMEOUT_FACTOR);
     }
     session.wait_for("Enter drill");
@@ -92,6 +92,8 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     session.press("\r");
     session.wait_longer("took over, and writes work", STEP_TIMEOUT_FACTOR);
     session.press("\x1b");
+    session.wait_longer("▸ Back to the cluster", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
@@ -121,7 +123,7 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
 fn begin_lab(lab: &Lab) -> Session {
     let mut session = start_guided(lab, lab.state(), (80, 24));
     predict(&mut session, "read the private key?", ("2", "no"));
-    session.wait_for("required; h hides");
+    session.wait_for("Your course requires this.");
     open_shell(&mut session);
     session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
     session.press("mkdir /etc/etcd; install -m 0644 kubernetes-key.pem /etc/etcd/\r");
@@ -149,8 +151,7 @@ pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) 
     follow_checklist(&mut session, "icc-etcd-1", &inspect);
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
-    start_step(&mut session);
-    session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1, with", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("As you predicted: yes.", STEP_TIMEOUT_FACTOR);
     session.close();
 
     lab.run_on("icc-etcd-3", LOSE_DATA);
@@ -178,7 +179,7 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         report.lines().filter(|line| parts.iter().all(|part| line.contains(part))).count()
     };
     for (parts, expected) in [
-        (&["| 2 steps, in ", "; a rejoin; a restore | 3 right, 2 skipped |"][..], 1),
+        (&["| 2 steps, in ", "; a rejoin; a restore | 4 right, 1 skipped |"][..], 1),
         (&["| Install | Will etcd be running"], 1),
         (&["| icc-etcd-3 | by quorate", "**by hand in a rejoin**"], 1),
         (&["old entry", "**done by hand on icc-etcd-1**"], 1),
@@ -187,7 +188,7 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         (&["| icc-etcd-1 | Certificates | "], 1),
         (&["| restored |"], 3),
         (&["| rejoined |"], 0),
-        (&["| missing | Install by hand; ", "; 2 of 5 predictions; "], 1),
+        (&["| missing | Install by hand; ", "; 1 of 5 predictions; "], 1),
         (&["steps=2 procedures=2 ", "mistakes=1 "], 1),
     ] {
         assert_eq!(rows(parts), expected, "{parts:?}\n{report}");
@@ -224,9 +225,7 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     let mut session = open(lab, &["up", &lab.file()]);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    wait_for_step(&mut session, "4 of 6");
-    session.wait_for("✓ by you");
-    open_shell(&mut session);
+    session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
     do_step(lab, &mut session);
     run_step(&mut session, "Start");
     run_step(&mut session, "Verify");

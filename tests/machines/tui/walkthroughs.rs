@@ -39,6 +39,8 @@ fn stop_the_leader(reader: &mut Reader) {
 
 fn end_the_drill_and_quit(reader: &mut Reader) {
     reader.session.press(ESC);
+    reader.wait_for("None was lost");
+    reader.choose(RIGHT, "Back to the cluster");
     reader.wait_for(IS_UP);
     reader.quit();
 }
@@ -65,7 +67,7 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     reader.answer("All done", "\r");
     reader.choose(DOWN, "Run all remaining steps");
     reader.wait_for(IS_UP);
-    reader.draw("lab-cluster.svg", "0/s");
+    reader.draw("lab-cluster.svg", "Details");
     stop_the_leader(&mut reader);
     reader.draw("lab-drill.svg", "took over");
     end_the_drill_and_quit(&mut reader);
@@ -127,7 +129,7 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
     reader.choose(DOWN, "Change them");
     reader.draw("cluster-progress.svg", "▸ Start");
     reader.wait_for(IS_UP);
-    reader.draw("cluster-result.svg", "0/s");
+    reader.draw("cluster-result.svg", "Details");
     reader.quit();
     reader.clear();
     reader.run(1);
@@ -156,7 +158,6 @@ pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
         reader.session.press(" ");
         reader.session.wait_until("the next frame", 1, |screen| bar(screen) != stop);
     }
-    reader.wait_for("▸ Start");
     reader.draw("talk-replay.svg", "No member is ready");
     reader.quit();
     reader.finish();

@@ -1,5 +1,6 @@
 //! The wizard on real machines, as a new user meets it.
 
+use super::by_hand::start_step;
 use crate::{
     shared::session::Session,
     support::lab::{Lab, NODES, program},
@@ -29,14 +30,12 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.wait_for("▸ Next: Certificates");
     session.press("\r");
     for (step, next) in [(2, "Install"), (3, "Configure"), (4, "Start"), (5, "Verify")] {
-        session.wait_for("▸ Run it on all five");
-        session.press("\r");
+        start_step(&mut session);
         session.wait_longer(&format!("Step {step} of 6. Done and checked on all five nodes."), 6);
         session.wait_for(&format!("▸ Next: {next}"));
         session.press("\r");
     }
-    session.wait_for("▸ Run it on all five");
-    session.press("\r");
+    start_step(&mut session);
     session.wait_longer("Your cluster is up.", 3);
     assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
 

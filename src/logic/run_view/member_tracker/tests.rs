@@ -26,6 +26,7 @@ fn describe(cluster: &ClusterState) -> String {
         (_, MemberState::NotStarted) => '.',
         (_, MemberState::Starting) => 's',
         (_, MemberState::Waiting) => 'w',
+        (_, MemberState::Electing) => 'e',
         (_, MemberState::Down | MemberState::NoAnswer) => 'x',
         (_, MemberState::Outside) => '-',
     });

@@ -268,6 +268,11 @@ pub struct LastProbe {
 }
 
 impl LastProbe {
+    /// What a task's probe has printed last.
+    pub fn output(&self, task: &TaskId) -> &[String] {
+        self.tasks.get(task).map_or(&[], |(_, output)| output)
+    }
+
     /// Records a task's probe result, and returns whether it has changed.
     pub fn update_task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
         let current = (passed, output.to_vec());

@@ -155,6 +155,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         intent: Intent::Up,
         practice: false,
         student: None,
+        begun_by_hand: Vec::new(),
         course: None,
         approved: true,
         keep_open: false,

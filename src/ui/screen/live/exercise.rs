@@ -170,7 +170,7 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
                 && is_news
                 && cx.live.tutorial().is_some()
             {
-                let mistake = record_mistake(cx, &progress);
+                let mistake = repair_shell::finding(cx).and_then(|_| record_mistake(cx, &progress));
                 return mistake.into_iter().chain(on_steps_passed(cx, progress.passed)).collect();
             }
         }

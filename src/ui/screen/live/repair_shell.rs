@@ -21,6 +21,8 @@ pub struct RepairShell {
     passed: Option<usize>,
     /// The problem that the first failing check has reported.
     finding: Option<String>,
+    /// The furthest step of a tutorial so far, and what its check printed before any attempt.
+    first_result: Option<(usize, Option<String>)>,
     probe_pending: bool,
 }
 
@@ -36,7 +38,14 @@ pub struct Check {
 
 impl RepairShell {
     pub(crate) fn new(node: MemberName) -> Self {
-        Self { node, exercise: None, passed: None, finding: None, probe_pending: false }
+        Self {
+            node,
+            exercise: None,
+            passed: None,
+            finding: None,
+            first_result: None,
+            probe_pending: false,
+        }
     }
 
     /// The state of the checklist, for the log.
@@ -85,6 +94,12 @@ pub(super) fn on_probed(
     };
     (shell.passed, shell.probe_pending) = (progress.map(|progress| progress.passed), false);
     shell.finding = progress.and_then(|progress| Some(progress.finding.as_ref()?.1.clone()));
+    if let Some(step) = shell.passed.filter(|_| exercise.is_tutorial()) {
+        shell.first_result.take_if(|(furthest, _)| *furthest < step);
+        let first = shell.first_result.get_or_insert((step, shell.finding.clone()));
+        // That only says what is still to do.
+        shell.finding.take_if(|finding| first.0 == step && first.1.as_ref() == Some(finding));
+    }
     true
 }
 

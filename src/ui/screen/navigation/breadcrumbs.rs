@@ -32,7 +32,7 @@ pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let awaits_plan = cx.earlier_cluster().is_some() && cx.run.has_intent(Intent::Up);
     if cx.run.changes.is_empty() && !awaits_plan || has_failed_step {
         let is_in_review = cx.run.ready && !cx.run.went && cx.run.ended.is_none();
-        for_steps(cx, cx.resumed_step().filter(|_| is_in_review).or_else(|| cx.step()))
+        for_steps(cx, cx.resumed_step().filter(|_| is_in_review).or_else(|| cx.begun_step()))
     } else {
         for_change(cx)
     }

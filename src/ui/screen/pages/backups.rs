@@ -202,7 +202,7 @@ impl Page for Backups {
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lesson = widgets::lesson::adapt_to_user(cx, lesson::backups());
         if cx.overlay == Some(Overlay::Why) {
-            return widgets::lesson::sections(&lesson, theme, writer, true);
+            return widgets::lesson::sections(cx, &lesson, theme, writer, true);
         }
         widgets::prose::write(writer, theme, &lesson.purpose);
         writer.line(theme.more("w"));

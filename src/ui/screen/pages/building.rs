@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use ratatui::buffer::Buffer;
 
+use crate::cluster::quorum;
 use crate::ui::screen::{
     Context, Effect, Exit, JobError, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
@@ -22,8 +23,8 @@ pub struct Building {
     pub started_at: Option<Duration>,
     /// `None` while the build is running.
     pub ended: Option<Result<(), JobError>>,
-    /// Which of the five example members are up.
-    pub members_up: [bool; 5],
+    /// Which of the example members are up: three or five.
+    pub members_up: Vec<bool>,
     /// The machines exist, and only have to be started.
     pub machines_exist: bool,
 }
@@ -35,21 +36,28 @@ impl Default for Building {
             task: String::new(),
             started_at: None,
             ended: None,
-            members_up: [true; 5],
+            members_up: vec![true; 5],
             machines_exist: false,
         }
     }
 }
 
 /// Explains whether the demo's members have a quorum.
-pub fn describe_quorum(up: &[bool; 5]) -> &'static str {
-    match up.iter().filter(|up| **up).count() {
-        5 => "5 of 5 up: there is a quorum. Two can fail, and writes still succeed.",
-        4 => "4 of 5 up: there is a quorum. One more can fail, and writes still succeed.",
-        3 => "3 of 5 up: there is a quorum. Writes succeed. Lose one more member and they stop.",
-        0 => "All down: no reads, no writes. Your data is safe on the five disks.",
-        _ => "No quorum: writes stop. Your data is safe; switch members back on.",
-    }
+pub fn describe_quorum(members: &[bool]) -> String {
+    let (up, total) = (members.iter().filter(|up| **up).count(), members.len());
+    let margin = match up.checked_sub(quorum(total)) {
+        None if up == 0 => {
+            return "All down: no reads, no writes. Your data is safe on their disks.".to_owned();
+        }
+        None => {
+            return "No quorum: writes stop. Your data is safe; switch members back on.".to_owned();
+        }
+        Some(0) => "Writes succeed. Lose one more member and they stop.",
+        Some(1) if up < total => "One more can fail, and writes still succeed.",
+        Some(1) => "One can fail, and writes still succeed.",
+        Some(_) => "Two can fail, and writes still succeed.",
+    };
+    format!("{up} of {total} up: there is a quorum. {margin}")
 }
 
 impl Building {
@@ -84,6 +92,7 @@ impl Page for Building {
             Command::Member(4),
             Command::Member(5),
         ];
+        let members = members.get(..self.members_up.len()).unwrap_or(members);
         let mut key_hints = vec![KeyHint::new(members, "switch members")];
         match &self.ended {
             Some(Ok(())) => key_hints.insert(0, KeyHint::new(&[Command::Enter], "continue")),
@@ -133,7 +142,7 @@ impl Page for Building {
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
-        "Why five?".to_owned()
+        "Why an odd number?".to_owned()
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {

@@ -41,6 +41,7 @@ use crate::{
             lesson,
             panel::Panel,
             row_writer::RowWriter,
+            step_panels::manual_watch,
             theme::Theme,
         },
     },
@@ -201,9 +202,9 @@ impl ByHand {
         !screen.alternate_screen() && line.trim_end().ends_with('#')
     }
 
-    /// Once a step is done, Enter on an empty line leaves its shell.
+    /// Once the checklist is done, Enter on an empty line leaves its shell.
     pub(crate) fn continues_with_enter(&self, cx: &Context) -> bool {
-        self.step.is_some() && !self.has_typed && self.is_at_prompt() && self.done(cx)
+        !self.has_typed && self.is_at_prompt() && self.done(cx)
     }
 
     /// Records a mistake found in the shell's output: through the engine, or locally after the run.
@@ -369,11 +370,9 @@ impl ByHand {
 
     /// The keys to press once the step is done.
     pub fn continue_hint(&self) -> &'static str {
-        match (self.in_shell && self.step.is_none(), &self.return_to) {
-            (true, PageId::Cluster) => "Press F2, then Enter, to go back.",
-            (true, _) => "Press F2, then Enter, to continue.",
-            (false, PageId::Cluster) => "Press Enter to go back.",
-            (false, _) => "Press Enter to continue.",
+        match self.return_to {
+            PageId::Cluster => "Press Enter to go back.",
+            _ => "Press Enter to continue.",
         }
     }
 
@@ -406,9 +405,14 @@ impl ByHand {
             let nodes = part.into_iter().flat_map(|part| &part.nodes);
             return nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect();
         }
+        // On a later visit, the step has begun on every node, because each was probed for it.
+        let is_only_probed = |n: &NodeState| {
+            manual_watch(n, Step::Start)
+                .is_some_and(|watch| watch.wrong.iter().all(|f| f.id != FindingId::StartWaits))
+        };
         let idle = |n: &&NodeState| {
             Some(&n.plan.name) != self.node.as_ref()
-                && n.step != Some(Step::Start)
+                && (n.step != Some(Step::Start) || is_only_probed(n))
                 && !n.is_past(Step::Start)
         };
         cx.run.nodes.iter().filter(idle).map(|n| n.plan.name.clone()).collect()
@@ -454,8 +458,19 @@ impl ByHand {
         Vec::new()
     }
 
+    /// Whether the user has done the last step of a guided setup. Only quorate's own check is left.
+    fn has_verified_setup(&self, cx: &Context) -> bool {
+        let is_setup =
+            self.return_to == PageId::Guided && cx.running() && cx.run.changes.is_empty();
+        is_setup && self.step == Some(Step::Verify) && self.done(cx)
+    }
+
     pub(crate) fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
+        let verify = self.has_verified_setup(cx).then(|| {
+            let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+            Effect::Send(RunCommand::RunUntil { nodes, step: Step::Verify })
+        });
         cx.live.shell = None;
         // Keep checking a start that waits for the other members, so that it counts as done by the
         // user. A change to an existing cluster is the exception: it cannot continue during the
@@ -465,7 +480,12 @@ impl ByHand {
             (cx.accepts_commands() && !keeps_checking).then_some(Effect::Send(RunCommand::Unwatch));
         let end_of_recording = self.stop_recording();
         let back = Effect::Open(Destination::BackTo { page: std::mem::take(self).return_to, step });
-        [Effect::CloseShell, back].into_iter().chain(unwatch).chain(end_of_recording).collect()
+        [Effect::CloseShell, back]
+            .into_iter()
+            .chain(unwatch)
+            .chain(end_of_recording)
+            .chain(verify)
+            .collect()
     }
 }
 

@@ -31,8 +31,8 @@ pub struct Drill {
     /// The kind of the selected action; `None` for the first. Elections and timers change the menu,
     /// so an index could end up on another action.
     choice: Option<Discriminant<DrillAction>>,
-    /// Leave the page once all members are up again.
-    pub leaving: bool,
+    /// The user has asked to end the drill.
+    pub is_ending: bool,
     /// Whether the user opened the drill to lose the quorum on purpose.
     pub breaks_quorum: bool,
 }
@@ -67,7 +67,7 @@ impl DrillAction {
                 all => format!("Restart all {}", number(all.len())),
             },
             Self::End => "End the drill".to_owned(),
-            Self::Leave => "Back to the result".to_owned(),
+            Self::Leave => "Back to the cluster".to_owned(),
         }
     }
 
@@ -133,21 +133,17 @@ impl Drill {
         choices(cx).into_iter().nth(self.selected_index(cx)?)
     }
 
-    /// Leaves the page. A running drill is ended first, and the page waits for that.
+    /// Ends a running drill, whose result then stays on the page. Otherwise, leaves the page.
     fn end(&mut self, cx: &mut Context) -> Vec<Effect> {
         if active_drill(cx).is_none() {
             return vec![Effect::Open(Destination::Page(PageId::Cluster))];
         }
-        self.leaving = true;
+        self.is_ending = true;
         vec![Effect::Send(RunCommand::Drill(DrillStep::End))]
     }
 
-    /// Returns to the Cluster page if the user was waiting to leave.
-    pub(crate) fn on_ended(&mut self, cx: &mut Context) {
-        self.choice = None;
-        if cx.page == PageId::Drill && self.leaving {
-            (cx.page, self.leaving) = (PageId::Cluster, false);
-        }
+    pub(crate) fn on_ended(&mut self) {
+        (self.choice, self.is_ending) = (None, false);
     }
 }
 
@@ -221,7 +217,7 @@ impl Page for Drill {
             };
         };
 
-        if self.leaving {
+        if self.is_ending {
             return "Restarting all members and checking every write. Then the drill ends."
                 .to_owned();
         }

@@ -70,7 +70,9 @@ fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
         Some(attempt) if attempt.has_passed() => return exam::bring_lab_back(cx),
         Some(_) => {
             let shells = (0..nodes.len()).map(ExamChoice::Shell);
-            shells.chain([ExamChoice::HandIn, ExamChoice::GiveUp]).map(Choice::Exam).collect()
+            let choices =
+                [ExamChoice::HandIn].into_iter().chain(shells).chain([ExamChoice::GiveUp]);
+            choices.map(Choice::Exam).collect()
         }
     };
     cx.dialogs

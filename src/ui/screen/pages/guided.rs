@@ -25,7 +25,7 @@ use crate::{
             mouse,
         },
         navigation::breadcrumbs,
-        predictions::Topic,
+        predictions::{self, Topic},
         widgets::{
             layout::Parts, lesson, quorum, row_writer::RowWriter, step_panels::manual_watch,
             theme::Theme,
@@ -44,6 +44,8 @@ pub struct Guided {
     awaits_part: bool,
     /// The setup was begun earlier, so the nodes are probed for the first step that is not done.
     is_resuming: bool,
+    /// The checklist that the user left on an earlier visit opens once the probes have answered.
+    reopens_checklist: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,8 +62,6 @@ pub enum GuidedChoice {
     Next(Step),
     /// Run all remaining steps without waiting.
     RunRemaining,
-    /// Run nothing yet: show the commands, and what they would change on this node.
-    Preview(MemberName),
 }
 
 impl Guided {
@@ -104,18 +104,26 @@ impl Guided {
         let mut choices =
             vec![GuidedChoice::Run(names(if idle.is_empty() { &pending } else { &idle }))];
         // One member alone never becomes ready, so the last two steps run on all nodes.
-        if pending.len() > 1 && !matches!(step, Step::Start | Step::Verify) {
+        if !cx.practice()
+            && pending.len() == cx.run.nodes.len()
+            && pending.len() > 1
+            && !matches!(step, Step::Start | Step::Verify)
+        {
             choices.push(GuidedChoice::Run(names(&[first])));
         }
         // Continue on the node where the step was begun by hand.
-        let manual_node = pending.iter().find(|n| manual_watch(n, step).is_some()).unwrap_or(first);
+        let unfinished = unfinished_node(cx, step);
+        let is_begun = |n: &&&NodeState| {
+            manual_watch(n, step).is_some() || Some(&n.plan.name) == unfinished.as_ref()
+        };
+        let manual_node = pending.iter().find(is_begun).unwrap_or(first);
         if cx.capabilities.shell && step != Step::Preflight {
-            choices.push(GuidedChoice::ByHand(manual_node.plan.name.clone()));
+            // A start by hand that waits for the others needs them next.
+            let is_first = is_still_required(cx, step) && idle.len() == pending.len();
+            let position = if is_first { 0 } else { choices.len() };
+            choices.insert(position, GuidedChoice::ByHand(manual_node.plan.name.clone()));
         }
         choices.push(GuidedChoice::RunRemaining);
-        if step.has_tasks() && !cx.hides_commands() {
-            choices.push(GuidedChoice::Preview(first.plan.name.clone()));
-        }
         choices
     }
 
@@ -196,6 +204,13 @@ impl Guided {
         if cx.page != PageId::Guided {
             return None;
         }
+        if self.reopens_checklist && !self.is_checking(cx) {
+            self.reopens_checklist = false;
+            let step = self.step(cx);
+            if let Some(node) = unfinished_node(cx, step) {
+                return Some(Effect::Open(Destination::ByHand { node, step }));
+            }
+        }
         let Some(Detail::Paused { pause: Some(pause) }) = record.detail.as_deref() else {
             if matches!(record.event, RunEvent::TaskStarted { .. }) && cx.overlay.is_none() {
                 cx.select_busy_node();
@@ -227,10 +242,6 @@ impl Guided {
                 self.awaits_part = matches!(choice, GuidedChoice::BeginByHand(_));
                 vec![Effect::Send(RunCommand::RunChange { serial, by_hand: self.awaits_part })]
             }
-            GuidedChoice::Preview(node) => {
-                cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(0);
-                self.show_commands(cx)
-            }
             GuidedChoice::Next(next) => {
                 self.step = Some(next);
                 Vec::new()
@@ -253,11 +264,19 @@ impl Page for Guided {
                 GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "open a shell",
                 GuidedChoice::Next(_) => "next step",
                 GuidedChoice::RunRemaining => "run all",
-                GuidedChoice::Preview(_) => "show them",
             };
             key_hints.push(KeyHint::new(&[Command::Enter], label));
-            key_hints.push(KeyHint::arrows_up_down("choose"));
-            key_hints.push(KeyHint::new(&[Command::Left, Command::Right], ""));
+            if is_change(cx) {
+                key_hints.push(KeyHint::arrows_up_down("choose"));
+                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], ""));
+            } else {
+                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "choose"));
+                key_hints.push(KeyHint::arrows_up_down(""));
+            }
+            key_hints.push(
+                KeyHint::new(&[Command::Next, Command::Previous], "")
+                    .with_help(&["next node", "previous node"]),
+            );
         } else {
             key_hints.push(KeyHint::new(&[Command::Enter, Command::Log], "log"));
             key_hints.push(KeyHint::arrows_up_down("node"));
@@ -295,14 +314,22 @@ impl Page for Guided {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let choices = self.choices(cx);
         let last = choices.len().saturating_sub(1);
+        let has_row = !choices.is_empty() && !is_change(cx);
         match command {
-            Command::Left => cx.select_previous_node(),
-            Command::Right => cx.select_next_node(),
+            Command::Left if has_row => self.choice = self.choice.saturating_sub(1),
+            Command::Right if has_row => self.choice = (self.choice + 1).min(last),
+            Command::Left | Command::Previous => cx.select_previous_node(),
+            Command::Right | Command::Next => cx.select_next_node(),
             // A running step has no menu, so Up and Down select a node.
             Command::Up if choices.is_empty() => cx.select_previous_node(),
             Command::Down if choices.is_empty() => cx.select_next_node(),
             Command::Up => self.choice = self.choice.saturating_sub(1),
             Command::Down => self.choice = (self.choice + 1).min(last),
+            Command::Enter if self.choice == 0 && predictions::is_required(cx, self.step(cx)) => {
+                let notice =
+                    "Your course requires predictions. Press the number of your answer first.";
+                cx.notice = Some(notice.to_owned());
+            }
             Command::Enter => {
                 let choice = choices.into_iter().nth(self.choice);
                 self.choice = 0;
@@ -333,7 +360,7 @@ impl Page for Guided {
 
     fn enter_changes_machines(&self, cx: &Context) -> bool {
         let choice = self.choices(cx).into_iter().nth(self.choice);
-        !matches!(choice, None | Some(GuidedChoice::Next(_) | GuidedChoice::Preview(_)))
+        !matches!(choice, None | Some(GuidedChoice::Next(_)))
     }
 
     fn status_line(&self, cx: &Context) -> String {
@@ -367,9 +394,10 @@ impl Page for Guided {
                 let full = format!("{status} {meaning}");
                 if meaning.is_empty() || full.len() > 78 { status } else { full }
             }
-            0 => format!("Step {position} of {steps}. Nothing happens until you press Enter."),
-            done => {
-                format!("Step {position} of {steps}. Done and checked on {done} of {total} nodes.")
+            _ => {
+                let choice = self.choices(cx).into_iter().nth(self.choice);
+                let hint = choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default();
+                format!("Step {position} of {steps}. {hint}")
             }
         }
     }
@@ -413,7 +441,7 @@ impl Page for Guided {
             self.step = cx.step();
             cx.pause_after_step()
         } else if is_setup_begun(cx) {
-            self.is_resuming = true;
+            (self.is_resuming, self.reopens_checklist) = (true, true);
             let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
             vec![Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates })]
         } else {
@@ -448,7 +476,21 @@ fn is_change(cx: &Context) -> bool {
 /// Whether an earlier run, or the user, has begun the setup.
 fn is_setup_begun(cx: &Context) -> bool {
     let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-    cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
+    let is_begun = surveys.any(|seen| !seen.there.is_empty());
+    cx.run.has_intent(Intent::Up) && !is_change(cx) && is_begun
+}
+
+/// Whether the course requires this step by hand, and the student has not done it yet.
+fn is_still_required(cx: &Context, step: Step) -> bool {
+    let is_required =
+        cx.run.course.as_ref().is_some_and(|course| course.required.by_hand.contains(&step));
+    is_required && !cx.lab_work().has_step(step)
+}
+
+/// The node on which the user has begun `step` by hand, if it is not finished there.
+fn unfinished_node(cx: &Context, step: Step) -> Option<MemberName> {
+    let work = cx.lab_work();
+    work.unfinished().find(|(_, begun)| *begun == step).map(|(node, _)| node.clone())
 }
 
 fn steps(cx: &Context) -> &[Step] {

@@ -86,6 +86,7 @@ impl Review {
         if cx.run.has_nothing_to_do() {
             return [ReviewAction::Cancel, ReviewAction::Verify]
                 .into_iter()
+                .chain(cx.resumes_at_verify().then_some(ReviewAction::Guided))
                 .chain(replace)
                 .collect();
         }
@@ -105,6 +106,7 @@ impl Review {
         let is_lesson =
             cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
         let preferred = match (cx.practice(), cx.run.was_running && cx.run.has_existing_cluster()) {
+            _ if cx.run.has_nothing_to_do() && cx.resumes_at_verify() => ReviewAction::Guided,
             _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
             _ if is_lesson && actions.contains(&ReviewAction::Guided) => ReviewAction::Guided,
             (true, false) if !cx.run.is_restore() => ReviewAction::Guided,

@@ -160,7 +160,7 @@ fn shown_step(cx: &Context) -> Option<Step> {
     match cx.step() {
         Some(_) if cx.run.changes.is_verifying() => Some(Step::Verify),
         Some(_) if !cx.run.changes.is_empty() => Some(progress::step_of_change(cx)),
-        step => step,
+        _ => cx.begun_step(),
     }
 }
 

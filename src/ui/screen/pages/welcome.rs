@@ -31,8 +31,6 @@ pub struct Welcome {
     pub checks: Vec<Check>,
     /// Start practice as soon as the checks are done.
     pub practice_pending: bool,
-    /// How many practice machines the command line or the course asks for; 0 if neither does.
-    pub machines: usize,
     /// Whether the user has moved the selection, which turns off automatic selection.
     pub has_user_selection: bool,
     /// The command line has set the practice cluster's token, so no name is asked for.
@@ -225,7 +223,7 @@ impl Page for Welcome {
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
-        "Why five?".to_owned()
+        "Why an odd number?".to_owned()
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {

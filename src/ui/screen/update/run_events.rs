@@ -6,7 +6,8 @@ use crate::{
     event::{Ended, Intent, RunEvent, drill::Drilled},
     logic::record::{Detail, Record},
     ui::screen::{
-        Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise, predictions,
+        Destination, Effect, Exit, Model, OpenedFrom, PageId, RunCommand, live::exercise,
+        predictions,
     },
 };
 
@@ -34,7 +35,9 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
                 return vec![Effect::Exit(Exit::Check)];
             }
             if model.page == PageId::Run && model.needs_review() {
-                return vec![Effect::Open(Destination::Page(PageId::Review))];
+                return vec![
+                    continue_lab(model).unwrap_or(Effect::Open(Destination::Page(PageId::Review))),
+                ];
             }
         }
         RunEvent::RunStarted(_) | RunEvent::TaskStarted { .. }
@@ -43,7 +46,7 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
             model.select_busy_node();
         }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
-        RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(&mut model.cx),
+        RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(),
         RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
             return vec![Effect::Exit(Exit::Rerun)];
         }
@@ -59,6 +62,22 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     }
     let shell = model.pages.guided.on_record(&mut model.cx, record);
     model.pages.by_hand.on_event(&mut model.cx, &record.event).into_iter().chain(shell).collect()
+}
+
+/// Takes a student who returns to a lab past the review: to the cluster if it is set up, or to
+/// the step that was left unfinished.
+fn continue_lab(model: &Model) -> Option<Effect> {
+    let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
+    if !is_from_welcome || !model.practice() || !model.run.has_intent(Intent::Up) {
+        return None;
+    }
+    let guided = Effect::Open(Destination::Page(PageId::Guided));
+    if model.run.has_nothing_to_do() {
+        return Some(if model.resumes_at_verify() { guided } else { Effect::Send(RunCommand::Go) });
+    }
+    let is_unfinished =
+        model.run.changes.is_empty() && model.live.earlier.unfinished().next().is_some();
+    is_unfinished.then_some(guided)
 }
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.

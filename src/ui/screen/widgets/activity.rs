@@ -37,7 +37,10 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     if let Some(task) = current {
         let mut title = task_lines(task, theme, width);
         title.extend(progress_lines(cx, node, theme, width));
-        let output = output_lines(cx, node, theme, width, rows.saturating_sub(title.len()));
+        // An installation reports its progress. apt's own output looks alarming even when it works.
+        let is_quiet = task.plan.id.step == Step::Install && !node.failed();
+        let output_rows = if is_quiet { 0 } else { rows.saturating_sub(title.len()) };
+        let output = output_lines(cx, node, theme, width, output_rows);
         lines.extend(title.into_iter().chain(output));
     }
     if let Some((other, task)) = delegated_task(cx, node) {

@@ -2,7 +2,7 @@
 
 use ratatui::{
     buffer::Buffer,
-    layout::{Margin, Position, Rect},
+    layout::{Position, Rect},
     text::{Line, Span},
     widgets::{Clear, Widget},
 };
@@ -44,7 +44,8 @@ pub(crate) fn draw(
         width,
         height,
     };
-    Clear.render(area.outer(Margin::new(1, 0)).intersection(body), buf);
+    // Whole rows, so that no fragment of a word is left beside the dialog.
+    Clear.render(Rect { x: body.x, width: body.width, ..area }, buf);
     let inner = Panel::inner(area);
     let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
     let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));

@@ -5,9 +5,10 @@ use crate::{
     base::units,
     cluster::ClusterName,
     event::{Intent, words::number},
-    logic::script::quote,
     ui::screen::{
-        Model, RunMode, live, operations, problems,
+        Model, live,
+        operations::{self, lab_command},
+        problems,
         verification::{VerificationLevel, verification_level},
     },
 };
@@ -27,13 +28,19 @@ pub fn lines(model: &Model) -> Vec<String> {
     if model.live.exam().is_some() {
         return vec![
             format!("Your exam is not finished, so {name} stays set aside."),
-            "  To continue   run quorate, and open the cluster".to_owned(),
+            format!(
+                "  To continue   {}",
+                lab_command(model, "").unwrap_or_else(|| check_command(model))
+            ),
         ];
     }
     if model.live.awaits_check {
         return vec![
             format!("The exam is over, and {name} is starting again."),
-            format!("  Check it      quorate check {}", model.cluster_arg()),
+            format!(
+                "  To continue   {}",
+                lab_command(model, "").unwrap_or_else(|| check_command(model))
+            ),
         ];
     }
     if !model.succeeded() {
@@ -62,18 +69,20 @@ pub fn lines(model: &Model) -> Vec<String> {
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
     let cluster_arg = model.cluster_arg();
     lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
-    lines.push(format!("  Check again   quorate check {cluster_arg}"));
-    if model.mode == RunMode::Practice && !model.is_disposable {
-        let dir = model
-            .practice_dir
-            .as_ref()
-            .map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
-        let dir = dir.unwrap_or_default();
+    let commands = [("To continue", ""), ("Shut down", " stop"), ("Remove", " delete")];
+    let commands =
+        commands.map(|(label, verb)| Some(format!("  {label:<14}{}", lab_command(model, verb)?)));
+    if commands.iter().all(Option::is_some) {
         lines.push(format!("The {} practice machines are still running.", number(total)));
-        lines.push(format!("  Shut down     quorate practice stop{dir}"));
-        lines.push(format!("  Remove        quorate practice delete{dir}"));
+        lines.extend(commands.into_iter().flatten());
+    } else {
+        lines.push(format!("  Check again   {}", check_command(model)));
     }
     lines
+}
+
+fn check_command(model: &Model) -> String {
+    format!("quorate check {}", model.cluster_arg())
 }
 
 fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {

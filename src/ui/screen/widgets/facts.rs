@@ -176,7 +176,9 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
 
 fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
     let is_missing = cx.run.findings.iter().any(|finding| finding.id == FindingId::DataNotCompared);
-    is_missing.then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned(), theme))
+    // On practice machines, this only means that the computer was busy.
+    (is_missing && !cx.practice())
+        .then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned(), theme))
 }
 
 fn version(cx: &Context) -> Option<Fact> {

@@ -78,6 +78,7 @@ fn describe(
                 MemberState::Unknown | MemberState::NotStarted => state.label(),
                 MemberState::Starting => "is starting",
                 MemberState::Waiting => "is waiting",
+                MemberState::Electing => "is electing",
                 MemberState::Up => "is up",
                 MemberState::Learner => "is a learner",
                 MemberState::Down | MemberState::NoAnswer => "is down",
@@ -155,7 +156,10 @@ impl Mark {
             _ if moment.leader.as_deref() == Some(name) => Self::Leader,
             MemberState::Unknown | MemberState::NotStarted | MemberState::Outside => Self::Unseen,
             MemberState::Up => Self::Up,
-            MemberState::Starting | MemberState::Waiting | MemberState::Learner => Self::Waiting,
+            MemberState::Starting
+            | MemberState::Waiting
+            | MemberState::Electing
+            | MemberState::Learner => Self::Waiting,
             MemberState::Down | MemberState::NoAnswer => Self::Down,
         }
     }

@@ -13,7 +13,10 @@ use crate::{
             lesson::{Block, Lesson, backups, lesson_covering_change, lesson_for},
         },
     },
-    ui::screen::{Context, Overlay, live::repair_shell},
+    ui::screen::{
+        Context, Overlay,
+        live::{exercise, repair_shell},
+    },
 };
 
 /// The lesson for `step`. Its sections about the course's lab are left out for an operator, who
@@ -78,27 +81,43 @@ pub(crate) fn draw(
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
     let current = || current(cx, step.unwrap_or(Step::Verify));
-    sections(&cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all);
+    sections(cx, &cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all);
 }
 
 /// Draws a lesson's sections. Without `all`, only its background and exercises.
-pub(crate) fn sections(lesson: &Lesson<'_>, theme: &Theme, writer: &mut RowWriter<'_>, all: bool) {
+pub(crate) fn sections(
+    cx: &Context,
+    lesson: &Lesson<'_>,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    all: bool,
+) {
     let parts = [
         ("", &lesson.purpose, all),
-        ("The lab", &lesson.lab, all),
-        ("quorate", &lesson.commands, all),
-        ("Because", &lesson.rationale, all),
         ("", &lesson.background, true),
         ("Try it", &lesson.try_it, true),
         ("Think about it", &lesson.question, true),
+        ("What quorate runs", &lesson.commands, all),
+        ("What the original lab handout runs", &lesson.lab, all),
+        ("Why they differ", &lesson.rationale, all),
     ];
+    let fill = |text: &str| match cx.selected() {
+        Some(node) => exercise::fill(cx, &node.plan.name, text),
+        None => text.to_owned(),
+    };
     let shown = parts.into_iter().filter(|(_, blocks, shown)| *shown && !blocks.is_empty());
     for (title, blocks, _) in shown {
         if !title.is_empty() {
             writer.line(Span::styled(title, theme.strong));
         }
-        prose::write(writer, theme, blocks);
-        writer.line(Line::default());
+        for block in blocks {
+            let width = writer.width();
+            writer.lines(match block {
+                Block::Text(text) => prose::lines(&Block::Text(&fill(text)), theme, width),
+                Block::Code(code) => prose::lines(&Block::Code(&fill(code)), theme, width),
+            });
+            writer.blank();
+        }
     }
 }
 

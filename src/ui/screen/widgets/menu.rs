@@ -1,5 +1,7 @@
 //! A menu below a page. The page's status line has the sentence about the selected entry.
 
+use std::ops::Range;
+
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
 use super::{header::cells, layout::split_bottom, row_writer::RowWriter, text, theme::Theme};
@@ -7,6 +9,9 @@ use crate::ui::screen::{Context, input::mouse::Target};
 
 /// The status line of a menu that has lost its selected entry.
 pub(crate) const NOTHING_SELECTED: &str = "The menu has changed. Choose again with the arrow keys.";
+
+const EARLIER: &str = "← ";
+const MORE: &str = "  More →";
 
 /// The selected entry: the first one by default, and none if it has left the menu.
 pub(crate) fn selected<T: Copy + PartialEq>(entries: &[T], choice: Option<T>) -> Option<T> {
@@ -25,8 +30,9 @@ pub(crate) fn previous<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) 
     entries.get(index.map_or(0, |index| index.saturating_sub(1))).copied()
 }
 
-/// Draws the entries side by side, in as many of the last rows of `area` as they need, and returns
-/// the area above. `selected` is `None` while the focus is elsewhere. An export has no menu.
+/// Draws the entries side by side in the last row of `area`, and returns the area above. Those that
+/// do not fit are behind *More*, until the selection reaches them. `selected` is `None` while the
+/// focus is elsewhere. A recording has no menu.
 pub(crate) fn draw(
     cx: &Context,
     theme: &Theme,
@@ -38,30 +44,68 @@ pub(crate) fn draw(
     if !theme.has_keys {
         return area;
     }
-    let mut places = Vec::new();
-    let mut column = 1;
-    let mut row = 0;
-    for label in labels {
-        // Each entry has room for the pointer before it, and a space after it.
-        let width = cells(text::width(label) + 3);
-        if column > 1 && width > area.width.saturating_sub(column) {
-            (column, row) = (1, row + 1);
-        }
-        places.push(Rect::new(area.x + column, row, width, 1));
-        column = column.saturating_add(width);
+    let (rest, row) = split_bottom(area, 1);
+    // A replay keeps the row, so that its page is the one that was on the screen.
+    if cx.replay.is_some() {
+        return rest;
     }
-    let (rest, menu) = split_bottom(area, row + 1);
-    for (index, (label, place)) in labels.iter().zip(places).enumerate() {
-        let place = Rect { y: menu.y + place.y, ..place }.intersection(menu);
-        cx.add_target(place, Target::Entry(index));
-        RowWriter::new(place, buf).put(
-            0,
+    let shown = visible(labels, selected.unwrap_or(0), usize::from(row.width).saturating_sub(1));
+    let earlier = shown.start.checked_sub(1).map(|index| (index, theme.muted(EARLIER)));
+    let more = (shown.end < labels.len()).then(|| (shown.end, theme.muted(MORE)));
+    let entries =
+        labels.iter().enumerate().take(shown.end).skip(shown.start).map(|(index, label)| {
             if selected == Some(index) {
-                Span::styled(format!("▸ {label} "), theme.selected)
+                (index, Span::styled(format!("▸ {label} "), theme.selected))
             } else {
-                Span::raw(format!("  {label} "))
-            },
-        );
+                (index, Span::raw(format!("  {label} ")))
+            }
+        });
+    let mut writer = RowWriter::new(row, buf);
+    let mut column = 1;
+    for (index, span) in earlier.into_iter().chain(entries).chain(more) {
+        let width = span.width();
+        cx.add_target(writer.next_cells(column, width), Target::Entry(index));
+        writer.put(cells(column), span);
+        column += width;
     }
     rest
+}
+
+/// The entries that share a row of `width` cells with the selected one.
+fn visible(labels: &[String], selected: usize, width: usize) -> Range<usize> {
+    let fits = |range: &Range<usize>| {
+        // Each entry has room for the pointer before it, and a space after it.
+        let entries =
+            labels.iter().take(range.end).skip(range.start).map(|label| text::width(label) + 3);
+        let markers = [(range.start > 0, EARLIER), (range.end < labels.len(), MORE)];
+        let markers = markers
+            .into_iter()
+            .filter(|(is_shown, _)| *is_shown)
+            .map(|(_, marker)| text::width(marker));
+        entries.chain(markers).sum::<usize>() <= width
+    };
+    let mut start = 0;
+    loop {
+        let longest = (start + 1..=labels.len()).map(|end| start..end).rfind(fits);
+        let row = longest.unwrap_or(start..labels.len().min(start + 1));
+        if selected < row.end || row.end == labels.len() {
+            return row;
+        }
+        start = row.end;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_row_has_the_selected_entry_and_room_for_the_way_to_the_others() {
+        let labels = ["Drill", "Exercises", "Report", "Leave"].map(str::to_owned);
+        assert_eq!(visible(&labels, 3, 37), 0..4);
+        assert_eq!(visible(&labels, 1, 36), 0..2);
+        assert_eq!(visible(&labels, 2, 36), 2..4);
+        assert_eq!(visible(&labels, 2, 5), 2..3);
+        assert_eq!(visible(&[], 0, 80), 0..0);
+    }
 }

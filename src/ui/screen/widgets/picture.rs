@@ -71,7 +71,7 @@ pub(crate) fn state_look(state: MemberState, theme: &Theme) -> (&'static str, St
         MemberState::Unknown => ("?", theme.dim),
         MemberState::NotStarted => ("○", theme.dim),
         MemberState::Starting => ("◌", theme.busy),
-        MemberState::Waiting => ("◐", theme.warn),
+        MemberState::Waiting | MemberState::Electing => ("◐", theme.warn),
         MemberState::Up => ("●", theme.good),
         MemberState::Learner => ("◇", theme.busy),
         MemberState::Down | MemberState::NoAnswer => ("✗", theme.bad),

@@ -11,6 +11,9 @@ pub(crate) fn meaning(cluster: &ClusterState) -> &'static str {
             "Not stuck: waiting for the others."
         }
         ClusterHealth::Forming => "There is a quorum, so they can elect a leader.",
+        ClusterHealth::Degraded if cluster.count(MemberState::Electing) > 0 => {
+            "There is a quorum, so they elect a leader."
+        }
         ClusterHealth::Degraded if is_restarting => "One is restarting.",
         ClusterHealth::Degraded | ClusterHealth::Healthy => "There is a quorum.",
         ClusterHealth::NoQuorum if is_restarting => "Writes pause during the restart.",

@@ -42,8 +42,8 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
     }
     let (picture, _) = split_top(spare, cluster_panel::rows(area.width));
     if model.page == PageId::Welcome {
-        sketch::draw_example(model, theme, &[true; 5], picture, buf);
-    } else if !model.run.history.moments().is_empty() {
+        sketch::draw_example(model, theme, &vec![true; model.machine_count()], picture, buf);
+    } else if !model.run.history.moments().is_empty() && !model.live.is_set_aside_for_exam() {
         cluster_panel::draw(model, theme, picture, buf);
     }
 }
@@ -84,7 +84,7 @@ fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
 pub(crate) fn quorum_help() -> Vec<String> {
     let mut lines: Vec<String> = vec![
         "Every member has a copy of all data. A write succeeds once more than half of \
-         the members have it on disk. That majority is the quorum: 3 of 5."
+         the members have it on disk. That majority is the quorum."
             .to_owned(),
         String::new(),
         "  members   needed   can fail".to_owned(),

@@ -63,7 +63,9 @@ pub(crate) fn on_user_edited(cx: &mut Context, before: &str) -> Vec<Effect> {
         return Vec::new();
     }
     let targets = &mut cx.answers.nodes.targets;
-    targets.values_mut().for_each(|target| target.login.user = None);
+    for target in targets.values_mut() {
+        target.login.user = None;
+    }
     targets.retain(|_, target| !target.is_empty());
     log_in_as(cx, &user)
 }

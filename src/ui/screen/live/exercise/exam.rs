@@ -62,6 +62,13 @@ pub fn rejection_reason(cx: &Context) -> Option<String> {
     })
 }
 
+/// Whether the check with this index passed when the exam was last handed in. The checks end at
+/// the first failure, so the later ones are unknown.
+pub fn has_met(cx: &Context, index: usize) -> Option<bool> {
+    let passed = cx.live.exam()?.grade.as_ref()?.passed;
+    (index <= passed).then_some(index < passed)
+}
+
 fn start_job(cx: &mut Context, phase: Phase, job: fn(Attempt) -> ExerciseJob) -> Vec<Effect> {
     let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
     attempt.phase = phase;
@@ -86,7 +93,10 @@ pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, JobError>) ->
     (attempt.phase, attempt.grade) = (Phase::Running, result.as_ref().ok().cloned());
     let total = attempt.exercise.steps.len();
     match result {
-        Ok(grade) if grade.passed < total => Vec::from_iter(record_mistake(cx, &grade)),
+        Ok(grade) if grade.passed < total => record(cx, &ExerciseAction::NotPassed)
+            .into_iter()
+            .chain(record_mistake(cx, &grade))
+            .collect(),
         Ok(_) => {
             let passed = record(cx, &ExerciseAction::StepPassed { step: total.saturating_sub(1) });
             passed.into_iter().chain(bring_lab_back(cx)).collect()

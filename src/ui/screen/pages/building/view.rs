@@ -1,4 +1,4 @@
-//! Draws the progress bar, and the five members to switch on and off.
+//! Draws the progress bar, and the members to switch on and off.
 
 use ratatui::text::{Line, Span};
 
@@ -57,11 +57,14 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
 fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let gap = writer.rows_left().saturating_sub(BOX_SIZE.1 + 3) / 4;
     writer.take(gap);
-    writer.paragraph("Press 1 to 5 to switch members off and on. When do writes still succeed?");
+    let last = page.members_up.len();
+    writer.paragraph(&format!(
+        "Press 1 to {last} to switch members off and on. When do writes still succeed?"
+    ));
     writer.take(gap);
     let (mut rest, buf) = writer.take(BOX_SIZE.1);
     let width = rest.width / 5;
-    for (number, is_up) in (1..).zip(page.members_up) {
+    for (number, is_up) in (1..).zip(page.members_up.iter().copied()) {
         let column;
         (column, rest) = split_left(rest, width);
         let (emphasis, state) = if is_up {
@@ -74,5 +77,5 @@ fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWrite
         Panel::new(format!("{number}")).emphasis(emphasis).draw(theme, area, buf).line(state);
     }
     writer.take(gap);
-    writer.wrapped("", "", describe_quorum(&page.members_up), theme.strong);
+    writer.wrapped("", "", &describe_quorum(&page.members_up), theme.strong);
 }

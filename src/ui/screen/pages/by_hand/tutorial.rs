@@ -129,8 +129,13 @@ pub(super) fn draw_sidebar(
             writer.blank();
         }
         writer.line(Span::styled("Checked when you hand it in", theme.strong));
-        for step in &exercise.steps {
-            writer.wrapped("· ", "  ", &step.goal, theme.plain);
+        for (index, step) in exercise.steps.iter().enumerate() {
+            let (symbol, style) = match exam::has_met(cx, index) {
+                Some(true) => ("✓ ", theme.good),
+                Some(false) => ("✗ ", theme.bad),
+                None => ("· ", theme.plain),
+            };
+            writer.wrapped(symbol, "  ", &step.goal, style);
         }
         return;
     }

@@ -13,8 +13,10 @@ use crate::{
     event::{
         Hint, Step,
         state::{NodeState, TaskState},
+        words::count,
     },
     logic::{
+        findings::placeholder,
         plan::ChangeKind,
         script::task_name,
         training::{
@@ -247,14 +249,8 @@ fn footer_lines(
         return risks.flat_map(|risk| lines(risk, theme.warn)).chain(done).collect();
     }
     let open = page.open_task(cx).filter(|_| page.has_current_results(cx));
-    let settings = wrong_settings(page, cx);
-    let mut footer: Vec<_> = settings
-        .iter()
-        .flat_map(|setting| {
-            text::wrap_code(&text::fit(setting, (2 * cells).saturating_sub(4)), cells)
-        })
-        .map(|line| Line::styled(format!("  {line}"), theme.warn))
-        .collect();
+    let mut footer = wrong_setting_lines(page, cx, theme, cells);
+    let has_wrong_setting = !footer.is_empty();
     match (page.hint, open.and_then(|task| checklist_item(&task.plan.id))) {
         (Some(Hint::Done), _) => {
             return lines("quorate is doing it. Watch the checklist.", theme.warn);
@@ -265,14 +261,14 @@ fn footer_lines(
         }
         _ => {}
     }
-    for (index, finding) in page.problems(cx).iter().take(3).enumerate() {
+    if let Some(finding) = page.problems(cx).first().filter(|_| !has_wrong_setting) {
         // Leave out this node's name: it is in the title line below.
         let message = cx.run.local_headline(finding);
-        // The first problem has its remedy, which can be the command. `v` shows the others.
-        let message = if index == 0 && settings.is_empty() && !page.hides_command(cx) {
-            format!("{message} {}", finding.remedy)
-        } else {
+        // The remedy can be the command. `v` shows the other problems.
+        let message = if page.hides_command(cx) {
             text::fit(&message, cells)
+        } else {
+            format!("{message} {}", finding.remedy)
         };
         let mut rendered = lines(&message, Style::new());
         if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
@@ -287,7 +283,10 @@ fn footer_lines(
     // followed by the right one.
     let row_width = cells.saturating_sub(GOAL_WIDTH + 1);
     let says: Vec<_> = open.iter().flat_map(|task| Feedback(&task.says).lines()).collect();
-    if says.len() == 2 || says.first().is_some_and(|line| text::width(line) > row_width) {
+    let is_mistake = open.is_some_and(|task| !Feedback(&task.says).mistakes().is_empty());
+    if says.len() == 2
+        || is_mistake && says.first().is_some_and(|line| text::width(line) > row_width)
+    {
         let wrapped = says.iter().take(2).flat_map(|line| text::wrap_code(line, cells));
         return wrapped.map(|line| Line::styled(format!("  {line}"), theme.warn)).collect();
     }
@@ -299,24 +298,56 @@ fn footer_lines(
     lines(&text::fit(&note, cells * NOTE_LINES), Style::new())
 }
 
-/// The differing part of each wrong line, in the file that the task's row names.
-fn wrong_settings(page: &ByHand, cx: &Context) -> Vec<String> {
+/// What the check of the settings has printed, if they have a mistake.
+fn wrong_settings<'a>(page: &ByHand, cx: &'a Context) -> Option<Feedback<'a>> {
     let is_wrong = |task: &&TaskState| task.plan.id.name == task_name::SETTINGS && !task.holds;
     let task = page.tasks(cx).into_iter().find(is_wrong).filter(|_| page.has_current_results(cx));
     // A file that has no settings yet lacks every line, which is no mistake.
-    task.map(|task| Feedback(&task.says).mistakes()).unwrap_or_default()
+    task.map(|task| Feedback(&task.says)).filter(|feedback| !feedback.mistakes().is_empty())
+}
+
+/// The first wrong line of the settings: what differs, its whole right value, and the likely cause.
+fn wrong_setting_lines(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    cells: usize,
+) -> Vec<Line<'static>> {
+    let Some(feedback) = wrong_settings(page, cx) else { return Vec::new() };
+    let (settings, mistakes) = (feedback.wrong_settings(), feedback.mistakes());
+    let Some(mistake) = mistakes.first() else { return Vec::new() };
+    let rows = |text: &str, style: Style| {
+        let wrapped = text::wrap_code(text, cells).into_iter();
+        wrapped.map(move |line| Line::styled(format!("  {line}"), style))
+    };
+    let mut lines = vec![Line::styled(format!("! {}", text::fit(mistake, cells)), theme.warn)];
+    let Some((first, others)) = settings.split_first() else { return lines };
+    if let Some(expected) = first.expected {
+        lines.extend(rows(&format!("Write {}=\"{expected}\"", first.key), theme.good));
+    }
+    let diagnoses = page.node.as_ref().map(|node| cx.run.mistakes(node)).unwrap_or_default();
+    let cause = diagnoses.iter().find(|found| found.value(placeholder::key) == Some(first.key));
+    let cause = cause.map(|found| found.finding().cause);
+    let more = (!others.is_empty())
+        .then(|| format!("After this one: {}.", count(others.len(), "more line")));
+    let note = cause.into_iter().chain(more).collect::<Vec<_>>().join(" ");
+    let note = text::wrap(&note, cells, "", "").into_iter().filter(|line| !line.is_empty());
+    lines.extend(note.map(|line| Line::raw(format!("  {line}"))));
+    lines
 }
 
 /// The sidebar: the problems in full, and how to get help.
 pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let available = writer.width();
-    let has_remedies = !page.hides_command(cx) && wrong_settings(page, cx).is_empty();
+    let has_remedies = !page.hides_command(cx);
+    // The checklist explains the first wrong setting, and the others wait for their turn.
+    let problems = if wrong_settings(page, cx).is_some() { Vec::new() } else { page.problems(cx) };
     let mut paragraph = |text: &str, style: Style| {
         for line in text::wrap(text, available, "", "") {
             writer.line(Line::from(Span::styled(line, style)));
         }
     };
-    for finding in page.problems(cx) {
+    for finding in problems {
         paragraph(&finding.says, theme.strong);
         let remedy = if has_remedies { finding.remedy.as_str() } else { "" };
         paragraph(&format!("{} {remedy}", finding.cause), Style::new());

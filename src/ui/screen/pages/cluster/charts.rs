@@ -44,10 +44,21 @@ pub(super) fn minutes(cx: &Context, panel_width: usize) -> u64 {
     [1, 2].into_iter().find(|minutes| span_ms <= minutes * 60_000).unwrap_or(5)
 }
 
+/// The charts that have something to show. A healthy cluster without clients has none.
+pub(super) fn with_news(cx: &Context) -> Vec<Chart> {
+    let any = |is_news: fn(&Sample) -> bool| cx.live.vitals.samples().iter().any(is_news);
+    let writes = any(|sample| sample.writes_per_minute > Some(0) || !sample.can_write);
+    let members = any(|sample| sample.members.0 < sample.members.1);
+    let is_slow = any(|sample| sample.read_us > Some(SLOW_READ_US));
+    let reads = (writes || members || is_slow) && any(|sample| sample.read_us.is_some());
+    let charts = [(reads, Chart::Reads), (writes, Chart::Writes), (members, Chart::Members)];
+    charts.into_iter().filter(|(has_news, _)| *has_news).map(|(_, chart)| chart).collect()
+}
+
 impl Chart {
     fn label(self) -> &'static str {
         match self {
-            Self::Reads => "reads",
+            Self::Reads => "latency",
             Self::Writes => "writes",
             Self::Members => "members",
         }

@@ -90,7 +90,7 @@ impl Dashboard<'_> {
         if has_picture {
             cluster_panel::draw(self.cx, self.theme, right, self.buf);
         }
-        match (problem_rows > 0, left.width >= 96) {
+        match (problem_rows > 0, left.width >= 96 && !self.is_idle()) {
             (true, _) => self.problem_above_vital_signs(left),
             (false, true) => {
                 let (left, middle) = split_right(left, 48);
@@ -134,6 +134,7 @@ impl Dashboard<'_> {
         self.details(details);
         let chart_rows =
             if left.height < 2 * MIN_PANEL_ROWS { left.height } else { (left.height / 2).min(15) };
+        let chart_rows = if has_side_details && self.is_idle() { 0 } else { chart_rows };
         let (charts, rest) = split_top(left, chart_rows);
         if has_side_details {
             self.charts(charts);
@@ -189,15 +190,15 @@ impl Dashboard<'_> {
     fn vital_signs(&mut self, area: Rect) {
         let has_problem = live::if_unhealthy(self.cx).is_some();
         let has_charts = has_problem || area.height >= MIN_PANEL_ROWS;
-        if !has_charts || !live::has_vitals(self.cx) {
+        if !has_charts || !live::has_vitals(self.cx) || self.is_idle() {
             return self.details(area);
         }
         let summary = self.chart_span(area);
         let mut writer =
             Panel::new("Vital signs").summary(summary).draw(self.theme, area, self.buf);
         let facts = facts::all(self.cx, self.theme, writer.width());
-        let mut charts = [Chart::Reads, Chart::Writes, Chart::Members];
-        charts.rotate_right(has_problem.into());
+        let mut charts = charts::with_news(self.cx);
+        charts.sort_by_key(|chart| *chart != Chart::Members || !has_problem);
         let count = writer.rows_left().saturating_sub(facts.len()).max(2);
         let count = count.min(charts.len()).min(writer.rows_left());
         for chart in charts.into_iter().take(count) {
@@ -213,18 +214,22 @@ impl Dashboard<'_> {
         let mut writer = Panel::new("Vital signs")
             .summary(self.chart_span(area))
             .draw(self.theme, area, self.buf);
+        let charts = charts::with_news(self.cx);
         let gap = usize::from(writer.rows_left() >= 7);
-        let rows = writer.rows_left().saturating_sub(1 + 2 * gap);
-        // A cluster without clients has only a flat line to show.
-        let is_idle =
-            self.cx.live.vitals.samples().iter().all(|sample| sample.writes_per_minute <= Some(0));
-        let write_rows = if is_idle { (rows / 2).min(2) } else { rows / 2 };
-        for (chart, rows) in
-            [(Chart::Reads, rows - write_rows), (Chart::Writes, write_rows), (Chart::Members, 1)]
-        {
+        // The members need one row, and the others share the rest.
+        let member_rows = usize::from(charts.contains(&Chart::Members));
+        let shared =
+            writer.rows_left().saturating_sub(member_rows + gap * charts.len().saturating_sub(1));
+        let tall_rows = shared.checked_div(charts.len() - member_rows).unwrap_or_default();
+        for chart in charts {
+            let rows = if chart == Chart::Members { 1 } else { tall_rows };
             chart.draw(self.cx, self.theme, rows.min(writer.rows_left()), &mut writer);
             writer.take(gap);
         }
+    }
+
+    fn is_idle(&self) -> bool {
+        live::has_vitals(self.cx) && charts::with_news(self.cx).is_empty()
     }
 
     fn chart_span(&self, area: Rect) -> String {

@@ -77,14 +77,12 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
     }
 }
 
-/// The history, beside etcd's journal if there is one.
+/// etcd's journal, or else the history.
 fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     if !live::journal::has_panel(cx) {
         return history::draw(cx, theme, area, buf);
     }
-    let (log, changes) = split_right(area, progress::side_width(area.width));
-    journal::draw(cx, theme, RowWriter::new(log, buf));
-    history::draw(cx, theme, changes, buf);
+    journal::draw(cx, theme, RowWriter::new(area, buf));
 }
 
 /// The result, or else what is happening, or else the task.
@@ -173,7 +171,7 @@ fn member_state(
             Some((Some(_), false)) => "back, catching up",
             Some((Some(true), true)) => "restarted by its timer, caught up",
             Some((Some(false), true)) => "back, caught up",
-            _ if leader(cx).is_none() => "waiting for a leader",
+            _ if leader(cx).is_none() => "electing a leader",
             _ => "follower",
         }),
     }

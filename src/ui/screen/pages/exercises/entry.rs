@@ -42,11 +42,15 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
     entries
 }
 
-/// The exercise in progress, or else the first entry that is not done, and can be done from here.
+/// The exercise in progress, or else the first open entry that can be done from here. What the
+/// course requires comes first.
 pub(super) fn next(cx: &Context) -> Entry {
     let is_open =
         |entry: &Entry| matches!(entry, Entry::Drill | Entry::Exercise(_)) && !entry.is_done(cx);
-    let open = || entries(cx).into_iter().find(is_open).filter(|_| !cx.live.awaits_check);
+    let open = || {
+        let open = entries(cx).into_iter().filter(is_open);
+        open.min_by_key(|entry| !entry.is_required(cx)).filter(|_| !cx.live.awaits_check)
+    };
     cx.live.exercise.as_ref().map(Entry::of).or_else(open).unwrap_or(Entry::Report)
 }
 

@@ -37,10 +37,19 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     let description = describe(selected, cx, theme, width);
     let text_rows = description.len().max(TEXT_ROWS).min(writer.rows_left() / 2);
     let room = writer.rows_left().saturating_sub(usize::from(FRAME_ROWS) + text_rows + 1);
-    let (rows, pointer) = rows(selected, cx, theme);
+    let (mut rows, pointer) = rows(selected, cx, theme);
     let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
-    let mut list = panel.around(theme, &mut writer, rows.len().min(room));
-    let visible = list.visible(rows.len(), pointer + ROWS_AHEAD.min(room / 2), 0);
+    let height = rows.len().min(room);
+    let end = (pointer + ROWS_AHEAD.min(room / 2) + 1).clamp(height, rows.len());
+    let visible = end - height..end;
+    // The last visible row gives way to the count of the entries below.
+    let hidden =
+        rows.iter().skip(end.saturating_sub(1)).filter(|(entry, _)| entry.is_some()).count();
+    let has_more = end < rows.len() && pointer + 1 < end;
+    if let Some(last) = rows.get_mut(end.saturating_sub(1)).filter(|_| has_more) {
+        *last = (None, theme.muted(format!("  ↓ {hidden} more")).into());
+    }
+    let mut list = panel.around(theme, &mut writer, height);
     for (entry, line) in rows.into_iter().take(visible.end).skip(visible.start) {
         if let Some(index) = entry {
             cx.add_target(list.next_row(), Target::Entry(index));
@@ -64,7 +73,7 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     let steps = if selected == Entry::Report {
         questions(cx, theme, width)
     } else {
-        steps(selected, theme)
+        steps(selected, cx, theme)
     };
     if details.rows_left() > steps.len() {
         details.blank();
@@ -161,16 +170,17 @@ fn describe_result(record: &ExerciseRecord, entry: Entry, cx: &Context) -> Strin
     let Some((ending, time)) = record.end else { return String::new() };
     let day = cx.local_time(time, TimeStyle::Day);
     if entry.section() == Section::Finish {
-        return format!("{day} · passed");
+        return format!("{day} · {}", record.describe_attempts().as_deref().unwrap_or("passed"));
     }
     let by = if record.id.is_tutorial { String::new() } else { format!(" · {}", ending.label()) };
     format!("{day}{by} · {}", record.help_summary().as_deref().unwrap_or("no help"))
 }
 
 fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
-    let entries = entries(cx);
-    let total = entries.iter().filter_map(|entry| entry.exercise()).count();
-    let done = entries.iter().filter_map(|entry| entry.result(cx)).count();
+    let mut entries = entries(cx);
+    // These two never get a tick.
+    entries.retain(|entry| !matches!(entry, Entry::Surprise | Entry::Report));
+    let (done, total) = (entries.iter().filter(|entry| entry.is_done(cx)).count(), entries.len());
     Span::styled(format!("{done} of {total} done"), theme.plain)
 }
 
@@ -228,12 +238,17 @@ pub(super) fn questions(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'
 
 /// The steps of a tutorial, or the checks of an exam. A fault lists none, because they would reveal
 /// its cause.
-fn steps(entry: Entry, theme: &Theme) -> Vec<Line<'static>> {
+fn steps(entry: Entry, cx: &Context, theme: &Theme) -> Vec<Line<'static>> {
     let tutorial = entry.exercise().filter(|exercise| !exercise.is_fault());
-    let steps = tutorial.into_iter().flat_map(|tutorial| &tutorial.steps).zip(1..);
+    let steps = tutorial.into_iter().flat_map(|tutorial| &tutorial.steps).enumerate();
     steps
-        .map(|(step, number)| {
-            Line::from(vec![theme.muted(format!("{number}  ")), step.goal.as_str().into()])
+        .map(|(index, step)| {
+            let lead = match entry.attempt(cx).and_then(|_| exam::has_met(cx, index)) {
+                Some(true) => Span::styled(" ✓  ", theme.good),
+                Some(false) => Span::styled(" ✗  ", theme.bad),
+                None => theme.muted(format!("{:>2}  ", index + 1)),
+            };
+            Line::from(vec![lead, step.goal.as_str().into()])
         })
         .collect()
 }

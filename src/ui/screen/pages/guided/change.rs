@@ -2,7 +2,7 @@
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
-use super::{Guided, GuidedChoice, view::describe_by_hand};
+use super::{Guided, GuidedChoice};
 use crate::{
     cluster::MemberName,
     event::{Step, words::number},
@@ -101,7 +101,15 @@ fn describe_nodes(nodes: &[MemberName], is_rest: bool) -> String {
     }
 }
 
-pub(super) fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, String) {
+fn describe_by_hand(cx: &Context) -> &'static str {
+    match (cx.practice(), cx.hides_commands()) {
+        (false, _) => "with a checklist above the shell",
+        (true, false) => "with its commands; h hides them",
+        (true, true) => "without its commands; h shows them",
+    }
+}
+
+fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, String) {
     let total = cx.run.changes.len() + 1;
     let (position, title) =
         current(cx).map_or((total, ""), |(position, change)| (position, &change.title));

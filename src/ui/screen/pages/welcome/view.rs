@@ -9,6 +9,8 @@ use ratatui::{
 
 use crate::{
     app::known_clusters::ClusterSummary,
+    cluster::fault_tolerance,
+    event::words::{capitalize, number},
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
@@ -32,7 +34,6 @@ use crate::{
 const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
 /// The panel with the details of the selected choice, in rows.
 const DETAIL_ROWS: usize = 7;
-const TAGLINE: &str = "Five machines become one etcd cluster that survives the loss of any two.";
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let choices = page.choices(cx);
@@ -44,7 +45,7 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     let mut menu = panel.around(theme, &mut writer, fixed_items);
     for (index, choice) in choices.iter().take(fixed_items).enumerate() {
         cx.add_target(menu.next_row(), Target::Entry(index));
-        menu.line(menu_line(page, choice, index == page.choice, menu.width(), theme));
+        menu.line(menu_line(page, cx, choice, index == page.choice, menu.width(), theme));
     }
     // Failed checks and their remedies get all the rows that are left.
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
@@ -92,8 +93,12 @@ fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room
     let (left, right) = split_left(area, if has_logo { cells(logo::WIDTH) + 4 } else { 0 });
     logo::draw(theme, RowWriter::new(left, buf));
     let mut tagline = RowWriter::new(right, buf);
-    tagline.wrapped("", "", TAGLINE, theme.strong);
-    tagline.line(theme.muted("Nothing changes until you say go."));
+    let count = cx.machine_count();
+    let (machines, losses) = (capitalize(&number(count)), number(fault_tolerance(count)));
+    let text = format!(
+        "{machines} machines become one etcd cluster that survives the loss of any {losses}."
+    );
+    tagline.wrapped("", "", &text, theme.strong);
     writer.take(has_room.into());
 }
 
@@ -129,12 +134,13 @@ fn draw_clusters(
         choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
     {
         cx.add_target(writer.next_row(), Target::Entry(index));
-        writer.line(menu_line(page, choice, index == selected, writer.width(), theme));
+        writer.line(menu_line(page, cx, choice, index == selected, writer.width(), theme));
     }
 }
 
 fn menu_line(
     page: &Welcome,
+    cx: &Context,
     choice: &MenuItem,
     selected: bool,
     width: usize,
@@ -142,15 +148,12 @@ fn menu_line(
 ) -> Line<'static> {
     let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
+    let machines = format!("{} disposable Debian machines", number(cx.machine_count()));
     let (title, text, duration) = match choice {
-        MenuItem::Practice => {
-            let machines = match page.machines {
-                3 => "three disposable Debian machines",
-                7 => "seven disposable Debian machines",
-                _ => "five disposable Debian machines",
-            };
-            ("Practice on this computer", machines, "~2 min")
+        MenuItem::Practice if page.has_machines() => {
+            ("Practice on this computer", "continue where you left off", "")
         }
+        MenuItem::Practice => ("Practice on this computer", machines.as_str(), "~2 min"),
         MenuItem::OwnServers => {
             ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min")
         }
@@ -176,7 +179,10 @@ fn menu_line(
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
     if line.width() + text::width(text) + duration.len() < width {
-        line.push_span(Span::styled(text, if selected { theme.plain } else { theme.dim }));
+        line.push_span(Span::styled(
+            text.to_owned(),
+            if selected { theme.plain } else { theme.dim },
+        ));
     }
     line.push_span(theme.muted(text::align_right(duration, width.saturating_sub(line.width()))));
     line
@@ -265,7 +271,7 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
         }
     }
     if writer.rows_left() > 0 {
-        row(writer, theme.ok(), "to undo", "`quorate practice delete` removes everything");
+        row(writer, theme.ok(), "to undo", "quorate practice delete");
     }
 }
 

@@ -191,8 +191,10 @@ impl Column {
     }
 
     fn cell(self, cx: &Context, member: &Member, theme: &Theme) -> Line<'static> {
-        let answers =
-            matches!(member.state, MemberState::Up | MemberState::Waiting | MemberState::Learner);
+        let answers = matches!(
+            member.state,
+            MemberState::Up | MemberState::Waiting | MemberState::Electing | MemberState::Learner
+        );
         let readings = || Some(live::member(cx, &member.name).filter(|_| answers)?.readings);
         let report = || live::report(cx, &member.name).filter(|_| answers);
         let entry = member.entry.as_ref();

@@ -57,7 +57,9 @@ impl ListBuilder {
         let mut users: BTreeSet<_> = (0..self.pasted.rows.len()).map(user).collect();
         if let (1, Some(Some(shared))) = (users.len(), users.pop_first()) {
             self.pasted.users.insert(shared);
-            targets.values_mut().for_each(|target| target.login.user = None);
+            for target in targets.values_mut() {
+                target.login.user = None;
+            }
         }
         targets.retain(|_, target| !target.is_empty());
         if self.needs_ssh_config {
