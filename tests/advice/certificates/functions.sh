@@ -15,6 +15,7 @@ set_up_with() {
 # Patroni's own client reads from the cluster, with the files in patroni/.
 patroni_reads() {
   tar -cC patroni . | on 1 'rm -rf /etc/patroni; mkdir /etc/patroni; tar -xC /etc/patroni'
+  # shellcheck disable=SC2016 # The node expands it.
   on 1 'cd /etc/patroni; folder=$(dirname "$(sed -n "s/.*cacert: //p" patroni-etcd.yml | tr -d \")")
     mkdir -p "$folder"; [ "$folder" = /etc/patroni ] || cp ./* "$folder"
     timeout 20 patronictl -c patroni-etcd.yml list pg 2>&1'

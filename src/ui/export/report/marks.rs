@@ -44,7 +44,7 @@ pub struct Row {
     /// Why it does not verify.
     pub problems: Vec<String>,
     pub not_checked: Vec<SkippedCheck>,
-    /// Some of the other reports from its cluster: see [`MAX_LINKS`].
+    /// The first few of the other reports from its cluster.
     pub same_cluster: Vec<SameCluster>,
     pub totals: Option<Totals>,
     /// The report's own words, if it has no totals.
