@@ -109,7 +109,10 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
         session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
         session = quit_and_return(lab, session, &quit);
     }
-    press_enter_until(&mut session, "Your cluster is up.");
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    wait_for_prompt(&mut session);
+    session.press("\r");
+    session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
 
     // A finished setup opens on its cluster.
     let mut session = quit_and_return(lab, session, "q");
