@@ -9,7 +9,7 @@ use super::guidance::Guidance;
 use crate::{
     cluster::MemberName,
     event::{By, Observation, RunEvent, Step},
-    logic::record::guidance::Pause,
+    logic::{record::guidance::Pause, script::task_name},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,12 +37,25 @@ impl Credits {
         self.steps.iter().any(|credited| credited.change == Some(serial))
     }
 
+    fn credit(&mut self, node: &MemberName, step: Step, guidance: &Guidance) {
+        let change = guidance.last_pause.as_ref().and_then(Pause::change);
+        let credited =
+            CreditedStep { node: node.clone(), step, change: change.map(|change| change.serial) };
+        if !self.steps.contains(&credited) {
+            self.steps.push(credited);
+        }
+    }
+
     pub(super) fn apply(&mut self, event: &RunEvent, guidance: &Guidance) {
         match event {
             RunEvent::StepEnded { node, step, by: By::Person, .. } => {
-                let change = guidance.last_pause.as_ref().and_then(Pause::change);
-                let change = change.map(|change| change.serial);
-                self.steps.push(CreditedStep { node: node.clone(), step: *step, change });
+                self.credit(node, *step, guidance);
+            }
+            // Verify ends only after quorate's own check, and the user can quit before that.
+            RunEvent::TaskEnded { node, task, .. }
+                if task.step == Step::Verify && task.name == task_name::WRITTEN =>
+            {
+                self.credit(node, Step::Verify, guidance);
             }
             RunEvent::StepUndone { node, step } => {
                 self.steps.retain(|credited| credited.node != *node || credited.step < *step);
