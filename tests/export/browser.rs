@@ -162,7 +162,7 @@ fn the_page_plays_offline_in_a_real_browser() {
     assert!(screen.contains("▸ Configure"), "{screen}");
 
     // Seeking back.
-    browser.evaluate("film.seek(3)");
+    browser.evaluate(&format!("film.seek({})", times[3] + 0.5));
     let screen = browser.screen().join("\n");
     assert!(screen.contains("▸ Install"), "{screen}");
 

@@ -27,7 +27,7 @@ use std::{
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
     logic::record::Record,
-    runtime::history::run_log_reader::chapters,
+    runtime::history::{chapters::Chapter, narration::Narration, run_log_reader},
     ui::export::frames::{RenderOptions, render_frames, render_picture},
 };
 use ratatui::buffer::Buffer;
@@ -84,6 +84,11 @@ fn rows(picture: &Buffer) -> Vec<String> {
 fn last_screen(log: &str) -> Vec<String> {
     let events = events(log);
     rows(&render_picture(&events, &chapters(&events), u64::MAX, &RenderOptions::default()))
+}
+
+/// The chapters of an export that has no captions file.
+fn chapters(events: &[Record]) -> Vec<Chapter> {
+    Narration::default().with_defaults().annotate(&run_log_reader::chapters(events))
 }
 
 #[test]

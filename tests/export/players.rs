@@ -2,7 +2,6 @@
 
 use std::{path::Path, time::Duration};
 
-use quorate::runtime::history::narration::Narration;
 use quorate::ui::export::frames::{RenderOptions, render_frames};
 
 use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows};
@@ -34,7 +33,7 @@ fn a_cast_reproduces_every_frame() {
         let (_dir, cast) = exported(log, "a.cast", &[]);
         let mut ours = Vec::new();
         let events = events(log);
-        let chapters = Narration::default().with_defaults().annotate(&super::chapters(&events));
+        let chapters = super::chapters(&events);
         let Ok(()) = render_frames(&events, &chapters, &RenderOptions::default(), |shot| {
             ours.push(rows(shot.buffer));
             Ok::<(), std::convert::Infallible>(())

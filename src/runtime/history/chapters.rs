@@ -58,6 +58,8 @@ pub(super) struct ChapterBuilder {
     has_found_cluster: bool,
     /// The current drill has not restarted a member yet.
     awaits_restart: bool,
+    /// When the plan was approved, until the next chapter begins.
+    approved_ms: Option<u64>,
     /// The first step's chapter, while the wizard's pages go before it.
     postponed: Option<Chapter>,
 }
@@ -85,6 +87,9 @@ impl ChapterBuilder {
             RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
+            RunEvent::Went if self.all.last().is_some_and(|last| last.key == "ready") => {
+                self.approved_ms = Some(ms);
+            }
             RunEvent::Ready => self.push(ms, "Review", "ready"),
             RunEvent::Drill { what: Drilled::Began { .. } } => {
                 self.awaits_restart = true;
@@ -148,11 +153,13 @@ impl ChapterBuilder {
 
     fn start_step(&mut self, ms: u64, step: Step) {
         if self.seen_steps.insert(step) {
-            self.push(ms, step.title(), step.id());
+            // The review ends with its approval, so that its last frame shows the plan.
+            self.push(self.approved_ms.unwrap_or(ms), step.title(), step.id());
         }
     }
 
     fn push(&mut self, ms: u64, title: &str, key: &str) {
+        self.approved_ms = None;
         self.all.push(Chapter {
             ms,
             title: title.to_owned(),
