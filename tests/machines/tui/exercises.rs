@@ -79,7 +79,7 @@ pub(super) fn open_page(session: &mut Session) {
 
 /// Moves the pointer until the page shows `text`. It begins on required work, which can be below.
 pub(super) fn select_entry(session: &mut Session, text: &str) {
-    session.choose("\x1b[A", "├ Predictions");
+    session.choose("\x1b[A", "├ Certificates");
     session.choose(DOWN, text);
 }
 
