@@ -164,5 +164,6 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     open_next_step(&mut session, "Verify");
+    super::by_hand::start_step(&mut session);
     finish_run(session);
 }
