@@ -156,6 +156,19 @@ fn a_node_that_has_moved_on_gives_no_answer() {
 }
 
 #[test]
+fn the_first_answer_stays_even_if_the_machines_are_still_bare() {
+    let mut first = Lab::guided(RunMode::Practice);
+    first.press('1');
+    let mut next = Lab::new(HEALTHY, RunMode::Practice);
+    next.model.live.earlier = first.model.lab_work();
+    next.play_until(|event| *event == RunEvent::Ready);
+    next.model.page = PageId::Guided;
+    next.show(Step::Certificates);
+    next.press('2');
+    next.assert_shows("▸ yes");
+}
+
+#[test]
 fn operators_are_never_asked() {
     let mut lab = Lab::guided(RunMode::Live);
     assert!(!ui_text(&lab.model).contains("PREDICT"));

@@ -299,7 +299,12 @@ pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
 pub(crate) fn on_surveyed(cx: &mut Context) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
-        (cx.live.exercise, cx.live.history, cx.live.earlier) = Default::default();
+        let earlier = std::mem::take(&mut cx.live.earlier);
+        (cx.live.exercise, cx.live.history) = Default::default();
+        // A student who has quit before the first step still has bare machines, and the same lab.
+        if earlier.finished.is_empty() {
+            cx.live.earlier.first_answers = earlier.first_answers;
+        }
     }
 }
 
