@@ -141,7 +141,8 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     // A template for captions has to list the skipped chapters too.
     if kind != Format::Captions {
         let mut excerpt = args.bounds.excerpt(&args.log, args.captions.as_deref())?;
-        if matches!(kind, Format::Gif | Format::Mp4) {
+        let is_animated = matches!(kind, Format::Gif | Format::Mp4 | Format::Html) || args.animate;
+        if is_animated {
             excerpt.narration.open_on_result(run.log.chapters());
         }
         run.chapters = shown_chapters(&run.log, &excerpt)?;
