@@ -300,3 +300,18 @@ fn all_answers_are_in_one_file_and_stay_text() {
         "{sheet}"
     );
 }
+
+#[test]
+fn memory_grows_with_the_reports_of_one_cluster_and_not_with_their_pairs() {
+    const LIMIT_KB: u32 = 200_000;
+    let class = Class::new(&[]);
+    let report = report_of(ADA, &[]);
+    for copy in 0..3000 {
+        class.add(&format!("{copy}.md"), &report);
+    }
+    let script = format!("ulimit -d {LIMIT_KB}; exec \"$0\" report --verify class --json");
+    let mut limited = Command::new("sh");
+    limited.args(["-c", &script]).arg(cargo_bin("quorate")).current_dir(&class.0);
+    let output = limited.output().expect("quorate starts");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}

@@ -735,6 +735,19 @@ fn a_checks_finding_is_shown_while_it_is_true_and_logged_once() {
 }
 
 #[test]
+fn what_a_check_says_before_any_attempt_is_no_mistake() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.finding = Some("/mine/n is empty, not 2.");
+    lab.start(named("own-key"));
+    lab.pass(0);
+    lab.assert_shows(&[], &["not 2."]);
+    assert_eq!(lab.model.run.by_hand.mistakes, []);
+    lab.finding = Some("/mine/n is 1, not 2.");
+    lab.pass(0);
+    lab.assert_shows(&["is 1, not 2."], &[]);
+}
+
+#[test]
 fn one_of_two_members_is_not_all_done() {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("two-stopped"));

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 use super::by_hand::{
     F2, STEP_TIMEOUT_FACTOR, do_step, finish_run, open_next_step, open_shell, run_step,
-    start_guided, wait_for_prompt,
+    start_guided,
 };
 use crate::{
     shared::session::Session,
@@ -53,8 +53,7 @@ fn assert_diagnosed(lab: &Lab, session: &mut Session, mistake: &Mistake<'_>) {
     for again in [false, true, true] {
         if again {
             if !mistake.exits {
-                session.press("\x03");
-                wait_for_prompt(session);
+                interrupt(session);
             }
             for (line, screen) in mistake.undo {
                 session.press(&format!("{line}\r"));
@@ -84,6 +83,15 @@ fn assert_diagnosed(lab: &Lab, session: &mut Session, mistake: &Mistake<'_>) {
         }
     }
     panic!("{:?} took {best:?}", mistake.explanation);
+}
+
+/// Ends the running command. sudo would swallow whatever is typed before the next prompt.
+fn interrupt(session: &mut Session) {
+    session.press("\x03");
+    session.wait_until("an empty prompt", STEP_TIMEOUT_FACTOR, |screen| {
+        let typed = screen.rsplit_once(":~#").and_then(|(_, rest)| rest.lines().next());
+        typed.is_some_and(|typed| typed.trim_matches([' ', '█', '│']).is_empty())
+    });
 }
 
 fn now() -> Duration {
@@ -146,8 +154,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     };
     assert_diagnosed(lab, &mut session, &alone);
     // Ctrl-C leaves the start to systemd.
-    session.press("\x03");
-    wait_for_prompt(&mut session);
+    interrupt(&mut session);
     let verification = Mistake {
         command: &lab_commands(Step::Verify),
         exits: true,

@@ -102,6 +102,9 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
         }
         follow_checklist(&mut session, NODE, &inspector(lab));
         if step == "Start" {
+            // The member waits for the others, and keeps waiting while the student is away.
+            session = quit_and_return(lab, session, &quit);
+            open_checklist(&mut session, &title);
             session.press(F2);
             session.wait_longer("Enter start the other two", STEP_TIMEOUT_FACTOR);
             session.press(&format!("\r{F2}"));

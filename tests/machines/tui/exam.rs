@@ -226,8 +226,13 @@ pub(crate) fn the_exam_names_what_is_wrong_and_accepts_another_way(lab: &Lab) {
     for node in NODES {
         run(lab, node, "systemctl enable store");
     }
-    assert_result(&mut session, "· passed");
+    run(lab, NODES[1], "chmod 0755 /srv/tls; chmod 0644 /srv/tls/member-secret");
+    assert_result(&mut session, "Every user can read the private key");
+    run(lab, NODES[1], "chmod 0600 /srv/tls/member-secret");
+    assert_result(&mut session, "· passed, attempt 8");
     assert_lab_is_back(lab, &mut session);
+    let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
+    assert!(report.contains("passed, attempt 8") && !report.contains("peer port"), "{report}");
     run(
         lab,
         NODES[0],

@@ -38,6 +38,7 @@ const WRONG_WAYS: &[(&str, usize, &str, &str, &str)] = &[
         "misses your key",
         "kill $(pgrep -x etcdctl)",
     ),
+    ("own-key", 1, "etcdctl watch /mine/ &", "It needs --prefix", "kill $(pgrep -x etcdctl)"),
     ("own-key", 2, "etcdctl put /mine/note again", "through this node's own member", ""),
     ("own-key", 3, "etcdctl del mine/a", "", ""),
     ("status", 0, "etcdctl endpoint status >status", "Ask every member.", ""),

@@ -35,8 +35,8 @@ pub(super) fn choose_guided(session: &mut Session) {
 /// Waits until the run pauses with this choice in its menu, and takes it.
 pub(super) fn take(session: &mut Session, choice: &str) {
     session.wait_until(choice, STEP_TIMEOUT_FACTOR, |screen| {
-        let is_offered = |line: &str| line.trim_start_matches([' ', '▸']).starts_with(choice);
-        screen.contains("Nothing happens until you press Enter.") && screen.lines().any(is_offered)
+        let menu = screen.lines().rev().nth(2).unwrap_or_default();
+        screen.contains("←→ choose") && menu.contains(&format!(" {choice}"))
     });
     session.choose(DOWN, &format!("▸ {choice}"));
     session.press("\r");
