@@ -243,6 +243,27 @@ fn a_walkthrough_draws_every_picture_and_the_manual_shows_it() {
 }
 
 #[test]
+fn the_debian_package_has_each_picture_where_its_page_looks_for_it() {
+    let manifest: toml::Table = text("Cargo.toml").parse().unwrap();
+    let assets = manifest["package"]["metadata"]["deb"]["assets"].as_array().unwrap();
+    let is_packaged = |picture: &str| {
+        let (folder, _) = picture.rsplit_once('/').unwrap();
+        assets.iter().any(|asset| {
+            let (source, target) = (asset[0].as_str().unwrap(), asset[1].as_str().unwrap());
+            (source == picture || source == format!("{folder}/*.svg"))
+                && target == format!("usr/share/doc/quorate/{folder}/")
+        })
+    };
+    let manual: String = documents().iter().map(|document| text(document)).collect();
+    let links = manual.split("![").skip(1).map(|rest| rest.split_once("](").unwrap().1);
+    let pictures: Vec<_> = links.map(|link| link.split(')').next().unwrap()).collect();
+    assert!(pictures.len() > 10, "{pictures:?}");
+    for picture in pictures {
+        assert!(is_packaged(picture.trim_start_matches("../")), "{picture}");
+    }
+}
+
+#[test]
 fn defaults_and_exit_codes_are_those_of_the_program() {
     let machines = text("docs/practice-machines.md");
     let subnet = practice::DEFAULT_SUBNET.to_string();

@@ -10,7 +10,7 @@ use super::files;
 
 /// Tells the user where to keep the key of a newly created CA.
 pub const ADVICE: &str = "Keep ca-key.pem private, and out of git: anyone who has it can issue \
-                          certificates for this cluster. `connect` and `certs renew` need it there.";
+                          certificates for this cluster. `connect` and `certs renew` need it in this folder.";
 
 /// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
 /// name that any pattern matches, even a negated one, is not added.

@@ -159,7 +159,9 @@ fn the_bar_and_the_chapters_seek() {
     send(&mut model, Kind::Drag(Left), (119, 0));
     assert_eq!(state(&model).position_ms, state(&model).length());
     let chapter = state(&model).chapters.remove(1);
-    click_at(&mut model, (100, 4));
+    model.window = (160, 40);
+    let place = find(&mut model, "0:00  Review");
+    click_at(&mut model, place);
     assert_eq!(state(&model).position_ms, chapter.ms);
 }
 

@@ -82,9 +82,10 @@ fn a_serving_cluster_is_never_shown_without_its_quorum() {
 fn nothing_is_claimed_before_the_plan_is_ready() {
     let unplanned = REPAIR.lines().take_while(|line| !line.contains("\"kind\":\"quorum\""));
     let screen = ui_text(&model_at(&unplanned.collect::<Vec<_>>().join("\n"), u64::MAX));
-    for text in ["▸ Preflight", "state unknown", "Checking every machine."] {
+    for text in ["▸ Preflight", " CHECKING ", "Checking every machine."] {
         assert!(screen.contains(text), "{text}\n{screen}");
     }
+    assert!(!screen.contains("of 3 up"), "{screen}");
 }
 
 #[test]

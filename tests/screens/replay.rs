@@ -192,7 +192,7 @@ fn the_wizards_pages_are_replayed_as_they_were_answered_but_without_a_password()
     let mut wizard = super::wizard::etcd();
     wizard.answers.etcd.form.set(TOKEN_FIELD, "on-stage");
     wizard.answers.etcd.form.set(SOURCE_FIELD, "https://me:secret@m.example");
-    let nodes = &["╭ Nodes", "198.18.30.32", "✓ 11 ms", "✓ ops", "✓ sudo Deb 12"];
+    let nodes = &["╭ Nodes", "198.18.30.32", "✓ 11 ms", "✓ ops", "✓ sudo  Deb 12"];
     let etcd = &["╭ Settings", "on-stage", "https://m.example", "18 GB", "! 1.4 s"];
     let mut model = replayed(HEALTHY, 0);
     let entries = replay::wizard::entries(&wizard);

@@ -6,7 +6,7 @@
 use ratatui::{Frame, layout::Rect};
 
 use super::{
-    Model, Overlay, live, pages,
+    Model, Overlay, PageId, live, pages,
     widgets::{
         ascii, dialog, diffs, header, headline, help, hints, journal,
         layout::{self, Extras, Parts},
@@ -16,6 +16,9 @@ use super::{
         theme::Theme,
     },
 };
+
+/// In a narrower replay, a page that fills the window keeps all of it, and the bar has the chapters.
+const MIN_WIDTH_FOR_CHAPTERS: u16 = 150;
 
 pub fn view(model: &Model, frame: &mut Frame<'_>) {
     let area = frame.area();
@@ -46,8 +49,12 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let bottom_pane = if has_extras && overlay.is_none() { page.bottom_pane(model) } else { None };
     let timeline = model.replay.as_ref().filter(|replay| !replay.following);
     let is_why = model.overlay == Some(Overlay::Why);
+    let has_chapters = model.replay.is_some() && area.width >= MIN_WIDTH_FOR_CHAPTERS;
+    // A guided setup shows the beginning of the lesson, which a sidebar would repeat.
+    let has_lesson = model.page == PageId::Guided && model.run.changes.is_empty();
+    let is_why_beside_page = is_why && !has_lesson;
     let extras = Extras {
-        sidebar: model.replay.is_some() || has_extras || is_why,
+        sidebar: has_extras || has_chapters && !is_why || is_why_beside_page,
         bottom_pane: bottom_pane.is_some(),
         timeline: timeline.is_some(),
         status_rows,

@@ -56,13 +56,16 @@ fn an_exam_gives_no_help_and_is_checked_only_when_it_is_handed_in() {
     lab.answer("Hand it in");
     assert_snapshot!("exam-not-passed", lab.text());
     assert_eq!((lab.cleanups, lab.model.run.by_hand.mistakes.len()), (0, 1));
+    for (symbol, step) in ["✓", "✓", "✗", "4"].iter().zip(&named("exam").steps) {
+        lab.assert_shows(&[&format!(" {symbol}  {}", step.goal)], &[]);
+    }
     lab.answer("Open a shell on icc-etcd-3");
     lab.assert_shows(&["root@icc-etcd-3", "On icc-etcd-2: The certificate"], &[]);
     lab.press(&[F(2), Enter]);
 
     (lab.passed, lab.finding) = (named("exam").steps.len(), None);
     lab.answer("Hand it in");
-    lab.assert_shows(&["✓ Build a cluster unaided", "· passed", "cluster is back"], &[]);
+    lab.assert_shows(&["✓ Build a cluster unaided", "· passed, attempt 2", "cluster is back"], &[]);
     lab.press(&[Esc]);
     assert_eq!((lab.cleanups, lab.exit), (1, Some(Exit::Check)));
 }

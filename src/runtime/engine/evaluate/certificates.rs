@@ -133,7 +133,7 @@ fn member_problems(
     for requirement in &mut requirements {
         requirement.name_file(&config.cluster.tls.cert_of(&member.name));
     }
-    // This uses this computer's clock, because a node's wrong clock is no reason to renew.
+    // The local clock decides, because a node's wrong clock is no reason to renew.
     let is_due = bundle
         .ends()
         .is_some_and(|end| (end - config.started_unix).div_euclid(86_400) < i64::from(soon_days));

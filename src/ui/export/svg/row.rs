@@ -205,6 +205,7 @@ impl fmt::Display for Row {
 fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
     Some(match symbol {
         "█" => ("", 0, CELL_HEIGHT),
+        "▀" => ("", 0, CELL_HEIGHT / 2),
         "░" => (" opacity=\".25\"", 0, CELL_HEIGHT),
         "▒" => (" opacity=\".5\"", 0, CELL_HEIGHT),
         "▓" => (" opacity=\".75\"", 0, CELL_HEIGHT),

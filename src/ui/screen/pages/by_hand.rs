@@ -41,7 +41,7 @@ use crate::{
             lesson,
             panel::Panel,
             row_writer::RowWriter,
-            step_panels::manual_watch,
+            step_panels::{manual_watch, start_waits},
             theme::Theme,
         },
     },
@@ -406,10 +406,8 @@ impl ByHand {
             return nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect();
         }
         // On a later visit, the step has begun on every node, because each was probed for it.
-        let is_only_probed = |n: &NodeState| {
-            manual_watch(n, Step::Start)
-                .is_some_and(|watch| watch.wrong.iter().all(|f| f.id != FindingId::StartWaits))
-        };
+        let is_only_probed =
+            |node: &NodeState| manual_watch(node, Step::Start).is_some() && !start_waits(node);
         let idle = |n: &&NodeState| {
             Some(&n.plan.name) != self.node.as_ref()
                 && (n.step != Some(Step::Start) || is_only_probed(n))

@@ -13,10 +13,7 @@ use crate::{
         state::{Link, NodeState},
         words::number,
     },
-    logic::{
-        findings::FindingId,
-        record::{Detail, Entry, Record, guidance::Pause},
-    },
+    logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{
@@ -27,7 +24,10 @@ use crate::{
         navigation::breadcrumbs,
         predictions::{self, Topic},
         widgets::{
-            layout::Parts, lesson, quorum, row_writer::RowWriter, step_panels::manual_watch,
+            layout::Parts,
+            lesson, quorum,
+            row_writer::RowWriter,
+            step_panels::{manual_watch, start_waits},
             theme::Theme,
         },
     },
@@ -95,11 +95,7 @@ impl Guided {
             return Vec::new();
         }
         // A member that waits for the others has already been started.
-        let is_waiting = |n: &&&NodeState| {
-            manual_watch(n, Step::Start)
-                .is_some_and(|w| w.wrong.iter().any(|f| f.id == FindingId::StartWaits))
-                && step == Step::Start
-        };
+        let is_waiting = |node: &NodeState| step == Step::Start && start_waits(node);
         let idle: Vec<_> = pending.iter().filter(|n| !is_waiting(n)).copied().collect();
         let mut choices =
             vec![GuidedChoice::Run(names(if idle.is_empty() { &pending } else { &idle }))];
@@ -266,13 +262,8 @@ impl Page for Guided {
                 GuidedChoice::RunRemaining => "run all",
             };
             key_hints.push(KeyHint::new(&[Command::Enter], label));
-            if is_change(cx) {
-                key_hints.push(KeyHint::arrows_up_down("choose"));
-                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], ""));
-            } else {
-                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "choose"));
-                key_hints.push(KeyHint::arrows_up_down(""));
-            }
+            key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "choose"));
+            key_hints.push(KeyHint::arrows_up_down(""));
             key_hints.push(
                 KeyHint::new(&[Command::Next, Command::Previous], "")
                     .with_help(&["next node", "previous node"]),
@@ -314,17 +305,14 @@ impl Page for Guided {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let choices = self.choices(cx);
         let last = choices.len().saturating_sub(1);
-        let has_row = !choices.is_empty() && !is_change(cx);
         match command {
-            Command::Left if has_row => self.choice = self.choice.saturating_sub(1),
-            Command::Right if has_row => self.choice = (self.choice + 1).min(last),
-            Command::Left | Command::Previous => cx.select_previous_node(),
-            Command::Right | Command::Next => cx.select_next_node(),
-            // A running step has no menu, so Up and Down select a node.
-            Command::Up if choices.is_empty() => cx.select_previous_node(),
-            Command::Down if choices.is_empty() => cx.select_next_node(),
-            Command::Up => self.choice = self.choice.saturating_sub(1),
-            Command::Down => self.choice = (self.choice + 1).min(last),
+            Command::Previous => cx.select_previous_node(),
+            Command::Next => cx.select_next_node(),
+            // A running step has no menu, so the arrows select a node.
+            Command::Left | Command::Up if choices.is_empty() => cx.select_previous_node(),
+            Command::Right | Command::Down if choices.is_empty() => cx.select_next_node(),
+            Command::Left | Command::Up => self.choice = self.choice.saturating_sub(1),
+            Command::Right | Command::Down => self.choice = (self.choice + 1).min(last),
             Command::Enter if self.choice == 0 && predictions::is_required(cx, self.step(cx)) => {
                 let notice =
                     "Your course requires predictions. Press the number of your answer first.";
@@ -377,7 +365,7 @@ impl Page for Guided {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
         if is_change(cx) {
-            return change::status_line(cx);
+            return change::status_line(cx, self.choices(cx).get(self.choice));
         }
         if self.is_checking(cx) {
             return "Checking what is done already.".to_owned();
@@ -476,8 +464,7 @@ fn is_change(cx: &Context) -> bool {
 /// Whether an earlier run, or the user, has begun the setup.
 fn is_setup_begun(cx: &Context) -> bool {
     let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-    let is_begun = surveys.any(|seen| !seen.there.is_empty());
-    cx.run.has_intent(Intent::Up) && !is_change(cx) && is_begun
+    cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
 }
 
 /// Whether the course requires this step by hand, and the student has not done it yet.

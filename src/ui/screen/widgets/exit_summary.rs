@@ -28,19 +28,13 @@ pub fn lines(model: &Model) -> Vec<String> {
     if model.live.exam().is_some() {
         return vec![
             format!("Your exam is not finished, so {name} stays set aside."),
-            format!(
-                "  To continue   {}",
-                lab_command(model, "").unwrap_or_else(|| check_command(model))
-            ),
+            continue_line(model),
         ];
     }
     if model.live.awaits_check {
         return vec![
             format!("The exam is over, and {name} is starting again."),
-            format!(
-                "  To continue   {}",
-                lab_command(model, "").unwrap_or_else(|| check_command(model))
-            ),
+            continue_line(model),
         ];
     }
     if !model.succeeded() {
@@ -69,16 +63,20 @@ pub fn lines(model: &Model) -> Vec<String> {
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
     let cluster_arg = model.cluster_arg();
     lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
-    let commands = [("To continue", ""), ("Shut down", " stop"), ("Remove", " delete")];
-    let commands =
-        commands.map(|(label, verb)| Some(format!("  {label:<14}{}", lab_command(model, verb)?)));
-    if commands.iter().all(Option::is_some) {
-        lines.push(format!("The {} practice machines are still running.", number(total)));
-        lines.extend(commands.into_iter().flatten());
-    } else {
-        lines.push(format!("  Check again   {}", check_command(model)));
+    match lab_command(model, " stop").zip(lab_command(model, " delete")) {
+        Some((stop, delete)) => lines.extend([
+            format!("The {} practice machines are still running.", number(total)),
+            continue_line(model),
+            format!("  Shut down     {stop}"),
+            format!("  Remove        {delete}"),
+        ]),
+        None => lines.push(format!("  Check again   {}", check_command(model))),
     }
     lines
+}
+
+fn continue_line(model: &Model) -> String {
+    format!("  To continue   {}", lab_command(model, "").unwrap_or_else(|| check_command(model)))
 }
 
 fn check_command(model: &Model) -> String {

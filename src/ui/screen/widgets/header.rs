@@ -116,6 +116,9 @@ fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
     match model.cluster().health {
         _ if is_checking => ("CHECKING", theme.busy),
         ClusterHealth::NotStarted => run_badge(model, theme),
+        ClusterHealth::Unknown if model.running() && model.resumes_at_verify() => {
+            run_badge(model, theme)
+        }
         ClusterHealth::Healthy if is_unverified => {
             (if model.step() == Some(Step::Start) { "STARTING" } else { "STARTED" }, theme.busy)
         }

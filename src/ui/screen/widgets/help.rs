@@ -29,7 +29,7 @@ const DIALOG_WIDTH: u16 = 96;
 /// The minimum height of a help dialog that has to scroll. With less room, the help takes the whole
 /// page.
 const MIN_SCROLLING_ROWS: u16 = 30;
-/// The minimum margin around the dialog, in which the page stays visible.
+/// The minimum margin around the dialog.
 const DIALOG_MARGIN: Margin = Margin::new(6, 2);
 
 /// The middle of `area`, if the whole help fits there. Otherwise, the help replaces the page.
@@ -46,7 +46,8 @@ pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Re
 }
 
 pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    Clear.render(area.outer(Margin::new(1, 0)), buf);
+    // Whole rows, so that no fragment of a word is left beside the dialog.
+    Clear.render(Rect { x: buf.area.x, width: buf.area.width, ..area }, buf);
     panel().draw(theme, area, buf);
     let area = Panel::inner(area);
     let (text, last) = split_bottom(area, 2);

@@ -1,4 +1,4 @@
-//! quorate's name, drawn with the lines of its frames.
+//! quorate's name, in block letters.
 
 use ratatui::text::Span;
 
@@ -9,9 +9,9 @@ pub(crate) const ROWS: usize = 3;
 
 pub(crate) fn draw(theme: &Theme, mut writer: RowWriter<'_>) {
     for row in [
-        "╭─╮ ╷ ╷ ╭─╮ ┌─╮ ╭─╮ ╶┬╴ ╭─╴",
-        "│ │ │ │ │ │ ├┬╯ ├─┤  │  ├─ ",
-        "╰─┴╴╰─╯ ╰─╯ ╵╰╴ ╵ ╵  ╵  ╰─╴",
+        "█▀█ █ █ █▀█ █▀█ █▀█ ▀█▀ █▀▀",
+        "█ █ █ █ █ █ █▀▄ █▀█  █  █▀▀",
+        "▀▀█ ▀▀▀ ▀▀▀ ▀ ▀ ▀ ▀  ▀  ▀▀▀",
     ] {
         writer.line(Span::styled(row, theme.accent));
     }

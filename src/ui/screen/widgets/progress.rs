@@ -13,10 +13,7 @@ use super::{
     theme::Theme,
 };
 use crate::{
-    event::{
-        Step,
-        words::{capitalize, number},
-    },
+    event::{Step, words::number},
     logic::{
         run_view::cluster::{ClusterHealth, ClusterState},
         steps::OperationKind,
@@ -55,6 +52,11 @@ pub(crate) fn is_tall(area: Rect) -> bool {
     area.height >= MIN_TALL_HEIGHT
 }
 
+/// Whether the cluster's picture has something to show. In a setup, no member runs before Start.
+pub(crate) fn has_picture(cx: &Context, step: Step) -> bool {
+    step >= Step::Start || cx.run.was_running || cx.earlier_cluster().is_some()
+}
+
 /// The setup's four panels, with the details below them. `step` is the step to explain.
 pub(crate) fn draw_setup(
     cx: &Context,
@@ -70,10 +72,11 @@ pub(crate) fn draw_setup(
     let has_table = is_tall(area) && cx.earlier_cluster().is_some();
     let (table, rest) = split_top(rest, if has_table { member_table::live::height(cx) } else { 0 });
     member_table::live::draw(cx, theme, None, table, buf);
-    let (main, side) = split_right(rest, side_width(area.width));
     if is_tall(area) {
-        return draw_details(cx, theme, step, (main, side), buf);
+        return draw_details(cx, theme, step, rest, buf);
     }
+    let (main, side) =
+        split_right(rest, if has_picture(cx, step) { side_width(area.width) } else { 0 });
     let has_room = main.height >= MIN_ACTIVITY_ROWS + SHORT_LESSON_ROWS;
     let (node, why) = split_bottom(main, if has_room { SHORT_LESSON_ROWS } else { 0 });
     activity::draw(cx, theme, node, buf);
@@ -129,11 +132,15 @@ pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'s
         ClusterHealth::Unknown => theme.headline(theme.running(), "Checking the members.", ""),
         ClusterHealth::Healthy => theme.headline(theme.ok(), &count, "There is a quorum."),
         ClusterHealth::Degraded if cluster.up() == voters && voters < cluster.members.len() => {
-            let joining = capitalize(&number(cluster.members.len() - voters));
+            let mut joining = cluster.members.iter().filter(|member| !member.is_voter);
+            let note = match (joining.next(), joining.next()) {
+                (Some(member), None) => format!("{} is joining, and has no vote yet.", member.name),
+                _ => "Others are joining, and have no vote yet.".to_owned(),
+            };
             theme.headline(
                 theme.warning(),
-                &count,
-                &format!("{meaning} {joining} more cannot vote."),
+                &format!("All {} voters are up.", number(voters)),
+                &note,
             )
         }
         ClusterHealth::Degraded => theme.headline(theme.warning(), &count, meaning),
@@ -147,14 +154,10 @@ pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'s
 }
 
 /// The panels of a tall window.
-fn draw_details(
-    cx: &Context,
-    theme: &Theme,
-    step: Step,
-    (main, side): (Rect, Rect),
-    buf: &mut Buffer,
-) {
-    let (picture, why) = split_top(side, cluster_panel::rows(side.width).min(side.height * 3 / 5));
+fn draw_details(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let (main, side) = split_right(area, side_width(area.width));
+    let picture_rows = cluster_panel::rows(side.width).min(side.height * 3 / 5);
+    let (picture, why) = split_top(side, if has_picture(cx, step) { picture_rows } else { 0 });
     cluster_panel::draw(cx, theme, picture, buf);
     draw_lesson(cx, theme, step, why, buf);
     draw_node(cx, theme, main, buf);
@@ -162,7 +165,7 @@ fn draw_details(
 
 /// The selected node's tasks, above the commands of the current one.
 fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let rows = COMMAND_ROWS.min(area.height * 2 / 5);
+    let rows = COMMAND_ROWS.min(area.height / 2);
     let task = if rows > FRAME_ROWS { activity::selected_task(cx) } else { None };
     let (tasks, commands) = split_bottom(area, if task.is_some() { rows } else { 0 });
     activity::draw(cx, theme, tasks, buf);

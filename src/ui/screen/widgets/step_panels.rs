@@ -24,7 +24,7 @@ use crate::{
         state::{Link, NodeState, WatchState},
         words::count,
     },
-    logic::{record::guidance::ManualMode, script::task_name},
+    logic::{findings::FindingId, record::guidance::ManualMode, script::task_name},
     ui::screen::{Context, input::mouse::Target},
 };
 
@@ -275,4 +275,11 @@ fn bar((done, total): (u64, u64), label: &str, theme: &Theme, width: usize) -> L
 /// The checks of this step on the node, if the user is doing it by hand.
 pub(crate) fn manual_watch(node: &NodeState, step: Step) -> Option<&WatchState> {
     node.watch.as_ref().filter(|watch| watch.step == step)
+}
+
+/// Whether the user has started this node's member, which now waits for the others.
+pub(crate) fn start_waits(node: &NodeState) -> bool {
+    let waits =
+        |watch: &WatchState| watch.wrong.iter().any(|found| found.id == FindingId::StartWaits);
+    manual_watch(node, Step::Start).is_some_and(waits)
 }

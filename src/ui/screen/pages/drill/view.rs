@@ -44,6 +44,8 @@ const COUNTS_WIDTH: usize = 20;
 const CLIENT_ROWS: u16 = 7;
 /// The height of the clients' panel without the marks and the axis, in rows.
 const MIN_CLIENT_ROWS: u16 = 5;
+/// The height at which the picture has room for its lines, in rows.
+const MIN_PICTURE_ROWS: u16 = 7;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let titles: Vec<_> = choices(cx).iter().map(DrillAction::title).collect();
@@ -58,20 +60,19 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
             .max(cluster_panel::rows(side_width))
             .min(rest.height / 2)
     } else {
-        rest.height
-            .saturating_sub(CLIENT_ROWS)
-            .max(member_rows.min(rest.height.saturating_sub(MIN_CLIENT_ROWS)))
+        member_rows.max(MIN_PICTURE_ROWS).min(rest.height.saturating_sub(MIN_CLIENT_ROWS))
     };
     let (top, rest) = split_top(rest, top_rows);
     let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
     let has_lanes = is_tall && members.height >= member_rows + history::lane_rows(cx);
     let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });
     draw_members(cx, theme, members, buf);
-    let began_ms = cx.run.drill.as_ref().and(cx.run.drill_began_ms);
-    history::draw_lanes(cx, theme, began_ms.unwrap_or(cx.run.ms), lanes, buf);
     cluster_panel::draw(cx, theme, picture, buf);
+    // Before the drill begins, its graphs would be empty.
+    let Some(drill) = &cx.run.drill else { return };
+    history::draw_lanes(cx, theme, cx.run.drill_began_ms.unwrap_or(cx.run.ms), lanes, buf);
     let (clients, rest) = split_top(rest, CLIENT_ROWS);
-    draw_clients(cx, theme, clients, buf);
+    draw_clients(cx, drill, theme, clients, buf);
     if is_tall {
         draw_background(cx, theme, rest, buf);
     }
@@ -177,7 +178,7 @@ fn member_state(
     }
 }
 
-fn draw_clients(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+fn draw_clients(cx: &Context, drill: &DrillState, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let legend = vec![
         Span::styled("▆", theme.good),
         " answered  ".into(),
@@ -185,18 +186,9 @@ fn draw_clients(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         " no answer".into(),
         " · 0.1 s per cell".into(),
     ];
-    let is_running = cx.run.drill.as_ref().is_some_and(|drill| !drill.ended);
     let mut writer =
-        Panel::new("Clients").active(is_running).summary(legend).draw(theme, area, buf);
+        Panel::new("Clients").active(!drill.ended).summary(legend).draw(theme, area, buf);
     let width = writer.width().saturating_sub(LABEL_WIDTH + COUNTS_WIDTH);
-    let Some(drill) = &cx.run.drill else {
-        writer.blank();
-        for label in ["writes", "reads"] {
-            let idle = theme.muted(format!("{} not started", "·".repeat(width + 2)));
-            writer.line(theme.labeled(label, LABEL_WIDTH, idle));
-        }
-        return;
-    };
     let quorum_lost = drill.most > cx.run.nodes.len() - cx.run.quorum();
     draw_bars(drill, quorum_lost, width, theme, &mut writer);
 }

@@ -28,6 +28,8 @@ use crate::{
 
 /// The rows for the text about the selected entry at 80×24.
 const TEXT_ROWS: usize = 3;
+/// The height of the shortest list, with the frames of both panels.
+const MIN_LIST_ROWS: usize = 5;
 /// How many rows of the list stay in view below the pointer.
 const ROWS_AHEAD: usize = 4;
 
@@ -35,7 +37,18 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     let selected = page.selected(cx);
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
     let description = describe(selected, cx, theme, width);
-    let text_rows = description.len().max(TEXT_ROWS).min(writer.rows_left() / 2);
+    let steps = if selected == Entry::Report {
+        questions(cx, theme, width)
+    } else {
+        steps(selected, cx, theme)
+    };
+    // After an exam is handed in, the results of its checks matter more than the list.
+    let is_graded = selected.attempt(cx).is_some_and(|attempt| attempt.grade.is_some());
+    let text_rows = if is_graded {
+        (description.len() + 1 + steps.len()).min(writer.rows_left().saturating_sub(MIN_LIST_ROWS))
+    } else {
+        description.len().max(TEXT_ROWS).min(writer.rows_left() / 2)
+    };
     let room = writer.rows_left().saturating_sub(usize::from(FRAME_ROWS) + text_rows + 1);
     let (mut rows, pointer) = rows(selected, cx, theme);
     let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
@@ -70,11 +83,6 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     let panel = Panel::new(title(selected)).summary(edge).joined(true).active(true);
     let mut details = panel.fill(theme, &mut writer, below);
     details.lines(description);
-    let steps = if selected == Entry::Report {
-        questions(cx, theme, width)
-    } else {
-        steps(selected, cx, theme)
-    };
     if details.rows_left() > steps.len() {
         details.blank();
         details.lines(steps);

@@ -16,10 +16,10 @@ use crate::{
     ui::screen::{
         Context,
         widgets::{
-            activity, buttons, change_list, cluster_panel,
+            activity, change_list, cluster_panel,
             layout::{split_bottom, split_right, split_top},
-            lesson, member_table,
-            panel::{FRAME_ROWS, Panel},
+            lesson, member_table, menu,
+            panel::Panel,
             progress,
             row_writer::RowWriter,
             text,
@@ -28,13 +28,11 @@ use crate::{
     },
 };
 
-/// Rows reserved for the menu, so that the layout stays fixed when it gets shorter.
-const CHOICE_ROWS: u16 = 4;
 /// The height of the explanation in its panel, in rows.
 const WHY_ROWS: u16 = 8;
-/// The rows that the plan, the explanation and the menu need. The member table is drawn only if it
-/// fits below them.
-const MIN_ROWS_ABOVE_TABLE: u16 = 22;
+/// The rows that the plan and the explanation need. The member table is drawn only if it fits below
+/// them.
+const MIN_ROWS_ABOVE_TABLE: u16 = 18;
 const LABEL_WIDTH: usize = 6;
 /// The longest title of a change that fits in the menu, in cells. A longer one is replaced by the
 /// change's number.
@@ -82,14 +80,26 @@ fn current(cx: &Context) -> Option<(usize, &PlannedChange)> {
     numbered.find(|(_, change)| change.serial == serial)
 }
 
-pub(super) fn status_line(cx: &Context) -> String {
-    let total = cx.run.changes.len() + 1;
-    let position = current(cx).map_or(total, |(position, _)| position);
-    if cx.run.guidance.pause().is_some() {
-        format!("Step {position} of {total}. Nothing happens until you press Enter.")
-    } else {
-        "Running. quorate waits for you before the next step.".to_owned()
-    }
+pub(super) fn status_line(cx: &Context, selected: Option<&GuidedChoice>) -> String {
+    let Some(choice) = selected else {
+        return "Running. quorate waits for you before the next step.".to_owned();
+    };
+    let hint = match choice {
+        GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) if cx.hides_commands() => {
+            "Opens a shell, with a checklist that hides its commands."
+        }
+        GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => {
+            "Opens a shell, with a checklist."
+        }
+        GuidedChoice::RunRemaining => "Runs to the end without waiting. p pauses.",
+        _ => "Nothing happens until you press Enter.",
+    };
+    format!("Step {} of {}. {hint}", position(cx), cx.run.changes.len() + 1)
+}
+
+/// The number of the step that waits or runs. Verify follows the last change.
+fn position(cx: &Context) -> usize {
+    current(cx).map_or(cx.run.changes.len() + 1, |(position, _)| position)
 }
 
 fn describe_nodes(nodes: &[MemberName], is_rest: bool) -> String {
@@ -101,62 +111,42 @@ fn describe_nodes(nodes: &[MemberName], is_rest: bool) -> String {
     }
 }
 
-fn describe_by_hand(cx: &Context) -> &'static str {
-    match (cx.practice(), cx.hides_commands()) {
-        (false, _) => "with a checklist above the shell",
-        (true, false) => "with its commands; h hides them",
-        (true, true) => "without its commands; h shows them",
-    }
-}
-
-fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, String) {
-    let total = cx.run.changes.len() + 1;
-    let (position, title) =
-        current(cx).map_or((total, ""), |(position, change)| (position, &change.title));
-    let (label, description) = match (choice, cx.run.guidance.part()) {
+fn label(cx: &Context, choice: &GuidedChoice) -> String {
+    let title = current(cx).map_or("", |(_, change)| &change.title);
+    match (choice, cx.run.guidance.part()) {
         (GuidedChoice::Run(nodes), Some(part)) => {
-            (format!("Run it on {}", describe_nodes(nodes, part.is_begun)), "only this part")
+            format!("Run it on {}", describe_nodes(nodes, part.is_begun))
         }
-        (GuidedChoice::Run(_), None) => ("Verify the cluster".to_owned(), "writes one test value"),
-        (GuidedChoice::RunChange(_), Some(_)) => {
-            (format!("Run the rest of step {position}"), "then wait")
-        }
+        (GuidedChoice::Run(_), None) => "Verify the cluster".to_owned(),
+        (GuidedChoice::RunChange(_), Some(_)) => format!("Run the rest of step {}", position(cx)),
         (GuidedChoice::RunChange(_), None) if text::width(title) > MAX_TITLE_WIDTH => {
-            (format!("Run step {position}"), "then wait")
+            format!("Run step {}", position(cx))
         }
-        (GuidedChoice::RunChange(_), None) => (title.to_owned(), "only this step"),
-        (GuidedChoice::BeginByHand(_), _) => ("Do it by hand".to_owned(), describe_by_hand(cx)),
-        (GuidedChoice::ByHand(node), _) => {
-            (format!("Do it by hand on {node}"), describe_by_hand(cx))
+        (GuidedChoice::RunChange(_), None) => title.to_owned(),
+        (GuidedChoice::BeginByHand(_), _) => "Do it by hand".to_owned(),
+        (GuidedChoice::ByHand(node), _) => format!("Do it by hand on {node}"),
+        (GuidedChoice::Next(_) | GuidedChoice::RunRemaining, _) => {
+            "Run all remaining steps".to_owned()
         }
-        _ => {
-            return (
-                "Run all remaining steps".to_owned(),
-                format!("{position} to {total}; p pauses"),
-            );
-        }
-    };
-    (label, description.to_owned())
+    }
 }
 
 pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let entries: Vec<_> = choices(cx).iter().map(|choice| describe_choice(cx, choice)).collect();
-    if entries.is_empty() {
+    let labels: Vec<_> = choices(cx).iter().map(|choice| label(cx, choice)).collect();
+    if labels.is_empty() {
         let step = progress::step_of_change(cx);
         return progress::draw_changes(cx, theme, step, area, buf);
     }
-    let (headline, body) = split_top(area, 1);
+    let above_menu = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
+    let (headline, body) = split_top(above_menu, 1);
     RowWriter::new(headline, buf).put(1, progress::describe_cluster(&cx.cluster(), theme));
     let side_width = progress::side_width(area.width);
     if !progress::is_tall(area) {
-        let (rest, menu) = split_bottom(body, CHOICE_ROWS);
-        let (top, why) = split_bottom(rest, WHY_ROWS.min(rest.height * 2 / 3));
+        let (top, why) = split_bottom(body, WHY_ROWS.min(body.height * 2 / 3));
         let (list, picture) = split_right(top, side_width);
         change_list::draw(cx, theme, list, buf);
         cluster_panel::draw(cx, theme, picture, buf);
-        draw_explanation(cx, theme, why, buf);
-        let menu = Rect { x: menu.x + 1, width: menu.width.saturating_sub(2), ..menu };
-        return buttons::choices(cx, &mut RowWriter::new(menu, buf), theme, entries, page.choice);
+        return draw_explanation(cx, theme, why, buf);
     }
     let table_rows = member_table::live::height(cx);
     let has_table = body.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
@@ -165,14 +155,10 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         member_table::live::draw(cx, theme, None, table, buf);
     }
     let (main, side) = split_right(body, side_width);
-    let (list, rest) =
-        split_top(main, change_list::rows(cx, theme, main.width).min(main.height / 3));
-    let (why, rest) = split_top(rest, WHY_ROWS);
-    let (menu, _) = split_top(rest, CHOICE_ROWS + FRAME_ROWS);
+    let list_rows = change_list::rows(cx, theme, main.width);
+    let (list, why) = split_top(main, list_rows.min(main.height.saturating_sub(WHY_ROWS)));
     change_list::draw(cx, theme, list, buf);
     draw_explanation(cx, theme, why, buf);
-    let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
-    buttons::choices(cx, &mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw(cx, theme, node, buf);

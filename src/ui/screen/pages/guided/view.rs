@@ -20,6 +20,9 @@ use crate::{
     },
 };
 
+/// Longer lines are hard to read.
+const MAX_LESSON_WIDTH: usize = 90;
+
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let step = page.step(cx);
     let choices = page.choices(cx);
@@ -30,7 +33,7 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     let above = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
     let (panels, rest) = split_top(above, step_panels::rows(cx));
     step_panels::draw(cx, theme, Some(step), panels, buf);
-    if !progress::is_tall(area) {
+    if !progress::is_tall(area) || !progress::has_picture(cx, step) {
         return draw_lesson(cx, step, theme, rest, buf);
     }
     let (main, side) = split_right(rest, progress::side_width(area.width));
@@ -48,7 +51,8 @@ fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Bu
         return writer.paragraph(text);
     }
     for paragraph in lesson::of(cx, step).purpose {
-        writer.lines(first_sentences(&[paragraph], theme, writer.width(), writer.rows_left()));
+        let width = writer.width().min(MAX_LESSON_WIDTH);
+        writer.lines(first_sentences(&[paragraph], theme, width, writer.rows_left()));
         if writer.rows_left() < 3 {
             return;
         }

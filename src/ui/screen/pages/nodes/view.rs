@@ -4,6 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{long_problem, used_rows};
 use crate::{
+    base::units,
     cluster::{Address, address::stray_loopback},
     event::words::{count, number},
     runtime::ssh::connect::RootAccess,
@@ -21,11 +22,11 @@ use crate::{
 
 /// Column widths, in cells.
 const NAME_WIDTH: usize = 13;
-const ADDRESS_WIDTH: usize = 17;
+const ADDRESS_WIDTH: usize = 16;
 const REACHED_WIDTH: usize = 9;
 const KEY_WIDTH: usize = 10;
 const LOGIN_WIDTH: usize = 9;
-const ROOT_WIDTH: usize = 7;
+const ROOT_WIDTH: usize = 8;
 /// The rows that the table leaves for the panel about the network, and the button.
 const ROWS_BELOW: usize = 6;
 /// The maximum lines of notes about pasted text, which leaves room for five members at 80×24.
@@ -75,7 +76,7 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
     let result_rows = result_rows + error_rows.unwrap_or_default();
     let targets = &cx.answers.nodes.targets;
     let target_of = |row: usize| targets.get(form.text(row * COLUMNS));
-    // If there is no room for all logins, only that of the selected row is shown.
+    // Without room for every login, only the selected row shows its own.
     let other_rows = 1 + result_rows + notes.len();
     let has_room = total + targets.len() + other_rows <= writer.rows_left();
     let login_rows = if has_room { targets.len() } else { targets.len().min(1) };
@@ -214,14 +215,15 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
         .concat(),
         Some(LoginResult::LoggedIn { user, root, took_ms, facts, .. }) => {
             let root_method = if *root == RootAccess::Login { "root" } else { "sudo" };
+            let took = match took_ms {
+                None => "yes".to_owned(),
+                Some(ms @ ..100) => format!("{ms} ms"),
+                Some(ms) => units::seconds(*ms),
+            };
             let logged = || Some(cx.run.wizard.as_ref()?.survey(address)?.system.clone());
             let system = facts.as_ref().map(|facts| facts.system()).or_else(logged);
             [
-                cell(
-                    theme.ok(),
-                    &took_ms.map_or_else(|| "yes".to_owned(), |ms| format!("{ms} ms")),
-                    REACHED_WIDTH,
-                ),
+                cell(theme.ok(), &took, REACHED_WIDTH),
                 cell(theme.ok(), "known", KEY_WIDTH),
                 cell(theme.ok(), user, LOGIN_WIDTH),
                 cell(theme.ok(), root_method, ROOT_WIDTH),

@@ -203,7 +203,7 @@ fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>
 fn cluster_columns(page: &Welcome, width: usize) -> (usize, usize) {
     let longest = page.known.iter().map(|known| text::width(known.name.as_str())).max();
     let name_width = (longest.unwrap_or_default() + 1).min(width / 2).max(13);
-    (name_width, width.saturating_sub(name_width + 13))
+    (name_width, width.saturating_sub(name_width + 14))
 }
 
 fn cluster_spans(
@@ -228,7 +228,7 @@ fn cluster_spans(
     vec![
         Span::styled(name, style),
         pad.into(),
-        theme.muted(format!("{mode:<9}")),
+        theme.muted(format!("{mode:<10}")),
         symbol,
         format!(" {summary}").into(),
         theme.muted(text::align_right(time, spare)),
