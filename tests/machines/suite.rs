@@ -88,9 +88,7 @@ fn import() -> Vec<Test> {
 
 /// The Debian release of the `reconcile` tests that do not depend on one.
 fn reconcile_release() -> Release {
-    // `QUORATE_SEVEN` is the variable's old name.
-    let name = env::var("QUORATE_DEBIAN").or_else(|_| env::var("QUORATE_SEVEN"));
-    let Ok(name) = name else { return Release::default() };
+    let Ok(name) = env::var("QUORATE_DEBIAN") else { return Release::default() };
     let release = Release::ALL.into_iter().find(|release| release.code_name() == name);
     release.unwrap_or_else(|| panic!("QUORATE_DEBIAN is {name}; use a code name, such as trixie"))
 }
