@@ -289,6 +289,15 @@ fn the_minute_of_building() {
     snapshot("building-failed", failed);
 }
 
+#[test]
+fn the_waiting_game_has_as_many_members_as_there_will_be_machines() {
+    let mut model = Model::from(Context { practice_machines: Some(3), ..Context::default() });
+    model.page = PageId::Building;
+    model.pages.building.members_up = vec![true; model.practice_machines.unwrap_or_default()];
+    let screen = super::ui_text(&model);
+    assert!(screen.contains("1-3 switch members") && screen.contains("3 of 3 up"), "{screen}");
+}
+
 /// Building machines is not preselected if the user has a cluster, even an unfinished one.
 #[test]
 fn what_needs_the_person_most_is_marked_until_they_choose() {

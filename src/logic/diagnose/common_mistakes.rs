@@ -192,4 +192,19 @@ mod tests {
         assert_eq!(found.len(), 1);
         assert!(found[0].finding().says.ends_with("for 14 s. Not stuck: waiting for the others."));
     }
+
+    #[test]
+    fn a_start_that_failed_before_the_settings_were_corrected_is_not_read() {
+        let reads_journal = |settings_changed_at: u32| {
+            let node = format!(
+                "systemctl() {{ case $4 in ActiveState) echo failed ;; *Monotonic) echo 0 ;; *) echo @100 ;; esac; }}\n\
+                 stat() {{ echo {settings_changed_at}; }}\n"
+            );
+            let script = format!("{node}{LAST_START_SCRIPT}echo journal");
+            let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+            output.stdout == b"journal\n"
+        };
+        assert!(reads_journal(99));
+        assert!(!reads_journal(101));
+    }
 }

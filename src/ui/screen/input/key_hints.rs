@@ -44,7 +44,7 @@ impl KeyHint {
     /// The key names for the hint line, such as `↑↓` or `Enter`.
     pub fn keys(&self) -> String {
         let shown = match self.commands {
-            [Command::Member(_), ..] => return "1-5".to_owned(),
+            [.., Command::Member(last)] => return format!("1-{last}"),
             // The remaining commands are aliases of Enter, so show only Enter.
             [Command::Enter, ..] => self.commands.get(..1).unwrap_or_default(),
             all => all,

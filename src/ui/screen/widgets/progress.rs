@@ -13,7 +13,7 @@ use super::{
     theme::Theme,
 };
 use crate::{
-    event::{Step, words::number},
+    event::{Step, words::list},
     logic::{
         run_view::cluster::{ClusterHealth, ClusterState},
         steps::OperationKind,
@@ -132,16 +132,11 @@ pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'s
         ClusterHealth::Unknown => theme.headline(theme.running(), "Checking the members.", ""),
         ClusterHealth::Healthy => theme.headline(theme.ok(), &count, "There is a quorum."),
         ClusterHealth::Degraded if cluster.up() == voters && voters < cluster.members.len() => {
-            let mut joining = cluster.members.iter().filter(|member| !member.is_voter);
-            let note = match (joining.next(), joining.next()) {
-                (Some(member), None) => format!("{} is joining, and has no vote yet.", member.name),
-                _ => "Others are joining, and have no vote yet.".to_owned(),
-            };
-            theme.headline(
-                theme.warning(),
-                &format!("All {} voters are up.", number(voters)),
-                &note,
-            )
+            let others = cluster.members.iter().filter(|member| !member.is_voter);
+            let others: Vec<_> = others.map(|member| &member.name).collect();
+            let verb = if others.len() == 1 { "has" } else { "have" };
+            let note = format!("{} {verb} no vote at the moment.", list(&others));
+            theme.headline(theme.warning(), "The voting members are up.", &note)
         }
         ClusterHealth::Degraded => theme.headline(theme.warning(), &count, meaning),
         ClusterHealth::NoQuorum | ClusterHealth::NoWrites => {
