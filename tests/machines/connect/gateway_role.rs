@@ -141,8 +141,10 @@ pub(crate) fn the_nodes_stay_root_through_new_cas_and_a_copy_without_the_pair(la
     }
 
     folder.edit("[tls]", "[tls]\nclient_ca = \"client-ca.pem\"");
+    // The root user gets a certificate from the clients' CA, too.
     folder.issue();
-    folder.follow(&advised_commands(folder.run(&["up"]).assert_exit(3), "--root-user"));
+    folder.run(&["up"]).assert_exit(0);
+    folder.assert_backups_work(&cluster.nodes);
     fs::remove_dir_all(folder.parent().join("patroni")).expect("the old files");
     connect(&folder, "patroni").assert_exit(0);
     assert_closed(&folder);
