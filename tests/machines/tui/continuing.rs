@@ -1,7 +1,7 @@
 //! A student who only takes the selected choice, and who quits whenever that could hurt.
 
 use super::{
-    by_hand::{F2, STEP_TIMEOUT_FACTOR, answer_if_asked, wait_for_prompt},
+    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, wait_for_prompt},
     checklist::follow_checklist,
     guided::{inspector, open},
 };
@@ -68,6 +68,13 @@ fn open_checklist(session: &mut Session, title: &str) {
 /// Quits, and runs the command that the farewell names.
 fn quit_and_return(lab: &Lab, mut session: Session, keys: &str) -> Session {
     session.press(keys);
+    // While quorate supplies one of its own files, it asks first.
+    session.wait_until("the end", STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains("To continue  ") || screen.contains("▸ Keep going")
+    });
+    if session.text().contains("▸ Keep going") {
+        session.press(&format!("{DOWN}\r"));
+    }
     let (_, farewell) = session.wait_for_exit();
     assert!(farewell.contains("To continue   quorate practice --dir"), "{farewell}");
     open(lab, &["practice", "--dir", &lab.dir().display().to_string()])

@@ -36,7 +36,9 @@ pub(super) fn choose_guided(session: &mut Session) {
 pub(super) fn take(session: &mut Session, choice: &str) {
     session.wait_until(choice, STEP_TIMEOUT_FACTOR, |screen| {
         let menu = screen.lines().rev().nth(2).unwrap_or_default();
-        screen.contains("←→ choose") && menu.contains(&format!(" {choice}"))
+        // Only the last choice can be out of sight.
+        let is_hidden = choice == "Run all remaining steps" && menu.contains("More →");
+        screen.contains("←→ choose") && (menu.contains(&format!(" {choice}")) || is_hidden)
     });
     session.choose(DOWN, &format!("▸ {choice}"));
     session.press("\r");

@@ -83,9 +83,9 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     // Enter values that differ from the defaults.
     continue_to(&mut session, "Without a folder, quorate creates");
     continue_to(&mut session, "Data directory");
-    session.press("\rx\r");
+    session.press("icc-etcdx\r");
     session.wait_for("./icc-etcdx");
-    session.press(&format!("{DOWN}{DOWN}\r-mine\r"));
+    session.press(&format!("{DOWN}{DOWN}icc-etcdx-2026-mine\r"));
     session.wait_until("a token of one's own", 1, shows_custom_token);
     continue_to(&mut session, "▸ Run all steps");
     assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
