@@ -169,6 +169,17 @@ fn the_first_answer_stays_even_if_the_machines_are_still_bare() {
 }
 
 #[test]
+fn the_next_step_waits_for_its_question_while_the_last_answer_is_observed() {
+    let mut lab = Lab::guided(RunMode::Practice);
+    lab.press('2');
+    lab.end_step(Step::Certificates);
+    lab.show(Step::Install);
+    lab.assert_shows("Predict first");
+    lab.answer_script(Ok("no\nThe key is private\n"));
+    lab.assert_shows("once it is installed?");
+}
+
+#[test]
 fn operators_are_never_asked() {
     let mut lab = Lab::guided(RunMode::Live);
     assert!(!ui_text(&lab.model).contains("PREDICT"));

@@ -173,9 +173,14 @@ pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
     // A question that is still being recorded counts too, or the page would briefly reveal the
     // answer.
     let is_coming = cx.predicting == State::Recording && !last.is_some_and(Prediction::is_pending);
+    // So does one that is asked as soon as the previous step's answer has been observed.
+    let is_next = step != Step::Drill
+        && cx.predicting == State::Observing
+        && last.is_some_and(|last| last.question.step < step)
+        && cx.course.prediction(step, 0).is_some();
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
     let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
-    is_shown && has_room && (is_open || is_coming)
+    is_shown && has_room && (is_open || is_coming || is_next)
 }
 
 /// Whether the question about `step` is open, and the course requires more answers.
