@@ -148,24 +148,35 @@ fn by_hand(in_shell: bool) -> Model {
     model
 }
 
-/// Draws each page at common and extreme sizes. At layout breakpoints, also draws its other states
-/// and overlays.
+/// Draws each page at every third size, which covers every width and every height. At layout
+/// breakpoints, also draws its other states and overlays.
 #[test]
 fn no_size_breaks_a_page() {
+    draw_all_pages(3);
+}
+
+#[test]
+#[ignore = "needs two minutes"]
+fn no_pair_of_width_and_height_breaks_a_page() {
+    draw_all_pages(1);
+}
+
+fn draw_all_pages(stride: u16) {
     thread::scope(|scope| {
         for page in all_pages() {
-            scope.spawn(move || at_all_sizes(page));
+            scope.spawn(move || at_all_sizes(page, stride));
         }
     });
 }
 
-fn at_all_sizes(page: PageId) {
+fn at_all_sizes(page: PageId, stride: u16) {
     let mut looks = page_states(page);
     for model in &looks {
         assert_eq!(model.page, page, "{}", draw(model, 80, 24).backend());
     }
     let mut fullest = looks.remove(0);
-    for (width, height) in (0..=130).flat_map(|w| (0..=45).map(move |h| (w, h))) {
+    let sizes = (0..=130).flat_map(|width| (0..=45).map(move |height| (width, height)));
+    for (width, height) in sizes.filter(|(width, height)| (width + height) % stride == 0) {
         fit(&mut fullest, width, height);
     }
     let over = [
