@@ -139,7 +139,7 @@ fn the_page_plays_offline_in_a_real_browser() {
     let poster = "document.getElementById('poster')";
     assert_eq!(browser.evaluate(&format!("{poster}.hidden")), false);
     let words = browser.evaluate(&format!("{poster}.textContent"));
-    assert!(words.as_str().expect("text").contains(" 1 of 8"), "the first frame: {words}");
+    assert!(words.as_str().expect("text").contains("The result first"), "the first frame: {words}");
     let times = "[...document.querySelectorAll('#chapters button')].map(b => Number(b.dataset.at))";
     let times: Vec<f64> = serde_json::from_value(browser.evaluate(times)).expect("times");
     assert!(times.len() >= 7, "{times:?}");
@@ -153,16 +153,16 @@ fn the_page_plays_offline_in_a_real_browser() {
     assert!((now - first).abs() < 0.002, "stopped at {now}, not at {first}");
 
     // Jump to a chapter with its button.
-    browser.click("#chapters li:nth-child(5) button");
+    browser.click("#chapters li:nth-child(6) button");
     let now = browser.evaluate("film.getCurrentTime()").as_f64().expect("a time");
-    assert!((now - times[4]).abs() < 0.002, "{now}");
+    assert!((now - times[5]).abs() < 0.002, "{now}");
     let here = browser.evaluate("document.querySelector('#chapters [aria-current]').textContent");
     assert!(here.as_str().expect("text").contains("Configure"), "{here}");
     let screen = browser.screen().join("\n");
     assert!(screen.contains("▸ Configure"), "{screen}");
 
     // Seeking back.
-    browser.evaluate(&format!("film.seek({})", times[3] + 0.5));
+    browser.evaluate(&format!("film.seek({})", times[4] + 0.5));
     let screen = browser.screen().join("\n");
     assert!(screen.contains("▸ Install"), "{screen}");
 
@@ -224,7 +224,8 @@ fn words(row: &str) -> String {
 #[test]
 #[ignore = "needs chromium: run scripts/test --all"]
 fn the_animated_svg_matches_the_recording() {
-    let (_dir, svg) = exported(HEALTHY, "a.svg", &["--animate"]);
+    // `--from` leaves out the opening picture.
+    let (_dir, svg) = exported(HEALTHY, "a.svg", &["--animate", "--from", "preflight"]);
     let mut browser = Browser::open(&svg);
     browser.wait_until("document.getAnimations().length > 5");
     let mut shots = Vec::new();
