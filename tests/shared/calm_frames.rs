@@ -41,7 +41,7 @@ pub(crate) fn flaws(screen: &str) -> Vec<String> {
     }
     let status = screen.lines().nth_back(1).filter(|row| row.trim_end().ends_with('…'));
     flaws.extend(status.map(|row| format!("cut: {row}")));
-    // A frame further right is the sidebar's. The logo's rows are no text.
+    // A frame further right is the sidebar's. The logo does not count.
     let above = page.lines().skip(1).take_while(|row| !row.chars().take(50).any(|c| c == '╭'));
     let above = above.filter(|row| !row.contains('▀'));
     if page.contains('╭') && above.count() > 2 {

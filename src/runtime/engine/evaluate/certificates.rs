@@ -133,7 +133,7 @@ fn member_problems(
     for requirement in &mut requirements {
         requirement.name_file(&config.cluster.tls.cert_of(&member.name));
     }
-    // The local clock decides, because a node's wrong clock is no reason to renew.
+    // Use the local clock, so that a wrong clock on a node does not trigger a renewal.
     let is_due = bundle
         .ends()
         .is_some_and(|end| (end - config.started_unix).div_euclid(86_400) < i64::from(soon_days));

@@ -301,7 +301,7 @@ pub(crate) fn on_surveyed(cx: &mut Context) {
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
         let earlier = std::mem::take(&mut cx.live.earlier);
         (cx.live.exercise, cx.live.history) = Default::default();
-        // A student who has quit before the first step still has bare machines, and the same lab.
+        // If the student quit before the first step, the machines are bare, but the lab is not new.
         if earlier.finished.is_empty() {
             cx.live.earlier.first_answers = earlier.first_answers;
         }
