@@ -214,7 +214,12 @@ pub fn before_run(
     // These would advise the `up` that has just been refused.
     if matches!(
         plan.blocker,
-        Some(Reason::UnknownRevision(_) | Reason::NewerData { .. } | Reason::CopyOfRunning { .. })
+        Some(
+            Reason::UnknownRevision(_)
+                | Reason::Damaged(_)
+                | Reason::NewerData { .. }
+                | Reason::CopyOfRunning { .. }
+        )
     ) {
         found.retain(|f| f.id() != FindingId::RemovedMember && f.id() != FindingId::NotAMember);
     }
