@@ -92,6 +92,11 @@ pub(crate) trait Page {
         None
     }
 
+    /// Whether the page itself shows the beginning of its lesson, which a sidebar would repeat.
+    fn shows_lesson(&self, _: &Context) -> bool {
+        false
+    }
+
     /// The step whose commands `x` shows; `None` for all commands that have run.
     fn commands_step(&self, _: &Context) -> Option<Step> {
         None

@@ -6,7 +6,7 @@
 use ratatui::{Frame, layout::Rect};
 
 use super::{
-    Model, Overlay, PageId, live, pages,
+    Model, Overlay, live, pages,
     widgets::{
         ascii, dialog, diffs, header, headline, help, hints, journal,
         layout::{self, Extras, Parts},
@@ -50,9 +50,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let timeline = model.replay.as_ref().filter(|replay| !replay.following);
     let is_why = model.overlay == Some(Overlay::Why);
     let has_chapters = model.replay.is_some() && area.width >= MIN_WIDTH_FOR_CHAPTERS;
-    // A guided setup shows the beginning of the lesson, which a sidebar would repeat.
-    let has_lesson = model.page == PageId::Guided && model.run.changes.is_empty();
-    let is_why_beside_page = is_why && !has_lesson;
+    let is_why_beside_page = is_why && !page.shows_lesson(model);
     let extras = Extras {
         sidebar: has_extras || has_chapters && !is_why || is_why_beside_page,
         bottom_pane: bottom_pane.is_some(),

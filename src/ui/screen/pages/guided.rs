@@ -64,6 +64,16 @@ pub enum GuidedChoice {
     RunRemaining,
 }
 
+impl GuidedChoice {
+    /// The sentence about this choice, unless the step has a more specific one.
+    fn usual_hint(&self) -> &'static str {
+        match self {
+            Self::RunRemaining => "Runs to the end without waiting. p pauses.",
+            _ => "Nothing happens until you press Enter.",
+        }
+    }
+}
+
 impl Guided {
     /// The step shown; Verify once all steps are done.
     pub fn step(&self, cx: &Context) -> Step {
@@ -400,6 +410,10 @@ impl Page for Guided {
 
     fn fills_window(&self, _: &Context) -> bool {
         true
+    }
+
+    fn shows_lesson(&self, cx: &Context) -> bool {
+        cx.run.changes.is_empty()
     }
 
     fn commands_step(&self, cx: &Context) -> Option<Step> {

@@ -91,8 +91,7 @@ pub(super) fn status_line(cx: &Context, selected: Option<&GuidedChoice>) -> Stri
         GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => {
             "Opens a shell, with a checklist."
         }
-        GuidedChoice::RunRemaining => "Runs to the end without waiting. p pauses.",
-        _ => "Nothing happens until you press Enter.",
+        other => other.usual_hint(),
     };
     format!("Step {} of {}. {hint}", position(cx), cx.run.changes.len() + 1)
 }

@@ -89,7 +89,6 @@ pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
         (GuidedChoice::RunRemaining, _) if skips_required() => {
             "This skips steps that your course requires by hand.".to_owned()
         }
-        (GuidedChoice::RunRemaining, _) => "Runs to the end without waiting. p pauses.".to_owned(),
         (GuidedChoice::Run(nodes), _) if is_required && nodes.len() == cx.run.nodes.len() => {
             "Your course requires this step by hand. This skips it.".to_owned()
         }
@@ -99,6 +98,6 @@ pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
         (GuidedChoice::Run(_), Some((node, false))) => {
             format!("Done and checked on {node}. The others are next.")
         }
-        _ => "Nothing happens until you press Enter.".to_owned(),
+        _ => choice.usual_hint().to_owned(),
     }
 }
