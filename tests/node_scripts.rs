@@ -17,7 +17,7 @@ use quorate::{
     },
     event::Step,
     logic::{
-        diagnose::{common_mistakes, compare_nodes, evidence},
+        diagnose::{common_mistakes, compare_nodes, evidence, failed_start_log},
         plan::{Change, ChangeKind},
         reconcile::{self},
         render::{plan_text::Basis, puppet, shell_script},
@@ -281,6 +281,7 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     scripts.add("firewall_survey", [survey::firewall_survey::script(member)]);
     scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);
     scripts.add("mistakes", common_mistakes::probe(Step::Start));
+    scripts.add("failed_start", [failed_start_log()]);
     scripts.add("query", [compare_nodes::dns_check(), start::await_environment()]);
     let (run, user, host) = ("1".to_owned(), "jo".to_owned(), "laptop".to_owned());
     let lock = NodeLock { run, user, host, cluster: cluster.name.clone() };

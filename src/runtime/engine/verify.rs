@@ -31,6 +31,7 @@ use crate::{
         steps::verify::{
             self, Query,
             measurement::{FailedRequest, Measurement},
+            stall::Stall,
             strain::{self, NodeOverload},
         },
         survey::response::{self, RangeResponse},
@@ -41,6 +42,8 @@ use crate::{
 
 /// How long a ready member may take to learn about all the others.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A connection that a firewall has blocked resumes only at TCP's next retransmission.
+const RESUME_TIMEOUT: Duration = Duration::from_mins(1);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// An etcd that has just started, and that systemd has restarted this often, is in a restart loop.
@@ -83,6 +86,8 @@ pub struct NodeConnection<'a> {
     pub reconnect: &'a dyn Fn() -> Option<Box<dyn Host>>,
     /// The etcd that was last seen active on this node.
     pub active_pid: Option<u32>,
+    /// When this run last changed the node's firewall.
+    pub firewall_changed_at: Option<Instant>,
 }
 
 impl Verifier {
@@ -134,13 +139,8 @@ impl Verifier {
         match check {
             VerifyCheck::Member(hash) => {
                 let started_at = Instant::now();
-                let outcome = self.query_until_settled(
-                    version,
-                    node.host.as_mut(),
-                    cancel,
-                    measurement,
-                    emit,
-                )?;
+                let outcome =
+                    self.query_until_settled(version, &mut node, cancel, measurement, emit)?;
                 if !matches!(outcome, QueryOutcome::CertificateRejected) {
                     let fetched =
                         self.check_paths(&mut node, hash.as_ref(), cancel, measurement, emit)?;
@@ -197,16 +197,16 @@ impl Verifier {
     }
 
     /// Queries the member's state. Retries until it has a leader, serves a linearizable read, and
-    /// lists all other members as started.
+    /// lists all other members as started. After a change to the firewall, it also waits for writes.
     fn query_until_settled(
         &self,
         version: EtcdVersion,
-        host: &mut dyn Host,
+        node: &mut NodeConnection<'_>,
         cancel: &Cancel,
         measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
     ) -> Result<QueryOutcome, HostError> {
-        let started_at = Instant::now();
+        let (started_at, host) = (Instant::now(), node.host.as_mut());
         for attempt in 1.. {
             let answer =
                 self.client(version, host).query(Extras { metrics: true, write_path: true });
@@ -218,7 +218,10 @@ impl Verifier {
                     let started = seen.knows.iter().filter(|known| !known.client_urls.is_empty());
                     let knows_all = started.count() > self.others.len();
                     let settled = seen.leader.is_some() && seen.reads && knows_all;
-                    if settled || attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT {
+                    let is_overdue = attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT;
+                    let may_resume = Stall::of(&seen) == Some(Stall::Unexplained)
+                        && node.firewall_changed_at.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
+                    if (settled || is_overdue) && !may_resume {
                         let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);
                         emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
                         measurement.quota_bytes = metrics.quota_bytes;

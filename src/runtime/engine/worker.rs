@@ -41,7 +41,7 @@ use crate::{
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     logic::{
         diagnose::{
-            self, LAST_START_LOG,
+            self,
             evidence::{self, Evidence},
         },
         findings::{self, Diagnosis},
@@ -54,7 +54,6 @@ use crate::{
             self, NodeContext, install::tarball::RelayedArchive, start,
             verify::measurement::Measurement,
         },
-        survey::inspect,
         training::feedback::Feedback,
     },
     runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
@@ -79,6 +78,7 @@ pub struct Worker {
     version: Option<EtcdVersion>,
     /// The etcd process, if another unit than quorate's has started it.
     foreign_pid: Option<u32>,
+    firewall_changed_at: Option<Instant>,
     ever_connected: bool,
     /// Connections lost since the last job that ended.
     disconnects: u32,
@@ -118,6 +118,7 @@ impl Worker {
             verifier: None,
             version: None,
             foreign_pid: None,
+            firewall_changed_at: None,
             ever_connected: false,
             disconnects: 0,
             interruptions: interruptions::Interruptions::default(),
@@ -458,6 +459,9 @@ impl Worker {
             Err(HostError::Cancelled) => TaskOutcome::Stopped,
             Err(error) => return Err(error.clone()),
         };
+        if id.name == task_name::FIREWALL {
+            self.firewall_changed_at = Some(Instant::now());
+        }
         let took_ms = millis(started_at.elapsed());
         self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
         Ok(JobResult::Applied(outcome))
@@ -485,11 +489,7 @@ impl Worker {
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
         if task.id.step == Step::Start {
-            // A stack trace can push the fatal error out of the journal's tail.
-            let journal = Script::new(format!(
-                "{}{LAST_START_LOG}[ -z \"$id\" ] || why_ended etcd \"$id\"\n",
-                inspect::FATAL,
-            ));
+            let journal = diagnose::failed_start_log();
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
                 // Only the last lines are shown. If the command has succeeded, the probe has the reason.
                 let at = if change.status == 0 { 0 } else { output.len() };
@@ -607,7 +607,9 @@ impl Worker {
         };
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
-        let node = verify::NodeConnection { host, reconnect: &connect, active_pid };
+        let firewall_changed_at = self.firewall_changed_at;
+        let node =
+            verify::NodeConnection { host, reconnect: &connect, active_pid, firewall_changed_at };
         let mut measurement = Measurement::default();
         let result = verifier.run_check(
             check,
