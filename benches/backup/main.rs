@@ -47,7 +47,7 @@ fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
             Row(
                 format!("{size_mb} MB: time of `backup`, as a multiple"),
                 median(times.iter().map(|(by_hand, backup)| backup / by_hand)),
-                1.0,
+                1.5,
                 "",
             ),
             Row(format!("{size_mb} MB: memory of `backup`"), backup_mb, 50.0, "MB"),

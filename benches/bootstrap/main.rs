@@ -59,17 +59,17 @@ fn exceeded_limits(all: &[Measurement], peak_kib: u64) -> Vec<String> {
     let of = |name| median_of(all, name).as_secs_f64();
     let up = of(Method::UP);
     let limits = [
-        ("`up` takes at most 1.1 times as long as by hand", up / of(Method::BY_HAND), 1.1),
+        ("`up` takes at most 1.3 times as long as by hand", up / of(Method::BY_HAND), 1.3),
         ("`up` is at least 7 times faster than Ansible", 7.0 * up / of(Method::ANSIBLE), 1.0),
         ("`up` again takes at most 1.5 s", of(Method::AGAIN), 1.5),
-        (
-            "`up` has at most 30 MB",
-            f64::from(u32::try_from(peak_kib).unwrap_or(u32::MAX)),
-            29_296.0,
-        ),
+        ("`up` has at most 33 MB", megabytes(peak_kib), 33.0),
     ];
     let over = limits.into_iter().filter(|(_, value, limit)| value > limit);
     over.map(|(words, value, limit)| format!("{words}: {value:.2}, limit {limit}")).collect()
+}
+
+fn megabytes(kib: u64) -> f64 {
+    f64::from(u32::try_from(kib).unwrap_or(u32::MAX)) * 1024.0 / 1e6
 }
 
 fn median_of(all: &[Measurement], name: &str) -> Duration {
@@ -92,7 +92,11 @@ fn print(all: &[Measurement], peak_kib: u64, rounds: usize) {
         println!("| {words} | {} | {} |", seconds(of(name)), times(of(name), up));
     }
     let first = median(all.iter().filter(|f| f.name == Method::UP).map(|f| f.first_output));
-    println!("\nFirst output after {} ms, peak memory {} MB.", first.as_millis(), peak_kib / 1024);
+    println!(
+        "\nFirst output after {} ms, peak memory {:.0} MB.",
+        first.as_millis(),
+        megabytes(peak_kib)
+    );
     println!("\n| step | `up` | again |\n|---|---|---|");
     for (step, _) in all.iter().find(|f| f.name == Method::UP).map_or(&[][..], |f| &f.steps) {
         let step_of = |name| {

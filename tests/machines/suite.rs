@@ -470,6 +470,7 @@ fn baseline() -> Vec<Test> {
     let mut tests = tests! { setup:
         baseline::up_takes_at_most_a_tenth_longer => installed(5).alone(),
         baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).alone(),
+        baseline::backup_and_restart_take_at_most_a_tenth_longer => cluster(3).alone(),
         baseline::it_replays_a_new_log_and_its_saved_plan_is_checked => installed(3),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };

@@ -12,12 +12,14 @@ use quorate::logic::steps::verify::strain::OverloadMetrics;
 use crate::support::{
     client,
     lab::{self, Lab, wait_until},
-    scenario::Scenario,
+    scenario::{N1, Scenario},
 };
 
 const ROUNDS: usize = 11;
 /// How often a round repeats a command that takes under a second, because such times vary by a fifth.
 const REPEATS: usize = 4;
+/// The rounds for a command that takes many seconds.
+const LONG_ROUNDS: usize = 7;
 const MAX_RATIO: f64 = 1.1;
 
 pub(crate) fn program() -> Option<PathBuf> {
@@ -61,9 +63,9 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
 }
 
 /// The median time of each program with its command. They take turns.
-fn race<const N: usize>(lab: &Lab, contestants: [(&Path, &[&str]); N]) -> [f64; N] {
+fn race<const N: usize>(lab: &Lab, rounds: usize, contestants: [(&Path, &[&str]); N]) -> [f64; N] {
     let mut times = [const { Vec::new() }; N];
-    for _ in 0..REPEATS * ROUNDS {
+    for _ in 0..rounds {
         for (times, (program, command)) in times.iter_mut().zip(contestants) {
             times.push(timed(lab, program, command));
         }
@@ -82,17 +84,32 @@ pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let current = lab::program();
     let mut ratios = Vec::new();
     for command in ["check", "status"] {
-        let [old, new] = race(lab, [(&baseline, &[command]), (&current, &[command])]);
+        let [old, new] =
+            race(lab, REPEATS * ROUNDS, [(&baseline, &[command]), (&current, &[command])]);
         ratios.push(compare(command, old, new));
     }
 
     hand_over_the_leadership(lab);
     let [old, new, without_login] = race(
         lab,
+        REPEATS * ROUNDS,
         [(&baseline, &["status"]), (&current, &["status"]), (&current, &["status", "--quiet"])],
     );
     ratios.push(compare("status after an election", old, new));
     println!("that is {:.1} times the {without_login:.3} s without a login", new / without_login);
+    assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
+}
+
+pub(crate) fn backup_and_restart_take_at_most_a_tenth_longer(lab: &Lab) {
+    let (baseline, current) = (program().expect("a baseline"), lab::program());
+    lab.run_on(
+        N1,
+        "set -e; for n in $(seq 100); do head -c 1000000 /dev/urandom | etcdctl put key-$n; done\n",
+    );
+    let ratios = ["backup", "restart"].map(|command| {
+        let [old, new] = race(lab, LONG_ROUNDS, [(&baseline, &[command]), (&current, &[command])]);
+        compare(command, old, new)
+    });
     assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
 }
 
