@@ -108,11 +108,19 @@ pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
     cluster.run(&["status"]).assert_exit(0).assert_prints("The first backup is due in");
     lab.run_on_all("systemctl start quorate-backup\n");
 
-    // Nothing else needs a login, so nothing is asked.
+    // Without a terminal, nothing can be asked.
     cluster.ssh_user = "ops";
-    let (code, screen) = in_terminal(lab, &["status", cluster.save()]).wait_for_exit();
-    assert_eq!(code, 4, "{screen}");
-    assert!(screen.contains("could not be checked: sudo"), "{screen}");
+    cluster.run(&["status"]).assert_exit(4).assert_prints("could not be checked: sudo");
+
+    let status_asks_and_sees_the_backup = || {
+        let mut status = in_terminal(lab, &["status", cluster.save()]);
+        status.wait_longer("sudo password for ops", 3);
+        status.press(&format!("{PASSWORD}\r"));
+        let (code, screen) = status.wait_for_exit();
+        assert_eq!(code, 0, "{screen}");
+        assert!(screen.contains("Last backup:") && !screen.contains("could not be"), "{screen}");
+    };
+    status_asks_and_sees_the_backup();
 
     let mut check = in_terminal(lab, &["check", cluster.save(), "--plain"]);
     check.wait_longer("sudo password for ops", 3);
@@ -122,10 +130,5 @@ pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
 
     let rule = format!("ip saddr {} tcp dport 2379 drop", lab.own_address());
     let _firewalls = [N1, N2, N3].map(|node| Firewall::new(lab, node, &[&rule]));
-    let mut status = in_terminal(lab, &["status", cluster.save()]);
-    status.wait_longer("sudo password for ops", 3);
-    status.press(&format!("{PASSWORD}\r"));
-    let (code, screen) = status.wait_for_exit();
-    assert_eq!(code, 0, "{screen}");
-    assert!(screen.contains("Last backup:") && !screen.contains("could not be"), "{screen}");
+    status_asks_and_sees_the_backup();
 }
