@@ -173,9 +173,10 @@ fn a_file_that_has_no_place_there_says_why_and_leaves_nothing() {
     let (from, _) = file(&server, "release", 1);
     let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
     run(&mut ssh, "mkdir /run/small; mount -t tmpfs -o size=1m,mode=755 tmpfs /run/small").unwrap();
+    run(&mut ssh, "mkdir --mode=1777 /run/shared").unwrap();
     for (to, why) in [
         ("/run/small/release", "No space left on device"),
-        ("/tmp/quorate-release", "others than root can write to /tmp"),
+        ("/run/shared/release", "others than root can write to /run/shared"),
         ("/proc/none/release", "No such file or directory"),
     ] {
         let (came, _) = send(&mut ssh, &from, to);
