@@ -186,7 +186,9 @@ pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab:
     // Certificates of a new CA would cut the members off from each other if all changed at once.
     let new = six.issue(lab, &["--new-ca"]);
     six.use_certificates(lab, new.path());
-    six.check(lab).assert_exit(4).assert_prints("The cluster still uses another CA");
+    let check = six.check(lab);
+    check.assert_exit(4).assert_prints("The new CA is not applied yet");
+    assert!(!check.output().contains("could not be compared"), "{}", check.output());
     six.up(lab, &[]).assert_exit(0);
     one_at_a_time(lab);
     assert_whole(lab, 6);

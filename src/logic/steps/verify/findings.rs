@@ -105,7 +105,7 @@ pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
     DrillAccessError::ALL.into_iter().find(is_reported).map_or(Ok(()), Err)
 }
 
-fn any_member_reports(state: &RunState, marker: &str) -> bool {
+pub(super) fn any_member_reports(state: &RunState, marker: &str) -> bool {
     let mut members = state.nodes.iter().filter_map(|n| n.member.as_ref());
     members.any(|member| member.errors.iter().any(|error| error == marker))
 }

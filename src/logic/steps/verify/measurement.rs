@@ -19,7 +19,7 @@ use crate::{
     },
     logic::{
         findings::{Diagnosis, Key, Variant, found, values},
-        survey::response::DataHash,
+        survey::response::{DataHash, OLD_CA},
     },
 };
 
@@ -96,7 +96,9 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let restart = (is_complete && started.intent == Intent::Check && !started.practice)
         .then(|| check_restart(&members, measurements, now_unix))
         .flatten();
-    let data = check_data(&members, measurements, is_complete);
+    // A member that rejects quorate's certificate is not asked for a hash.
+    let has_old_ca = super::findings::any_member_reports(state, OLD_CA);
+    let data = check_data(&members, measurements, is_complete && !has_old_ca);
     let space = check_space(&members, measurements);
     let learners = members
         .iter()
