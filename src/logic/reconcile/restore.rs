@@ -228,7 +228,7 @@ fn other_cluster(
         return None;
     }
     let describe = |m: &SnapshotMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
-    // Once all disks are lost, nothing links a cluster to those that its restores have replaced.
+    // On new machines, nothing links a cluster to those that its restores have replaced.
     let has_node = |member: &SnapshotMember| {
         let mut addresses = member.peer_urls.iter().filter_map(|url| Address::in_url(url));
         addresses
