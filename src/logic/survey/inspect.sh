@@ -20,14 +20,22 @@ stopped_data() {
   timeout "$2" grep -aoz 'clusterVersion3\.[0-9]\.0' "$db" | tr '\0' '\n' | sed 's/^clusterVersion/data-version /' | sort -u
 }
 
-# last_failure DIR: why etcd ended, unless someone has changed its data since.
-last_failure() {
+# failure_of DIR INVOCATION_ID: why that start ended, unless someone has changed etcd's data since.
+failure_of() {
   await_crash
   ended=$(TZ=UTC systemctl show etcd -p ExecMainExitTimestamp --value)
   [ -n "$ended" ] && ended=${ended#* } && ended=$(TZ=UTC0 date -d "${ended% UTC}" +%s) || return 0
   [ -z "$(find "$1/member" -newerct "@$((ended + 1))" -print -quit)" ] || return 0
-  id=$(systemctl show etcd -p InvocationID --value)
-  [ -z "$id" ] || why_ended etcd "$id" | sed 's/^/failure /'
+  [ -z "$2" ] || why_ended etcd "$2" | sed 's/^/failure /'
+}
+
+# last_failure DIR: the same for the last start. In a restart loop, the next one can begin meanwhile, and hide it.
+last_failure() {
+  for _ in 1 2 3; do
+    id=$(systemctl show etcd -p InvocationID --value)
+    failure_of "$1" "$id" | grep . && return
+    [ "$(systemctl show etcd -p InvocationID --value)" != "$id" ] || return 0
+  done
 }
 
 v2_keys() {

@@ -161,7 +161,6 @@ if [ $# -gt 0 ]; then
     # Another unit may have started it.
     [ "$comm" != etcd ] || main=$pid
   done
-  [ "$state" != activating ] || await_crash
 fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
   /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem \
@@ -238,6 +237,8 @@ if [ -r "$backup_script" ]; then
 fi
 # The data directory in the node's own settings, or else the default of Debian's unit.
 find_etcd
+# In a restart loop, that may be the next start, which is about to crash too.
+[ "$state" != activating ] || [ "$main" = 0 ] || await_crash
 wal=
 if describe_process; then
   # In a container, the path may lead somewhere else.
