@@ -150,7 +150,7 @@ fn faults() -> Vec<Test> {
         rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3).on(release),
         small_clusters::one_member_is_changed_after_a_warning => bare(3).on(release),
         small_clusters::two_members_are_changed_after_a_warning => bare(3).on(release),
-        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(release).gate(),
+        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(release),
         takeover::a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over => bare(3).on(release),
         takeover::dns_names_in_urls_and_certificates_keep_working => bare(3).on(release),
         takeover::the_data_of_a_single_etcd_is_never_left_behind_silently => bare(3).on(release),
@@ -198,7 +198,7 @@ fn backup() -> Vec<Test> {
     tests! { backup:
         restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
         restore::fresh_disks_get_every_key_with_the_package => cluster(3),
-        restore::fresh_disks_get_every_key_with_a_release => bare(3).gate(),
+        restore::fresh_disks_get_every_key_with_a_release => bare(3),
         restore::in_a_terminal_a_restore_has_the_screen_of_up => cluster(3),
         restore::a_restore_offers_to_go_on_without_a_machine_that_is_off => cluster(3),
         restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
@@ -210,7 +210,7 @@ fn backup() -> Vec<Test> {
         schedule::retention_keeps_the_backups_of_an_earlier_cluster => cluster(3),
         schedule::the_backups_of_a_timer_without_a_ledger_are_adopted => cluster(3),
         save::a_backup_is_private_and_works_without_a_quorum => cluster(3).gate(),
-        schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3).gate(),
+        schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3),
         defragment::a_database_full_of_history_takes_writes_again => cluster(3).gate(),
     }
 }
@@ -239,12 +239,12 @@ fn tui() -> Vec<Test> {
         drill::a_third_stop_needs_confirmation_and_then_writes_fail => cluster(5).alone(),
         failure::a_missing_proxy_is_copied_from_the_other_nodes => bare(3),
         failure::packages_are_copied_from_another_node_and_the_cluster_is_up => bare(3),
-        failure::a_failed_setup_is_undone_and_its_support_bundle_has_no_key => bare(3).gate(),
+        failure::a_failed_setup_is_undone_and_its_support_bundle_has_no_key => bare(3),
         confirmation::a_dangerous_plan_gets_the_same_question_on_the_screen_and_in_lines => cluster(3).gate(),
         confirmation::a_failed_write_is_in_the_log_of_every_front_end => cluster(3),
         course::a_check_that_cannot_fail_is_reported_with_its_line => image(),
         course::a_test_that_is_interrupted_deletes_its_machines => image(),
-        course::a_lab_has_its_courses_names_and_exercises_and_remembers_it => image().gate(),
+        course::a_lab_has_its_courses_names_and_exercises_and_remembers_it => image(),
         course::disposable_machines_host_a_course_until_they_are_other_machines => bare(3),
         course::every_check_fails_before_its_solution_and_passes_after_it => image(),
         course::every_check_fails_before_its_solution_and_passes_after_it => image().on(Trixie),
@@ -256,7 +256,7 @@ fn tui() -> Vec<Test> {
         exercise_checks::a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one => cluster(3),
         exercise_checks::a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one => cluster(3).on(Trixie),
         exercise_checks::the_prediction_of_install_sees_an_etcd_that_has_run_and_was_stopped => bare(3),
-        exercises::a_tutorial_that_is_given_up_leaves_the_cluster_as_it_was => cluster(3).gate(),
+        exercises::a_tutorial_that_is_given_up_leaves_the_cluster_as_it_was => cluster(3),
         faults::every_fault_is_detected_and_can_be_repaired => cluster(5),
         guided::each_enter_of_a_guided_repair_changes_only_what_its_label_names => cluster(3).gate(),
         guided::a_rejoin_is_done_by_typing_what_the_screen_shows => cluster(3),
@@ -272,7 +272,7 @@ fn tui() -> Vec<Test> {
         operator::a_cluster_without_tls_is_moved_to_it_in_the_wizard => bare(3),
         operator::etcds_password_is_not_asked_for_again_after_the_import => bare(3),
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
-        replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3).gate(),
+        replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3),
         replay::a_recorded_shell_is_replayed_without_the_key_that_it_showed => bare(3),
         review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         student::the_screen_and_the_report_count_the_work_of_all_visits => bare(3),
@@ -339,7 +339,7 @@ fn computers() -> Vec<Test> {
     };
     tests.extend(TABLE.map(|line| Test {
         name: format!("setup::computers::the_labs_whole_life::{}", line.name),
-        fixture: if line.is_in_gate() { nothing().gate() } else { nothing().alone() },
+        fixture: if line.is_light() { nothing() } else { nothing().alone() },
         body: Box::new(move |lab| the_labs_whole_life(lab, line)),
     }));
     tests
@@ -348,7 +348,7 @@ fn computers() -> Vec<Test> {
 fn node_variants() -> Vec<Test> {
     use super::setup::variants::{TABLE, a_clusters_whole_life};
     let mut tests = tests! { setup:
-        variants::one_of_each_makes_a_cluster => variants().gate(),
+        variants::one_of_each_makes_a_cluster => variants(),
         variants::what_cannot_work_is_refused_with_a_command_that_fixes_it => installed(3),
         selinux::a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed => with_selinux().alone(),
     };
@@ -427,10 +427,10 @@ fn connect() -> Vec<Test> {
 fn health() -> Vec<Test> {
     tests! { health:
         arm64::a_failed_start_is_not_blamed_on_the_processor => cluster(3),
-        check::promise_9_green_means_proved_a_dead_member_is_seen => cluster(3).gate(),
+        check::promise_9_green_means_proved_a_dead_member_is_seen => cluster(3),
         check::check_reports_what_matches_and_what_differs_and_changes_nothing => installed(3),
         check::status_tells_degraded_from_no_quorum => cluster(5),
-        check::a_healthy_cluster_is_up_whatever_its_settings => cluster(3).gate(),
+        check::a_healthy_cluster_is_up_whatever_its_settings => cluster(3),
         check::an_active_alarm_is_found_in_every_version => cluster(3),
         check::an_active_alarm_is_found_in_every_version => cluster(3).on(Bullseye),
         check::a_broken_network_is_found_and_reported_once => cluster(5),

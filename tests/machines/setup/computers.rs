@@ -51,7 +51,8 @@ const fn line(
 fn nothing(_: &Computer) {}
 
 impl Line {
-    pub(crate) fn is_in_gate(self) -> bool {
+    /// Whether other tests can run at the same time.
+    pub(crate) fn is_light(self) -> bool {
         self.name == "debian_13"
     }
 }
