@@ -24,6 +24,9 @@ use crate::{
     },
 };
 
+/// The script starts hundreds of processes, and a slow machine with etcd in a restart loop needs
+/// about 25 s. After a timeout, the diagnosis has no evidence at all.
+const TIMEOUT: Duration = Duration::from_mins(1);
 const MAX_LINE_CHARS: usize = 300;
 /// A healthy etcd logs these at every start.
 const ROUTINE_WARNINGS: [&str; 2] = ["Deprecated", "failed to detect default host"];
@@ -98,7 +101,7 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
         .include(include_str!("evidence/selinux.sh"))
         .include(include_str!("evidence/network.sh"))
         .build()
-        .with_timeout(Duration::from_secs(20))
+        .with_timeout(TIMEOUT)
 }
 
 /// The quick part of [`script`], for a status poll: only etcd's unit and its log.
