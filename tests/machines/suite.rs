@@ -55,6 +55,7 @@ pub(crate) fn tests() -> Vec<Test> {
         safety(),
         health(),
         baseline(),
+        optimized(),
     ]
     .into_iter()
     .flatten()
@@ -229,7 +230,7 @@ fn tui() -> Vec<Test> {
         other_ways::a_promotion_accepts_another_way_and_names_a_wrong_one => cluster(3),
         other_ways::a_restore_accepts_other_ways_and_names_a_wrong_one => cluster(3),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained_within_3_s => bare(5).alone(),
-        dashboard::the_dashboard_is_cheap_follows_the_journal_and_offers_only_real_repairs => cluster(5).alone(),
+        dashboard::the_dashboard_follows_the_journal_and_offers_only_real_repairs => cluster(5).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
@@ -476,4 +477,12 @@ fn baseline() -> Vec<Test> {
     };
     tests.extend(tests! { tui: student::a_lab_that_the_baseline_has_begun_continues => image(), });
     tests
+}
+
+/// These need a release build.
+fn optimized() -> Vec<Test> {
+    if super::tui::dashboard::optimized_program().is_none() {
+        return Vec::new();
+    }
+    tests! { tui: dashboard::a_release_builds_dashboard_is_cheap => cluster(5).alone(), }
 }

@@ -1,7 +1,8 @@
 //! The Cluster page on running machines: its cost, etcd's journal, and when it offers a repair.
 
 use std::{
-    fs,
+    env, fs,
+    path::{Path, PathBuf},
     time::{Duration, Instant},
 };
 
@@ -21,20 +22,41 @@ fn cpu_time(session: &Session) -> Duration {
     Duration::from_millis(10 * ticks.map(|n| n.parse::<u64>().expect("a number")).sum::<u64>())
 }
 
-pub(crate) fn the_dashboard_is_cheap_follows_the_journal_and_offers_only_real_repairs(lab: &Lab) {
+/// A release build. A development build with OpenSSL 3.0 needs far longer for each poll's handshakes.
+pub(crate) fn optimized_program() -> Option<PathBuf> {
+    env::var_os("QUORATE_OPTIMIZED").map(PathBuf::from)
+}
+
+fn open_dashboard(lab: &Lab, program: &Path) -> Session {
     lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
     let environment = [("QUORATE_STATE", lab.state())];
-    let mut session = Session::start_with_env(&program(), &[], (120, 40), &environment);
+    let mut session = Session::start_with_env(program, &[], (120, 40), &environment);
     session.wait_longer("Enter open", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("following", STEP_TIMEOUT_FACTOR);
+    session
+}
 
-    let (before, started_at) = (cpu_time(&session), Instant::now());
+/// Lets several polls pass.
+fn observe(session: &mut Session) {
+    let started_at = Instant::now();
     while let Some(left) = OBSERVED.checked_sub(started_at.elapsed()) {
         session.read(left);
     }
+}
+
+pub(crate) fn a_release_builds_dashboard_is_cheap(lab: &Lab) {
+    let mut session = open_dashboard(lab, &optimized_program().expect("a release build"));
+    let before = cpu_time(&session);
+    observe(&mut session);
     let used = cpu_time(&session).saturating_sub(before);
+    println!("{used:?} of CPU time in {OBSERVED:?}");
     assert!(used < OBSERVED / 50, "{used:?} of {OBSERVED:?} is over 2% of a core");
+}
+
+pub(crate) fn the_dashboard_follows_the_journal_and_offers_only_real_repairs(lab: &Lab) {
+    let mut session = open_dashboard(lab, &program());
+    observe(&mut session);
     assert!(!session.text().contains("/s "), "polls write nothing\n{}", session.text());
 
     session.press("l");
