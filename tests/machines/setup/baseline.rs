@@ -135,9 +135,13 @@ pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &La
     timed_up(lab, &program().expect("a baseline"));
     let before = state();
     assert!(before.values().all(|node| node.contains("2379:2380/tcp") && node.contains(":2380\n")));
-    lab.quorate(&["up", &lab.file(), "--plain", "--yes"])
-        .assert_exit(0)
-        .assert_prints("No changes");
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
+    let up = || lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
+    // The baseline's `etcdctl` function does not bypass a proxy.
+    up().assert_exit(0)
+        .assert_prints("without a restart: /etc/profile.d/etcdctl.sh is out of date")
+        .assert_prints("Change 1 of 1");
+    up().assert_exit(0).assert_prints("No changes");
     assert_eq!(state(), before);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
 }
