@@ -12,6 +12,9 @@ on() {
     -o KexAlgorithms=curve25519-sha256 -o LogLevel=ERROR "root@$host" "$@"
 }
 
+# new_machine NUMBER
+new_machine() { quorate practice new "icc-etcd-$1" --dir "$LAB" --subnet "$NET.0"; }
+
 # edit SED-SCRIPT: fails if it changes nothing.
 edit() {
   sed "$1" "$FOLDER/cluster.toml" >edited.toml

@@ -4,9 +4,6 @@
 # Advice for this test's practice machines names their folder itself.
 unset -f quorate
 
-# new_machine NUMBER
-new_machine() { quorate practice new "icc-etcd-$1" --dir "$LAB" --subnet "$NET.0"; }
-
 # Gives quorate a known_hosts of its own, because the test logs in with the lab's.
 copy_known_hosts() {
   cp "$LAB/known_hosts" known_hosts
