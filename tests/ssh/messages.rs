@@ -10,7 +10,7 @@ use std::{
 
 use quorate::runtime::ssh::{
     Cancel,
-    connect::{ConnectError, HostSpec},
+    connect::{ADVISED_KEY_EXCHANGES, ConnectError, HostSpec},
     keys::KeyCache,
     prompt::{Prompt, Prompter, Reply},
     ssh_host::SshHost,
@@ -100,10 +100,12 @@ fn a_server_that_waits_after_its_banner_gets_the_time_that_the_user_needs() {
 fn a_server_with_only_an_unknown_key_exchange_gets_the_setting_named() {
     let server = Server::with_config("KexAlgorithms sntrup761x25519-sha512@openssh.com");
     let error = failure(&server.spec("root"));
-    let ConnectError::NoCommonAlgorithm { methods, .. } = &error else { panic!("{error}") };
-    let server =
-        Server::with_config(&format!("KexAlgorithms {}", methods.rsplit(", ").next().unwrap()));
-    connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    assert!(matches!(error, ConnectError::NoCommonAlgorithm { .. }), "{error}");
+    assert!(error.to_string().ends_with(&ADVISED_KEY_EXCHANGES.join(", ")), "{error}");
+    for method in ADVISED_KEY_EXCHANGES {
+        let server = Server::with_config(&format!("KexAlgorithms {method}"));
+        connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    }
 }
 
 #[test]

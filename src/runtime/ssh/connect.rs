@@ -7,6 +7,11 @@ use super::{
 };
 use crate::cluster::{Login, Member, MemberName};
 
+/// Every build has these, and so has OpenSSH since 7.4. With OpenSSL 3.5, libssh2 prefers newer
+/// methods, but sshd does not start if its configuration names one that it lacks.
+pub const ADVISED_KEY_EXCHANGES: [&str; 3] =
+    ["curve25519-sha256", "ecdh-sha2-nistp256", "diffie-hellman-group16-sha512"];
+
 /// A node, as configured. `None` leaves a setting to `~/.ssh/config` and its defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostSpec {
@@ -165,9 +170,10 @@ pub enum ConnectError {
     /// The server and libssh2 agree on no key exchange, cipher or host key type.
     #[error(
         "{endpoint} allows no algorithm that this build of quorate has; KexAlgorithms in its \
-         sshd_config needs one of {methods}"
+         sshd_config needs one of {}",
+        ADVISED_KEY_EXCHANGES.join(", ")
     )]
-    NoCommonAlgorithm { endpoint: String, methods: String },
+    NoCommonAlgorithm { endpoint: String },
     /// The user's `ProxyCommand` has failed, and printed `message`.
     #[error("the ProxyCommand in your SSH config failed: {message}")]
     Proxy { message: String },

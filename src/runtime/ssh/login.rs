@@ -40,8 +40,6 @@ const BUSY_BACKOFF_SECS: [u64; 3] = [1, 2, 4];
 /// sshd's messages when it accepts no more logins, or none from this computer (OpenSSH `sshd.c`).
 const BUSY_MESSAGES: [&str; 2] = ["Exceeded MaxStartups", "Not allowed at this time"];
 const NO_COMMON_ALGORITHM: ErrorCode = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_KEX_FAILURE);
-/// How many of libssh2's key exchange methods an error lists. The best ones come first.
-const NAMED_KEY_EXCHANGES: usize = 3;
 
 pub(super) struct AuthenticatedSession {
     pub(super) session: SshSession,
@@ -320,12 +318,7 @@ impl SshRoute<'_> {
             WaitError::Flooded => ConnectError::Flooded { endpoint: at.to_owned() },
             WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: at.to_owned(), after },
             WaitError::Failed(e) if e.code() == NO_COMMON_ALGORITHM => {
-                let mut methods = session.supported_algs(MethodType::Kex).unwrap_or_default();
-                methods.truncate(NAMED_KEY_EXCHANGES);
-                ConnectError::NoCommonAlgorithm {
-                    endpoint: at.to_owned(),
-                    methods: methods.join(", "),
-                }
+                ConnectError::NoCommonAlgorithm { endpoint: at.to_owned() }
             }
             WaitError::Failed(e) => failed(&e),
         })?;
