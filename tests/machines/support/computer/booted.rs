@@ -13,8 +13,9 @@ use crate::support::{lab::wait_within, packages, user::output_of};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// With `-no-reboot`, QEMU ends at a reboot too. With `norandmaps`, it translates each program only once.
+/// After a sleep, QEMU 7.2 can corrupt the flags in `cmpxchg16b`, and the kernel panics. So the CPU lacks `cx16`.
 const QEMU: &str = "exec setpriv --pdeathsig KILL qemu-system-x86_64 -accel tcg,tb-size=1024 -smp 2 -m 3072 \
-    -nodefaults -display none -no-reboot -serial file:console -kernel kernel -initrd initrd \
+    -cpu qemu64,-cx16 -nodefaults -display none -no-reboot -serial file:console -kernel kernel -initrd initrd \
     -append 'root=/dev/vda rw console=ttyS0 mitigations=off norandmaps transparent_hugepage=never init_on_alloc=0' -drive file=disk,format=raw,if=virtio \
     -device virtio-rng -nic user,model=virtio-net-pci,ipv6=off,hostfwd=tcp:127.0.0.1:$1-:22";
 
@@ -82,7 +83,7 @@ impl Booted {
             "ControlPath=login-%r-%p",
             "ControlPersist=yes",
             "LogLevel=ERROR",
-            // An emulated kernel can hang, such as on its way into sleep.
+            // A kernel that has panicked closes no connection.
             "ServerAliveInterval=60",
             "StrictHostKeyChecking=accept-new",
             "UserKnownHostsFile=known_hosts",
