@@ -87,10 +87,14 @@ fn a_live_run_is_followed_past_its_verdict() {
     append(rest);
     session.wait_for("Space play");
     session.wait_for("REPLAY of");
+    // The caption changes before the page does, so each step waits for the page.
+    let drill_result = "None was lost.";
+    session.wait_for(drill_result);
     session.press("\x1b[H");
     session.wait_for("quorate checks every machine");
+    session.wait_until_gone(drill_result);
     session.press("\x1b[F");
-    session.wait_for("Your cluster is up.");
+    session.wait_for(drill_result);
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();
