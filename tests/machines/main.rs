@@ -177,6 +177,8 @@ mod shared {
     pub(crate) mod hostile;
     #[expect(clippy::unwrap_used, reason = "as above")]
     pub(crate) mod link;
+    #[expect(clippy::unwrap_used, reason = "as above")]
+    pub(crate) mod port;
     pub(crate) mod quickest;
     #[expect(dead_code, reason = "the tests of the screen use all of it, these a part")]
     pub(crate) mod session;

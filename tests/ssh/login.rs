@@ -19,6 +19,7 @@ use super::{
     server::{CODE, PASSWORD, Server, keygen},
     subprocess,
 };
+use crate::shared::port::ReservedPort;
 
 /// sshd settings: keyboard-interactive first, keyboard-interactive only, and password only.
 const PASSWORD_CONFIGS: [&str; 3] = [
@@ -239,7 +240,8 @@ fn connection_errors_are_distinguished() {
         other => panic!("{other}"),
     }
     web.join().unwrap();
-    assert!(matches!(at(port, "127.0.0.1"), ConnectError::Refused { .. }));
+    let closed = ReservedPort::on_loopback();
+    assert!(matches!(at(closed.address.port(), "127.0.0.1"), ConnectError::Refused { .. }));
     assert!(matches!(at(22, "no-such-host.invalid"), ConnectError::NameNotResolved { .. }));
 }
 

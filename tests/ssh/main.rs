@@ -37,6 +37,7 @@ mod subprocess;
 mod shared {
     pub(crate) mod hostile;
     pub(crate) mod link;
+    pub(crate) mod port;
     pub(crate) mod quickest;
     #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;

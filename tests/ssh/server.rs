@@ -5,7 +5,7 @@
 use std::{
     fs,
     io::{BufRead, BufReader},
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     os::unix::{fs::PermissionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Child, ChildStderr, Command, Stdio},
@@ -14,6 +14,8 @@ use std::{
 
 use quorate::runtime::ssh::connect::HostSpec;
 use tempfile::TempDir;
+
+use crate::shared::port::ReservedPort;
 
 /// alice's login and sudo password. erin logs in with it too, plus a one-time code.
 pub(crate) const PASSWORD: &str = "correct horse";
@@ -88,7 +90,8 @@ impl Server {
         keygen(&path("locked"), "ed25519", "open sesame");
         let text = |name: &str| fs::read_to_string(path(name)).unwrap();
         fs::write(path("authorized"), text("key.pub") + &text("locked.pub")).unwrap();
-        let address = TcpListener::bind((ip, 0)).unwrap().local_addr().unwrap();
+        let reserved = ReservedPort::on(ip.parse().unwrap());
+        let address = reserved.address;
         let (port, dir) = (address.port(), folder.path().display());
         let config = format!(
             "{config}\nListenAddress {address}\nHostKey {dir}/host_key\nPidFile none\n\

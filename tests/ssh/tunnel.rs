@@ -27,7 +27,7 @@ use super::{
     proxy::{ROUND_TRIP, connect_with_latency},
     server::Server,
 };
-use crate::shared::quickest::quickest;
+use crate::shared::{port::ReservedPort, quickest::quickest};
 
 const LOOPBACK: [u8; 4] = [127, 0, 0, 1];
 
@@ -180,9 +180,9 @@ fn requests_to_several_servers_share_round_trips() {
     let server = Server::start();
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
-    let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = ReservedPort::on_loopback();
     let mut to = [(); 5].map(|()| serve(&authority, LOOPBACK, SslVersion::TLS1_3));
-    to[1] = closed_port;
+    to[1] = closed.address;
     let single = [serve(&authority, LOOPBACK, SslVersion::TLS1_3)];
     let [first, second] = [(); 2].map(|()| connect_with_latency(&server));
     // Measured side by side, so that both run under the same load.
@@ -208,7 +208,7 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     let to = serve(&authority, LOOPBACK, SslVersion::TLS1_3);
-    let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = ReservedPort::on_loopback();
     for setting in ["AllowTcpForwarding no", "DisableForwarding yes"] {
         let server = Server::with_config(setting);
         let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
@@ -216,8 +216,11 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
             assert_eq!(fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
         }
         assert_eq!(fetch(&mut ssh, &client, to, "/silent"), Err(HttpsError::TimedOut));
-        let error = ssh.dial(closed_port, TIMEOUT).err().unwrap();
-        assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed_port), "{error}");
+        let error = ssh.dial(closed.address, TIMEOUT).err().unwrap();
+        assert!(
+            matches!(error, HostError::Unreachable { to, .. } if to == closed.address),
+            "{error}"
+        );
         let HostError::Unreachable { reason, .. } = &error else { panic!("{error}") };
         assert!(reason.contains("Connection refused"), "at once, not after a while: {reason}");
         assert_eq!(run(&mut ssh, "echo still here").unwrap().stdout, "still here\n");
@@ -267,11 +270,11 @@ fn a_tls_error_names_the_side_that_refused() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_tunnel_to_a_closed_port_is_unreachable() {
-    let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = ReservedPort::on_loopback();
     let server = Server::with_config("");
     let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
-    let error = ssh.dial(closed_port, TIMEOUT).err().unwrap();
-    assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed_port), "{error}");
+    let error = ssh.dial(closed.address, TIMEOUT).err().unwrap();
+    assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed.address), "{error}");
 }
 
 #[test]

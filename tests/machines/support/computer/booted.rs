@@ -2,14 +2,16 @@
 
 use std::{
     fs,
-    net::TcpListener,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::{Duration, Instant},
 };
 
 use super::script;
-use crate::support::{lab::wait_within, packages, user::output_of};
+use crate::{
+    shared::port::ReservedPort,
+    support::{lab::wait_within, packages, user::output_of},
+};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// With `-no-reboot`, QEMU ends at a reboot too. With `norandmaps`, it translates each program only once.
@@ -21,7 +23,7 @@ const QEMU: &str = "exec setpriv --pdeathsig KILL qemu-system-x86_64 -accel tcg,
 
 pub(super) struct Booted {
     dir: PathBuf,
-    port: String,
+    port: ReservedPort,
     qemu: Option<Child>,
 }
 
@@ -35,15 +37,17 @@ impl Booted {
     pub(super) fn start(dir: &Path) -> Self {
         packages::install("virtual");
         output_of(&mut script(include_str!("disk.sh"), dir)).assert_exit(0);
-        let mut booted = Self { dir: dir.to_owned(), port: String::new(), qemu: None };
+        let mut booted =
+            Self { dir: dir.to_owned(), port: ReservedPort::on_loopback(), qemu: None };
         booted.boot();
         booted
     }
 
     pub(super) fn boot(&mut self) {
-        let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-        self.port = free.expect("a free port").port().to_string();
-        let qemu = script(QEMU, &self.dir).arg(&self.port).stdin(Stdio::null()).spawn();
+        // A new port, so that no command reuses an SSH connection from before this boot.
+        self.port = ReservedPort::on_loopback();
+        let port = self.port.address.port().to_string();
+        let qemu = script(QEMU, &self.dir).arg(port).stdin(Stdio::null()).spawn();
         self.qemu = Some(qemu.expect("sh"));
         wait_within(TIMEOUT, "the computer has booted", || {
             assert!(!self.is_off(), "{:?}", fs::read_to_string(self.dir.join("console")));
@@ -75,7 +79,8 @@ impl Booted {
     /// A user stays logged in until the computer goes off, as on a desktop.
     pub(super) fn command(&self, user: &str, text: &str) -> Command {
         let mut ssh = Command::new("ssh");
-        ssh.current_dir(&self.dir).args(["-F", "none", "-i", "key", "-p", &self.port, "-l", user]);
+        let port = self.port.address.port().to_string();
+        ssh.current_dir(&self.dir).args(["-F", "none", "-i", "key", "-p", &port, "-l", user]);
         for option in [
             "BatchMode=yes",
             "ConnectTimeout=20",
