@@ -11,7 +11,7 @@ use crate::{
         access::Folder,
         fixture::Stage,
         lab::{Lab, program},
-        releases::{folder as releases_folder, releases},
+        releases::{self, releases},
         run::RunOutput,
         scenario::Scenario,
     },
@@ -46,7 +46,7 @@ impl<'a> Workplace<'a> {
             ("NET", format!("198.18.{}", lab.network())),
             ("LAB", text(lab.dir())),
             ("ROOT", text(root())),
-            ("RELEASES", text(&releases_folder())),
+            ("RELEASES", text(&releases::folder())),
         ];
         let addresses = (1..=7).map(|n| (format!("N{n}"), lab.address(&format!("icc-etcd-{n}"))));
         let named = named.into_iter().map(|(name, value)| (name.to_owned(), value));
@@ -78,10 +78,7 @@ impl<'a> Workplace<'a> {
     }
 
     fn run_here(&self, network_of: Option<&String>, script: &str) -> RunOutput {
-        // Building the releases takes minutes, so only scripts that use them wait for it.
-        if ["RELEASES", "use_release", "etcdctl_from"].iter().any(|name| script.contains(name)) {
-            releases();
-        }
+        build_releases_for(script);
         let mut shell = self.lab.isolated_command();
         if let Some(nsenter) = network_of.map(|node| self.lab.enter_network_of(node)) {
             shell.arg(nsenter.get_program()).args(nsenter.get_args());
@@ -102,6 +99,20 @@ impl<'a> Workplace<'a> {
         let exports: Vec<_> =
             variables.map(|(name, value)| format!("{name}={}", quote(value))).collect();
         format!("export {}\n{functions}\n{script}\n", exports.join(" "))
+    }
+}
+
+/// Building a release takes minutes, so only scripts that use one wait for it.
+fn build_releases_for(script: &str) {
+    if ["RELEASES", "use_release", "etcdctl_from"].iter().any(|name| script.contains(name)) {
+        releases();
+    }
+    for argument in script.split("use_release ").skip(1) {
+        let version = argument.split(|c: char| !c.is_ascii_digit() && c != '.').next();
+        // A computed version is one of the two that are built above.
+        if let Some(version) = version.filter(|version| !version.is_empty()) {
+            releases::build(&[version]);
+        }
     }
 }
 

@@ -16,8 +16,9 @@ pub(crate) fn chosen_version() -> &'static str {
 
 /// Builds the releases once, and returns their folder. `QUORATE_RELEASES` names a prebuilt one.
 pub(crate) fn releases() -> PathBuf {
-    static FOLDER: LazyLock<PathBuf> = LazyLock::new(build);
-    FOLDER.clone()
+    static BUILT: LazyLock<()> = LazyLock::new(|| build(&[PREVIOUS, VERSION]));
+    LazyLock::force(&BUILT);
+    folder()
 }
 
 /// The release's archive for this computer. `scripts/test-release` adds other architectures to the folder.
@@ -32,12 +33,9 @@ pub(crate) fn folder() -> PathBuf {
     prebuilt.map_or_else(|| root().join("target/releases"), PathBuf::from)
 }
 
-fn build() -> PathBuf {
-    let folder = folder();
-    let built = Command::new(root().join("scripts/etcd-releases"))
-        .arg(&folder)
-        .args([PREVIOUS, VERSION])
-        .status();
-    assert!(built.is_ok_and(|status| status.success()), "etcd {PREVIOUS} and {VERSION} are built");
-    folder
+/// Builds those of `versions` that the folder lacks.
+pub(crate) fn build(versions: &[&str]) {
+    let script = root().join("scripts/etcd-releases");
+    let built = Command::new(script).arg(folder()).args(versions).status();
+    assert!(built.is_ok_and(|status| status.success()), "etcd {versions:?} is built");
 }
