@@ -30,6 +30,12 @@ has_crashed() { [ "$(systemctl show etcd -p Result --value)" != success ]; }
 
 enable_ufw() { ufw allow 22/tcp && ufw --force enable; }
 
+# stay_cut_off SECONDS: drops peer traffic until that long after ufw has got a rule for it.
+stay_cut_off() {
+  iptables -t raw -A PREROUTING -p tcp -m multiport --ports 2380 -j DROP
+  systemd-run sh -c "until grep -q 2380 /etc/ufw/user.rules; do sleep 0.2; done; sleep $1; iptables -t raw -F"
+}
+
 # add_earlier_rule SOURCE: a client's rule in firewalld's zone `drop`, as earlier versions of quorate added it.
 add_earlier_rule() {
   rule="rule priority=2379 family=ipv4 source address=$1 port port=2379 protocol=tcp accept"
