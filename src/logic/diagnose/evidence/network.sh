@@ -13,8 +13,8 @@ for port in 2379 2380; do
 done
 getent ahosts localhost | awk '{ print $1 }' | sort -u | xargs -r echo localhost
 
-# Rules that stop or alter packets, unless they are for one other port.
-{ nft --stateless list ruleset || iptables-save; } 2>/dev/null |
+# Rules that stop or alter packets, unless they are for one other port. Packet counters differ on every node.
+{ nft --stateless list ruleset || iptables-save | sed 's/ \[[0-9]*:[0-9]*\]$//'; } 2>/dev/null |
   grep -iwE 'drop|reject|[ds]nat|redirect|masquerade|tproxy|(nf)?queue|notrack|set|tcpmss' |
   awk '/[{]$/ { next } !/[ds]port [0-9]+( |$)/ || /23(79|80)/ { sub(/^[ \t]*/, ""); print "filter firewall", $0 }' |
   head -n 100
