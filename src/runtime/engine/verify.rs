@@ -31,7 +31,7 @@ use crate::{
         steps::verify::{
             self, Query,
             measurement::{FailedRequest, Measurement},
-            stall::Stall,
+            stall,
             strain::{self, NodeOverload},
         },
         survey::response::{self, RangeResponse},
@@ -197,7 +197,8 @@ impl Verifier {
     }
 
     /// Queries the member's state. Retries until it has a leader, serves a linearizable read, and
-    /// lists all other members as started. After a change to the firewall, it also waits for writes.
+    /// lists all other members as started. After a change to the firewall, it waits longer, and
+    /// also for writes.
     fn query_until_settled(
         &self,
         version: EtcdVersion,
@@ -219,7 +220,7 @@ impl Verifier {
                     let knows_all = started.count() > self.others.len();
                     let settled = seen.leader.is_some() && seen.reads && knows_all;
                     let is_overdue = attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT;
-                    let may_resume = Stall::of(&seen) == Some(Stall::Unexplained)
+                    let may_resume = stall::may_be_cut_off(&seen)
                         && node.firewall_changed_at.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
                     if (settled || is_overdue) && !may_resume {
                         let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);

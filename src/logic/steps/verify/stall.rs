@@ -69,6 +69,11 @@ pub fn finding(members: &[&MemberSeen]) -> Option<Diagnosis> {
     (!names.is_empty()).then(|| found(key, None, values!(nodes = list(&names))))
 }
 
+/// Whether blocked peer connections would explain why `member` fails a read or a write.
+pub fn may_be_cut_off(member: &MemberSeen) -> bool {
+    (!member.reads && !member.is_learner()) || Stall::of(member) == Some(Stall::Unexplained)
+}
+
 /// Whether no member that serves reads completes a write.
 pub fn blocks_all_writes<'a>(members: impl Iterator<Item = &'a MemberSeen>) -> bool {
     let mut serving = members.filter(|seen| seen.reads).peekable();
