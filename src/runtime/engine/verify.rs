@@ -42,8 +42,9 @@ use crate::{
 
 /// How long a ready member may take to learn about all the others.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
-/// A connection that a firewall has blocked resumes only at TCP's next retransmission.
-const RESUME_TIMEOUT: Duration = Duration::from_mins(1);
+/// A connection that a firewall has blocked resumes only at TCP's next retransmission. Linux
+/// waits up to 120 s between two of them.
+const RESUME_TIMEOUT: Duration = Duration::from_secs(130);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// An etcd that has just started, and that systemd has restarted this often, is in a restart loop.

@@ -30,10 +30,10 @@ has_crashed() { [ "$(systemctl show etcd -p Result --value)" != success ]; }
 
 enable_ufw() { ufw allow 22/tcp && ufw --force enable; }
 
-# stay_cut_off SECONDS: drops peer traffic until that long after ufw has got a rule for it.
-stay_cut_off() {
+# Drops peer traffic, also on open connections, until ufw has a rule for it.
+cut_off_until_opened() {
   iptables -t raw -A PREROUTING -p tcp -m multiport --ports 2380 -j DROP
-  systemd-run sh -c "until grep -q 2380 /etc/ufw/user.rules; do sleep 0.2; done; sleep $1; iptables -t raw -F"
+  systemd-run sh -c 'until grep -q 2380 /etc/ufw/user.rules; do sleep 0.2; done; iptables -t raw -F'
 }
 
 # add_earlier_rule SOURCE: a client's rule in firewalld's zone `drop`, as earlier versions of quorate added it.
