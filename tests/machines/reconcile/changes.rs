@@ -1,12 +1,12 @@
 //! `up` brings a running cluster in line with its file while a client writes without pause.
 
-use std::{collections::BTreeSet, fs, path::Path, time::Duration};
+use std::{fs, path::Path, time::Duration};
 
 use crate::support::{
     client::Client,
     lab::{Lab, NODES, wait_until},
     members::{ACCEPT_OLDER_FILE, Members},
-    releases::releases,
+    releases::{PREVIOUS, VERSION, releases},
 };
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
@@ -134,22 +134,15 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
 pub(crate) fn an_upgrade_costs_no_write(lab: &Lab) {
     let releases = releases();
     let five = five(lab);
-    let runs = lab.run_on("icc-etcd-1", "etcdctl version | sed -n 's/^etcdctl version: //p'\n");
-    let versions = fs::read_dir(&releases).expect("releases").flatten();
-    let versions = versions.filter_map(|entry| entry.file_name().into_string().ok());
-    let newer = |version: &String| version.trim_start_matches('v') > runs.as_str();
-    let versions: BTreeSet<_> = versions.filter(newer).collect();
-    for version in &versions {
-        let plain = version.trim_start_matches('v');
-        let source = releases.join(version);
+    for version in [PREVIOUS, VERSION] {
+        let source = releases.join(format!("v{version}"));
         five.set_etcd_options(&format!(
-            "version = \"{plain}\"\nsource = \"{}\"\n",
+            "version = \"{version}\"\nsource = \"{}\"\n",
             source.display()
         ));
-        resolves(lab, &format!("to {version}"), &five, &[], || ());
-        five.check(lab).assert_prints(&format!("etcd {plain}"));
+        resolves(lab, &format!("to v{version}"), &five, &[], || ());
+        five.check(lab).assert_prints(&format!("etcd {version}"));
     }
-    assert!(!versions.is_empty(), "there is something newer than {runs}");
     // The package would delete the data if it were purged now.
     lab.run_on(
         "icc-etcd-1",
