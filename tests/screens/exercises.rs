@@ -1,19 +1,16 @@
 //! Exercises: their page, the help, the shell's checklist, the repair, and what the log keeps of them.
 
 mod course;
+mod lab;
 
 use std::{collections::BTreeSet, time::Duration};
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
-    cluster::MemberName,
-    event::{Ended, Hint, Intent, RunEvent},
+    event::{Ended, Hint},
     logic::{
-        record::{Entry, Record, exercise::ExerciseAction},
-        training::{
-            course::Course,
-            exercise::{Exercise, Progress},
-        },
+        record::Record,
+        training::{course::Course, exercise::Exercise},
     },
     runtime::{
         engine::etcd::RequestError,
@@ -26,13 +23,8 @@ use quorate::{
             report::{self, Detail},
         },
         screen::{
-            Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId,
-            RunCommand, RunMode,
-            live::{
-                self, Attempt,
-                exercise::{ExerciseJob, ExerciseReport},
-            },
-            pages::cluster::{ClusterAction, choices},
+            Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId, RunMode, live,
+            pages::cluster::ClusterAction,
             replay::{self, nested::LoadedReplay},
             update,
             widgets::exit_summary,
@@ -40,231 +32,9 @@ use quorate::{
     },
 };
 
-use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, ui_text, words};
+use self::lab::Lab;
+use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, words};
 use crate::shared::snapshots::assert_snapshot;
-
-/// More than the list has.
-const MAX_ROWS: usize = 30;
-
-/// The cluster page of a run that is still open. Stands in for the engine and the machines.
-struct Lab {
-    model: Model,
-    log: Vec<Record>,
-    typed: String,
-    exit: Option<Exit>,
-    /// How many steps pass their check.
-    passed: usize,
-    /// What the check of the next step prints.
-    finding: Option<&'static str>,
-    checks: usize,
-    cleanups: usize,
-}
-
-impl Lab {
-    fn new(log: &str) -> Self {
-        Self::resume(log, &[])
-    }
-
-    /// Plays a run that follows the `earlier` events.
-    fn resume(log: &str, earlier: &[Record]) -> Self {
-        let log =
-            log.replace("run_ended", "judged").replace(r#""practice":false"#, r#""practice":true"#);
-        let intent = if log.contains(r#""intent":"check""#) { Intent::Check } else { Intent::Up };
-        let lab = runs::continued_lab(runs::split(earlier).into_iter().rev());
-        let live = live::State::after(Course::built_in(), &lab);
-        let mut model = Model::from(Context { live, ..Context::default() });
-        (model.mode, model.window) = (RunMode::Practice, (80, 24));
-        model.capabilities =
-            Capabilities { refresh: true, exercises: true, ..Capabilities::for_intent(intent) };
-        let mut lab = Self {
-            model,
-            log: Vec::new(),
-            typed: String::new(),
-            exit: None,
-            passed: 0,
-            finding: None,
-            checks: 0,
-            cleanups: 0,
-        };
-        lab.play(&log);
-        lab
-    }
-
-    fn play(&mut self, log: &str) {
-        for line in log.lines() {
-            let Record { ms, event, .. } = serde_json::from_str(line).expect("an event");
-            self.model.now = Duration::from_millis(ms);
-            self.emit(event);
-        }
-    }
-
-    fn emit(&mut self, entry: impl Into<Entry>) {
-        let ms = u64::try_from(self.model.now.as_millis()).expect("a short test");
-        let record = Record::new(ms, entry);
-        self.log.push(record.clone());
-        self.send(Msg::Run(Box::new(record)));
-    }
-
-    fn send(&mut self, msg: Msg) {
-        for effect in update(&mut self.model, msg) {
-            match effect {
-                Effect::Send(RunCommand::Record(events)) => {
-                    for event in events {
-                        self.emit(event);
-                    }
-                }
-                Effect::Job(Job::Exercise(job)) => {
-                    let report = self.run(job);
-                    self.send(Msg::Done(JobResult::Exercise(report)));
-                }
-                Effect::ShellInput(bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),
-                Effect::Exit(exit) => self.exit = Some(exit),
-                _ => {}
-            }
-        }
-    }
-
-    fn run(&mut self, job: ExerciseJob) -> ExerciseReport {
-        match job {
-            ExerciseJob::SetUp(attempt) => {
-                self.log_setup(&attempt);
-                ExerciseReport::SetUp(Ok(()))
-            }
-            ExerciseJob::Check(Attempt { exercise, .. }, node) => {
-                ExerciseReport::Checked { exercise, progress: Some(self.check(&node)), node }
-            }
-            ExerciseJob::Grade(attempt) => {
-                ExerciseReport::Graded(Ok(self.check(&attempt.record.nodes[1])))
-            }
-            ExerciseJob::CleanUp(_) => {
-                self.cleanups += 1;
-                ExerciseReport::CleanedUp(Ok(()))
-            }
-        }
-    }
-
-    fn check(&mut self, node: &MemberName) -> Progress {
-        self.checks += 1;
-        let finding = self.finding.map(|text| (node.clone(), text.to_owned()));
-        Progress { passed: self.passed, finding }
-    }
-
-    /// Chooses `label` in the dialog that Enter opens.
-    fn answer(&mut self, label: &str) {
-        self.press(&[Enter]);
-        self.move_to(&format!("▸ {label}"));
-        self.press(&[Enter]);
-    }
-
-    #[track_caller]
-    fn move_to(&mut self, text: &str) {
-        let is_there = |lab: &Self| {
-            lab.text().replace(['·', '✓', '…'], "").replace("▸  ", "▸ ").contains(text)
-        };
-        for _ in 0..MAX_ROWS {
-            if is_there(self) {
-                return;
-            }
-            self.press(&[Down]);
-        }
-        assert!(is_there(self), "{text} on\n{}", self.text());
-    }
-
-    fn log_setup(&mut self, Attempt { record, .. }: &Attempt) {
-        for node in &record.nodes {
-            let setting_up = ExerciseAction::SettingUp { title: record.title.clone() };
-            for action in [setting_up, ExerciseAction::SetUp] {
-                self.emit(record.id.entry(node, action, RunEvent::Unknown));
-            }
-        }
-    }
-
-    fn press(&mut self, keys: &[KeyCode]) {
-        for code in keys {
-            self.send(Msg::Key((*code).into()));
-        }
-    }
-
-    fn choose(&mut self, action: ClusterAction) {
-        assert!(choices(&self.model).contains(&action), "{action:?}");
-        self.model.pages.cluster.choice = Some(action);
-        self.press(&[Enter]);
-    }
-
-    fn break_with(&mut self, title: &str) {
-        self.choose(ClusterAction::InjectFault);
-        for _ in 0..Course::built_in().exercises.len() + 2 {
-            if !self.text().contains(&format!("▸ {title}")) {
-                self.press(&[Down]);
-            }
-        }
-        self.press(&[Enter]);
-    }
-
-    /// Polls 3 s later, with the members at the indices in `down` not answering.
-    fn poll(&mut self, down: &[usize]) {
-        self.send(Msg::Tick(self.model.now + Duration::from_secs(3)));
-        self.send(Msg::Done(JobResult::Refreshed(Box::new(status(&self.model, down)))));
-    }
-
-    fn attempt(&self) -> &Attempt {
-        self.model.live.exercise.as_ref().expect("an exercise")
-    }
-
-    /// The indices of the nodes that the exercise is on.
-    fn victims(&self) -> Vec<usize> {
-        let nodes = &self.model.run.nodes;
-        let is_hit = |index: &usize| self.attempt().record.nodes.contains(&nodes[*index].plan.name);
-        (0..nodes.len()).filter(is_hit).collect()
-    }
-
-    fn select(&mut self, exercise: &Exercise) {
-        if self.model.page == PageId::Cluster {
-            self.choose(ClusterAction::Exercises);
-        }
-        self.press(&[KeyCode::Up; MAX_ROWS]);
-        self.move_to(&format!("▸ {}", exercise.public_title()));
-    }
-
-    /// Starts an exercise from its page.
-    fn start(&mut self, exercise: &Exercise) {
-        self.select(exercise);
-        self.passed = 0;
-        self.press(&[Enter]);
-        self.send(Msg::Shell(b"# ".to_vec()));
-    }
-
-    fn pass(&mut self, steps: usize) {
-        self.passed = steps;
-        self.poll(&[]);
-    }
-
-    fn text(&self) -> String {
-        ui_text(&self.model)
-    }
-
-    #[track_caller]
-    fn assert_shows(&self, shown: &[&str], hidden: &[&str]) {
-        let screen = self.text();
-        assert!(shown.iter().all(|text| screen.contains(text)), "{shown:?} on\n{screen}");
-        assert!(!hidden.iter().any(|text| screen.contains(text)), "{hidden:?} on\n{screen}");
-    }
-
-    #[track_caller]
-    fn assert_export_matches(&self) {
-        let mut exported = render_still(&self.log, u64::MAX, &RenderOptions::default());
-        let mut live = draw(&self.model, 80, 24).backend().buffer().clone();
-        // A log has neither the vital signs nor the background check, which are at the lower left.
-        let is_unlogged =
-            |row: &str| row.contains("Vital signs") || row.contains("Checking whether");
-        let first = self.text().lines().position(is_unlogged).unwrap_or(21);
-        for index in (first..21).flat_map(|row| row * 80..row * 80 + 52) {
-            live.content[index].reset();
-            exported.content[index].reset();
-        }
-        assert_eq!(live, exported);
-    }
-}
 
 fn named(name: &str) -> &'static Exercise {
     Course::built_in().exercise(name).expect("an exercise")
