@@ -1,4 +1,4 @@
-//! A student at the Cluster page, with a stand-in for the engine and the machines.
+//! A test harness for the Cluster page. It fakes the engine and the machines.
 
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ use crate::{draw, live::status, ui_text};
 /// More than the list has.
 const MAX_ROWS: usize = 30;
 
-/// The cluster page of a run that is still open. Stands in for the engine and the machines.
+/// The Cluster page of a run that is still open.
 pub(super) struct Lab {
     pub(super) model: Model,
     pub(super) log: Vec<Record>,
