@@ -1,23 +1,11 @@
 //! End-to-end tests of the commands that need no machines.
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
-// rustfmt needs the path.
-#[path = "shared"]
-mod shared {
-    pub(crate) mod quickest;
-}
-
-use std::{
-    env, fs,
-    os::unix::fs::PermissionsExt,
-    process::Command,
-    time::{Duration, Instant},
-};
+use std::{env, fs, os::unix::fs::PermissionsExt, process::Command};
 
 use assert_cmd::assert::OutputAssertExt;
 use openssl::{asn1::Asn1Time, x509::X509};
 use quorate::pki::{Authority, Subject, describe};
-use shared::quickest::quickest;
 use tempfile::TempDir;
 
 /// A folder with a cluster file, a CA and one shared certificate.
@@ -39,21 +27,16 @@ fn quorate(dir: &TempDir, args: &str) -> Command {
 }
 
 #[test]
-fn a_plan_connects_to_no_machine_and_takes_at_most_a_second() {
+fn a_plan_connects_to_no_machine_and_predicts_the_member_ids() {
     let dir = cluster_folder();
-    let plan = || quorate(&dir, "plan").assert().success();
-    let text = String::from_utf8_lossy(&plan().get_output().stdout).into_owned();
+    let plan = quorate(&dir, "plan").assert().success();
+    let text = String::from_utf8_lossy(&plan.get_output().stdout).into_owned();
     // The IDs that etcd gave these members in the course's lab.
     for id in ["f15071bb2bcc0510", "ca225d371e604f6c", "3d9ce7c381e7f003", "3d0fa8ceae1b7a61"] {
         assert!(text.contains(&format!("| {id} | started | icc-etcd-")), "{text}");
     }
     let last = "| f65430d6c44d7a2a | started | icc-etcd-5 | https://141.22.30.36:2380 |";
     assert!(text.contains(last), "{text}");
-    quickest(Duration::from_secs(1), || {
-        let started_at = Instant::now();
-        plan();
-        started_at.elapsed()
-    });
 }
 
 #[test]

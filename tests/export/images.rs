@@ -6,14 +6,13 @@ use std::{
     io::BufReader,
     path::Path,
     process::Command,
-    time::{Duration, Instant},
 };
 
 use assert_cmd::cargo::cargo_bin;
 use ratatui::buffer::Buffer;
 
 use super::{HEALTHY, exported, quorate, read, root};
-use crate::shared::{quickest::quickest, session::Session};
+use crate::shared::session::Session;
 
 /// Red, green and blue of each pixel.
 fn png_pixels(path: &Path) -> Vec<u8> {
@@ -70,19 +69,15 @@ impl Gif {
 }
 
 #[test]
-fn the_demos_gif_is_small_and_quick_and_opens_on_its_poster() {
+fn the_demos_gif_is_small_and_opens_on_its_poster() {
     let poster = png_pixels(&exported("demo", "a.png", &[]).1);
-    quickest(Duration::from_secs(15), || {
-        let started_at = Instant::now();
-        let (_dir, path) = exported("demo", "a.gif", &[]);
-        let (took, gif) = (started_at.elapsed(), Gif::open(&path));
-        assert!(fs::metadata(&path).expect("a file").len() < 5_000_000);
-        assert_eq!(gif.size, (1280, 720));
-        assert!((55.0..75.0).contains(&gif.seconds()), "{}", gif.seconds());
-        assert!(gif.frames.iter().all(|frame| frame.delay >= 2), "browsers would slow it down");
-        assert!(gif.pixels(1) == poster);
-        took
-    });
+    let (_dir, path) = exported("demo", "a.gif", &[]);
+    let gif = Gif::open(&path);
+    assert!(fs::metadata(&path).expect("a file").len() < 5_000_000);
+    assert_eq!(gif.size, (1280, 720));
+    assert!((55.0..75.0).contains(&gif.seconds()), "{}", gif.seconds());
+    assert!(gif.frames.iter().all(|frame| frame.delay >= 2), "browsers would slow it down");
+    assert!(gif.pixels(1) == poster);
 }
 
 #[test]

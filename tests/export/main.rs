@@ -7,13 +7,13 @@ mod cutting;
 mod images;
 mod marking;
 mod players;
+mod samples;
 mod saving;
 mod verify;
 
 #[path = "../shared"]
 mod shared {
     pub(crate) mod demo_frames;
-    pub(crate) mod quickest;
     #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;
     pub(crate) mod snapshots;
@@ -28,7 +28,7 @@ use assert_cmd::cargo::cargo_bin;
 use quorate::{
     logic::record::Record,
     runtime::history::{chapters::Chapter, narration::Narration, run_log_reader},
-    ui::export::frames::{RenderOptions, render_frames, render_picture},
+    ui::export::frames::{RenderOptions, render_picture},
 };
 use ratatui::buffer::Buffer;
 
@@ -225,25 +225,9 @@ fn redacted_names_appear_nowhere() {
 }
 
 #[test]
-fn a_hundred_thousand_events_are_filmed_in_seconds() {
-    let mut events = events(HEALTHY);
-    let end = events.pop().expect("an end");
-    let output = events.iter().find(|s| matches!(s.event, quorate::event::RunEvent::Output { .. }));
-    let mut output = output.expect("output").clone();
-    let from = end.ms;
-    for nth in 0..100_000 {
-        output.ms = from + nth / 10;
-        events.push(output.clone());
-    }
-    events.push(Record { ms: from + 20_000, ..end });
-    let started_at = std::time::Instant::now();
-    let mut pictures = 0;
-    let Ok(()) = render_frames(&events, &[], &RenderOptions::default(), |_| {
-        pictures += 1;
-        Ok::<(), std::convert::Infallible>(())
-    });
-    assert!(pictures > 60, "{pictures}");
-    assert!(started_at.elapsed().as_secs() < 30, "{:?}", started_at.elapsed());
+fn a_hundred_thousand_events_share_their_frames() {
+    let frames = samples::count_frames(&samples::flooded_run());
+    assert!((61..2_000).contains(&frames), "{frames}");
 }
 
 /// CONTRIBUTING.md has the command that regenerates the picture.

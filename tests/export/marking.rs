@@ -5,15 +5,17 @@ use std::{
     fs::{self, File},
     os::unix::fs::symlink,
     process::Command,
-    time::{Duration, Instant},
 };
 
 use assert_cmd::cargo::cargo_bin;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::{quorate, read, root, verify::report_of};
-use crate::shared::{quickest::quickest, snapshots::assert_snapshot};
+use super::{
+    quorate, read, root,
+    samples::{report_of, write_three_hundred_reports},
+};
+use crate::shared::snapshots::assert_snapshot;
 
 const ADA: &str = "Ada Lovelace";
 
@@ -207,23 +209,14 @@ fn one_file_keeps_its_verdict_and_exit_codes_in_every_format() {
 }
 
 #[test]
-fn three_hundred_reports_take_under_two_seconds() {
+fn copies_among_three_hundred_reports_share_a_row() {
     let class = Class::new(&[]);
-    for student in 0..10 {
-        let report = report_of(&format!("Student {student}"), &[]);
-        for copy in 0..30 {
-            class.add(&format!("{student}-{copy}/report.md"), &report);
-        }
-    }
-    quickest(Duration::from_secs(2), || {
-        let started_at = Instant::now();
-        let (_, table) = class.verify(&["class"]);
-        assert!(
-            table.contains("Verified: 10 of 10 files.") && table.contains("and 26 more"),
-            "{table}"
-        );
-        started_at.elapsed()
-    });
+    write_three_hundred_reports(&class.0.path().join("class"));
+    let (_, table) = class.verify(&["class"]);
+    assert!(
+        table.contains("Verified: 10 of 10 files.") && table.contains("and 26 more"),
+        "{table}"
+    );
 }
 
 #[test]

@@ -1,17 +1,6 @@
 //! `quorate report --verify`: what it notices, and what it admits that it cannot check.
 
-use quorate::{
-    cluster::Identity,
-    event::RunEvent,
-    logic::{
-        record::{Detail, Record},
-        steps::OperationKind,
-        student::Student,
-        training::course::Course,
-    },
-};
-
-use super::{quorate, read, root};
+use super::{quorate, samples::report_of};
 
 fn verify(report: &str) -> (Option<i32>, String) {
     let file = tempfile::NamedTempFile::new().expect("a file");
@@ -22,36 +11,6 @@ fn verify(report: &str) -> (Option<i32>, String) {
 /// The report of a setup with steps by hand, on machines that were built for Ada Lovelace.
 fn report(flags: &[&str]) -> String {
     report_of("Ada Lovelace", flags)
-}
-
-pub(super) fn report_of(name: &str, flags: &[&str]) -> String {
-    let student: Student = name.parse().expect("a name");
-    let log = read(&root().join("tests/fixtures/screens/by-hand.ndjson"));
-    let (first, rest) = log.split_once('\n').expect("a run");
-    let mut first: Record = serde_json::from_str(first).expect("a record");
-    let RunEvent::RunStarted(started) = &mut first.event else { unreachable!("a log's start") };
-    started.token = Some(student.token().clone());
-    let addresses = started.members.iter().map(|member| (member.name.clone(), member.address));
-    let identity = Identity::of(student.token(), addresses);
-    let mut ids = vec![(started.cluster_id.to_string(), identity.cluster.to_string())];
-    ids.extend(
-        started.members.iter().map(|m| (m.id.to_string(), identity.members[&m.name].to_string())),
-    );
-    let (kind, student) = (OperationKind::Apply, Some(student.to_string()));
-    let course = Some(Box::new(Course::built_in().syllabus.clone()));
-    first.detail = Some(Box::new(Detail::Operation {
-        kind,
-        installs_release: false,
-        is_for_kubeadm: false,
-        student,
-        course,
-        argument: None,
-    }));
-    let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
-    let file = tempfile::NamedTempFile::new().expect("a file");
-    std::fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))
-        .expect("written");
-    quorate(&[&["report", file.path().to_str().expect("a name")], flags].concat()).1
 }
 
 #[test]

@@ -1,0 +1,87 @@
+//! Generated reports and runs. `benches/commands.rs` measures quorate with them too.
+
+use std::{convert::Infallible, fs, path::Path, process::Command};
+
+use quorate::{
+    cluster::Identity,
+    event::RunEvent,
+    logic::{
+        record::{Detail, Record},
+        steps::OperationKind,
+        student::Student,
+        training::course::Course,
+    },
+    ui::export::frames::{RenderOptions, render_frames},
+};
+
+/// The report of a setup with steps by hand, on machines that were built for the student `name`.
+pub(crate) fn report_of(name: &str, flags: &[&str]) -> String {
+    let student: Student = name.parse().expect("a name");
+    let log = include_str!("../fixtures/screens/by-hand.ndjson");
+    let (first, rest) = log.split_once('\n').expect("a run");
+    let mut first: Record = serde_json::from_str(first).expect("a record");
+    let RunEvent::RunStarted(started) = &mut first.event else { unreachable!("a log's start") };
+    started.token = Some(student.token().clone());
+    let addresses = started.members.iter().map(|member| (member.name.clone(), member.address));
+    let identity = Identity::of(student.token(), addresses);
+    let mut ids = vec![(started.cluster_id.to_string(), identity.cluster.to_string())];
+    ids.extend(
+        started.members.iter().map(|m| (m.id.to_string(), identity.members[&m.name].to_string())),
+    );
+
+    let (kind, student) = (OperationKind::Apply, Some(student.to_string()));
+    let course = Some(Box::new(Course::built_in().syllabus.clone()));
+    first.detail = Some(Box::new(Detail::Operation {
+        kind,
+        installs_release: false,
+        is_for_kubeadm: false,
+        student,
+        course,
+        argument: None,
+    }));
+
+    let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))
+        .expect("written");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let output =
+        command.arg("report").arg(file.path()).args(flags).output().expect("quorate starts");
+    String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8")
+}
+
+/// Writes 30 copies of each of ten students' reports.
+pub(crate) fn write_three_hundred_reports(class: &Path) {
+    for student in 0..10 {
+        let report = report_of(&format!("Student {student}"), &[]);
+        for copy in 0..30 {
+            let folder = class.join(format!("{student}-{copy}"));
+            fs::create_dir_all(&folder).expect("a folder");
+            fs::write(folder.join("report.md"), &report).expect("written");
+        }
+    }
+}
+
+/// A healthy run that ends with 100,000 output events in ten seconds.
+pub(crate) fn flooded_run() -> Vec<Record> {
+    let lines = include_str!("../fixtures/screens/healthy.ndjson").lines();
+    let mut events: Vec<Record> =
+        lines.map(|line| serde_json::from_str(line).expect("an event")).collect();
+    let end = events.pop().expect("an end");
+    let output = events.iter().find(|record| matches!(record.event, RunEvent::Output { .. }));
+    let output = output.expect("output").clone();
+
+    events.extend((0..100_000).map(|nth| Record { ms: end.ms + nth / 10, ..output.clone() }));
+    events.push(Record { ms: end.ms + 20_000, ..end });
+    events
+}
+
+/// Renders a run, and returns the number of its frames.
+pub(crate) fn count_frames(events: &[Record]) -> usize {
+    let mut frames = 0;
+    let Ok(()) = render_frames(events, &[], &RenderOptions::default(), |_| {
+        frames += 1;
+        Ok::<(), Infallible>(())
+    });
+    frames
+}
