@@ -97,9 +97,16 @@ pub fn json_response(value: Value) -> Value {
 
 /// Whether raw JSON might need sanitizing. Most does not, so callers can skip walking the value.
 pub fn may_need_sanitizing(json: &[u8]) -> bool {
-    !json.is_ascii()
-        || json.contains(&0x7f)
-        || json.windows(2).any(|pair| matches!(pair, [b'\\', b'u' | b'b' | b'f' | b'r']))
+    let mut escapes = memchr::memchr_iter(b'\\', json).filter_map(|at| json.get(at + 1));
+    if escapes.any(|letter| matches!(letter, b'u' | b'b' | b'f' | b'r')) {
+        return true;
+    }
+
+    // JSON allows no ASCII control character without an escape, except DEL.
+    if json.is_ascii() {
+        return json.contains(&0x7f);
+    }
+    str::from_utf8(json).map_or(true, |text| text.contains(is_unsafe))
 }
 
 /// Skips the control sequence, control string or short escape after an ESC (ECMA-48).
@@ -200,6 +207,14 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn json_with_an_unsafe_character_is_never_skipped(
+            string in "[a✓\\\\\n\r\u{8}\u{c}\u{1b}\u{7f}\u{9b}\u{202e}]{0,3}",
+        ) {
+            let raw = serde_json::to_vec(&string).unwrap();
+            prop_assert_eq!(may_need_sanitizing(&raw), text(&string) != string);
+        }
+
         #[test]
         fn nothing_harmful_is_left_of_any_bytes(bytes: Vec<u8>) {
             let clean = line(&bytes);

@@ -46,8 +46,8 @@ pub(super) struct Line<'l> {
 #[derive(Debug)]
 pub(super) struct Lines {
     source: Source,
-    /// The read size in bytes.
-    chunk: usize,
+    /// Receives each read. `Vec::resize` would zero `buf` byte by byte in an unoptimized build.
+    chunk: Vec<u8>,
     /// Where `buf` begins in the source.
     start: u64,
     buf: Vec<u8>,
@@ -57,7 +57,7 @@ pub(super) struct Lines {
 
 impl Lines {
     pub(super) fn new(source: Source, offset: u64, chunk: usize) -> Self {
-        Self { source, chunk, start: offset, buf: Vec::new(), position: 0 }
+        Self { source, chunk: vec![0; chunk], start: offset, buf: Vec::new(), position: 0 }
     }
 
     /// The byte offset of the next line.
@@ -116,12 +116,10 @@ impl Lines {
         self.buf.drain(..self.position);
         self.start += self.position as u64;
         self.position = 0;
-        let old_len = self.buf.len();
-        self.buf.resize(old_len + self.chunk, 0);
-        let dest = self.buf.get_mut(old_len..).unwrap_or_default();
-        let read = self.source.read_at(dest, self.start + old_len as u64);
-        self.buf.truncate(old_len + *read.as_ref().unwrap_or(&0));
-        read.map(|count| count > 0)
+
+        let count = self.source.read_at(&mut self.chunk, self.start + self.buf.len() as u64)?;
+        self.buf.extend_from_slice(self.chunk.get(..count).unwrap_or_default());
+        Ok(count > 0)
     }
 }
 
