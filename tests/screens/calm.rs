@@ -16,6 +16,7 @@ use super::{
     progress::{REPAIR, start_of},
     replay::replayed,
     save_pictures,
+    shared::sweep::sweep,
     sizes::{all_pages, page_states},
     ui_text, words,
 };
@@ -197,7 +198,8 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
     let for_courses = [PageId::Welcome, PageId::Building, PageId::Exercises, PageId::Disposable];
     let states = all_pages().filter(|page| !for_courses.contains(page)).flat_map(page_states);
     let mut found = std::collections::BTreeSet::new();
-    for mut model in states.filter(|model| model.live.exercise.is_none() && model.replay.is_none())
+    for mut model in
+        sweep(states.filter(|model| model.live.exercise.is_none() && model.replay.is_none()))
     {
         (model.mode, model.used_for) = (RunMode::Live, Some(Application::Patroni));
         model.answers.etcd.form.set(PURPOSE_FIELD, "patroni");

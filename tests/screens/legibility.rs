@@ -20,6 +20,7 @@ use super::{
     progress::REPAIR,
     replay::replayed,
     save_pictures,
+    shared::sweep::sweep,
     sizes::{all_pages, page_states},
 };
 
@@ -192,7 +193,7 @@ fn no_color_and_ascii_lose_no_information() {
         let screen = screen.replace(LONG_PREFIX, "");
         screen.split(|c: char| !c.is_ascii_alphanumeric()).map(str::to_owned).collect()
     };
-    for (name, mut model) in states() {
+    for (name, mut model) in sweep(states()) {
         for size in SIZES {
             model.appearance = Appearance::default();
             let full = frame(&mut model, size);

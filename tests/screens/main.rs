@@ -41,6 +41,7 @@ mod shared {
     pub(crate) mod calm_frames;
     pub(crate) mod demo_frames;
     pub(crate) mod snapshots;
+    pub(crate) mod sweep;
 }
 
 use crossterm::event::KeyCode;

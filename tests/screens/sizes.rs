@@ -25,6 +25,7 @@ use super::{
     import, key, model_at, play,
     replay::{BY_HAND, replayed},
     review::review_diffs,
+    shared::sweep::sweep,
     wizard::{building, etcd, nodes, welcome},
 };
 
@@ -176,7 +177,7 @@ fn at_all_sizes(page: PageId, stride: u16) {
     }
     let mut fullest = looks.remove(0);
     let sizes = (0..=130).flat_map(|width| (0..=45).map(move |height| (width, height)));
-    for (width, height) in sizes.filter(|(width, height)| (width + height) % stride == 0) {
+    for (width, height) in sweep(sizes.filter(|(width, height)| (width + height) % stride == 0)) {
         fit(&mut fullest, width, height);
     }
     let over = [
@@ -187,13 +188,13 @@ fn at_all_sizes(page: PageId, stride: u16) {
         Overlay::Script,
         Overlay::Checks,
     ];
+    let breakpoints = [0, 1, 59, 60, 80, 107, 108, 130]
+        .map(|width| [0, 1, 3, 15, 16, 24, 32, 45].map(|height| (width, height)));
     for overlay in over.map(Some).into_iter().chain([None]) {
         for model in looks.iter_mut().chain([&mut fullest]) {
             model.overlay = overlay;
-            for width in [0, 1, 59, 60, 80, 107, 108, 130] {
-                for height in [0, 1, 3, 15, 16, 24, 32, 45] {
-                    fit(model, width, height);
-                }
+            for (width, height) in sweep(breakpoints.concat()) {
+                fit(model, width, height);
             }
         }
     }
@@ -214,10 +215,13 @@ fn fit(model: &mut Model, width: u16, height: u16) {
 fn every_moment_of_a_run_can_be_drawn() {
     for log in [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, DRILL] {
         let mut model = Model::default();
-        for line in log.lines() {
+        let mut moments = sweep(0..).peekable();
+        for (index, line) in log.lines().enumerate() {
             let record: Record = serde_json::from_str(line).expect("an event of a run");
             update(&mut model, Msg::Run(Box::new(record)));
-            draw(&model, 80, 24);
+            if moments.next_if_eq(&index).is_some() {
+                draw(&model, 80, 24);
+            }
         }
         assert!(!exit_summary::lines(&model).is_empty());
     }

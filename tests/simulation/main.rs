@@ -2,10 +2,12 @@
 //! acknowledged write, never costs the quorum, and comes to an end.
 //!
 //! A failure tells its history, and names its seed. `QUORATE_SEED=7` runs only that one.
-//! `QUORATE_FULL_SIMULATION=1` runs the full sample, and `QUORATE_SEEDS=5000..90000` any other.
+//! `QUORATE_FULL_SWEEPS=1` runs the full sample, and `QUORATE_SEEDS=5000..90000` any other.
 #![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
 
 mod model;
+#[path = "../shared/sweep.rs"]
+mod sweep;
 
 use std::{
     env,
@@ -59,7 +61,7 @@ fn choose_seeds(quick: Range<u64>, full: Range<u64>) -> Range<u64> {
         let (start, end) = seeds.split_once("..").unwrap();
         return start.parse().unwrap()..end.parse().unwrap();
     }
-    if env::var_os("QUORATE_FULL_SIMULATION").is_some() { full } else { quick }
+    if sweep::is_full() { full } else { quick }
 }
 
 fn assert_histories_pass(script: &[&str], ending: Ending, seeds: Range<u64>) {
@@ -125,7 +127,8 @@ fn every_pair_of_features_works_in_both_orders_and_with_every_operation() {
     let pairs =
         Feature::ALL.into_iter().flat_map(|first| Feature::ALL.map(|second| [first, second]));
     // A seed decides the cluster's size, so each pair has its own.
-    for (pair, seed) in pairs.filter(|[first, second]| first != second).zip((0..).step_by(4)) {
+    let seeded = pairs.filter(|[first, second]| first != second).zip((0..).step_by(4));
+    for (pair, seed) in sweep::sweep(seeded) {
         assert_histories_pass(
             &[],
             Ending::Pair(pair),
