@@ -25,10 +25,11 @@ impl Link {
         self.listen(target).0
     }
 
-    /// Like [`Self::to`], and also returns the delay, which can be changed at any time.
+    /// Like [`Self::to`], and also returns the delay of the server's replies, which can be changed
+    /// at any time. While it is locked, no reply gets through.
     pub(crate) fn listen(self, target: SocketAddr) -> (SocketAddr, Arc<Mutex<Duration>>) {
         let delay = Arc::new(Mutex::new(self.delay));
-        let (delay_up, delay_down) = (Arc::clone(&delay), Arc::clone(&delay));
+        let (delay_up, delay_down) = (Mutex::new(self.delay), Arc::clone(&delay));
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         thread::spawn(move || {

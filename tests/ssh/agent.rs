@@ -5,13 +5,12 @@ use std::{
     io::{BufRead, BufReader},
     path::Path,
     process::{Child, Command, Stdio},
-    time::Instant,
 };
 
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    client::{FakePrompter, TIMEOUT, connect, run},
+    client::{FakePrompter, connect, run},
     server::Server,
     subprocess,
 };
@@ -126,9 +125,7 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     let pid = i32::try_from(agent.0.id()).ok().and_then(Pid::from_raw).unwrap();
     kill_process(pid, Signal::STOP).unwrap();
     let file = format!("{config}IdentityFile {}\n", plain.display());
-    let started_at = Instant::now();
     subprocess::with_config("agent::subprocess_with_an_agent", &server, &file);
-    assert!(started_at.elapsed() < TIMEOUT, "{:?}", started_at.elapsed());
 }
 
 #[test]

@@ -66,7 +66,9 @@ fn keys_of_several_machines_are_asked_about_at_once() {
         prompt_added: Condvar::new(),
         seen: Mutex::default(),
     });
-    let connect = SshConnector::new(Login::default(), Arc::clone(&prompter) as Arc<_>, false);
+    // Logins to practice machines ignore the user's ssh configuration.
+    let connect = SshConnector::new(Login::default(), Arc::clone(&prompter) as Arc<_>, false)
+        .for_practice(true);
     let member = |(index, server): (usize, &Server)| Member {
         name: format!("n{index}").parse().unwrap(),
         address: "127.0.0.1".parse().unwrap(),

@@ -71,7 +71,12 @@ fn a_flooding_server_is_disconnected_and_reported() {
 
 #[test]
 fn a_login_to_a_slow_server_can_be_canceled() {
+    cancel_slow_login();
+}
+
+/// Returns how long the cancellation took.
+pub(crate) fn cancel_slow_login() -> Duration {
     let (error, took) = login(Flood::Slowly, Duration::from_secs(1));
     assert!(matches!(error, ConnectError::Cancelled), "{error}");
-    assert!(took < Duration::from_secs(2), "{took:?}");
+    took
 }

@@ -10,20 +10,20 @@ use super::{
     client::{FakePrompter, TIMEOUT, connect, run},
     server::Server,
 };
-use crate::shared::quickest::quickest;
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_flood_on_stderr_neither_hangs_nor_fills_memory() {
     let server = Server::start();
     let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
-    let text = b"yes 0123456789abcde | head -c 12000000 >&2; echo done";
+    // About twice the channel window of 2 MiB.
+    let text = b"yes 0123456789abcde | head -c 4000000 >&2; echo done";
     let mut lines = [0_usize; 2];
     let calls = [Call { script: text, as_root: true, timeout: TIMEOUT }];
     let answers = ssh
         .run(&calls, &mut |_, stream, _| lines[usize::from(stream == Stream::Err)] += 1)
         .unwrap();
-    assert_eq!(lines, [1, 750_000]);
+    assert_eq!(lines, [1, 250_000]);
     assert_eq!(answers[0].stdout, "done\n");
     assert!(answers[0].stderr.len() <= ScriptOutput::MAX_CAPTURED_BYTES);
 }
@@ -33,37 +33,43 @@ fn a_flood_on_stderr_neither_hangs_nor_fills_memory() {
 fn a_silent_script_times_out_and_the_next_one_runs() {
     let server = Server::start();
     for user in ["root", "bob"] {
-        let mut ssh = connect(&server.spec(user), &FakePrompter::default()).unwrap();
-        let limit = Duration::from_millis(300);
-        quickest(Duration::from_secs(2), || {
-            let started_at = Instant::now();
-            let ended = ssh.run(
-                &[Call { script: b"sleep 5", as_root: true, timeout: limit }],
-                &mut |_, _, _| {},
-            );
-            assert_eq!(ended, Err(HostError::TimedOut { after: limit }));
-            let took = started_at.elapsed();
-            assert_eq!(run(&mut ssh, "echo again").unwrap().stdout, "again\n");
-            took
-        });
+        time_out(&server, user);
     }
+}
+
+/// Returns how long a script with a timeout of 0.3 s took.
+pub(crate) fn time_out(server: &Server, user: &str) -> Duration {
+    let mut ssh = connect(&server.spec(user), &FakePrompter::default()).unwrap();
+    let (script, timeout) = (server.endless_command(), Duration::from_millis(300));
+    let call = Call { script: script.as_bytes(), as_root: true, timeout };
+
+    let started_at = Instant::now();
+    assert_eq!(ssh.run(&[call], &mut |_, _, _| {}), Err(HostError::TimedOut { after: timeout }));
+    let took = started_at.elapsed();
+
+    assert_eq!(run(&mut ssh, "echo again").unwrap().stdout, "again\n");
+    took
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_running_script_can_be_canceled() {
-    let server = Server::start();
-    quickest(Duration::from_secs(2), || {
-        let cancel = Cancel::default();
-        let (spec, prompter) = (server.spec("root"), FakePrompter::default());
-        let mut ssh = SshHost::connect(&spec, &KeyCache::default(), &prompter, &cancel).unwrap();
-        let started_at = Instant::now();
-        let call = Call { script: b"echo started; sleep 20", as_root: true, timeout: TIMEOUT };
-        // The first line of output shows that the script is running.
-        let ended = ssh.run(&[call], &mut |_, _, _| cancel.cancel());
-        assert_eq!(ended, Err(HostError::Cancelled));
-        started_at.elapsed()
-    });
+    cancel_script(&Server::start());
+}
+
+/// Returns the time from the start of the script to its cancellation.
+pub(crate) fn cancel_script(server: &Server) -> Duration {
+    let cancel = Cancel::default();
+    let (spec, prompter) = (server.spec("root"), FakePrompter::default());
+    let mut ssh = SshHost::connect(&spec, &KeyCache::default(), &prompter, &cancel).unwrap();
+    let script = format!("echo started; {}", server.endless_command());
+    let call = Call { script: script.as_bytes(), as_root: true, timeout: TIMEOUT };
+
+    let started_at = Instant::now();
+    // The first line of output shows that the script is running.
+    let ended = ssh.run(&[call], &mut |_, _, _| cancel.cancel());
+    assert_eq!(ended, Err(HostError::Cancelled));
+    started_at.elapsed()
 }
 
 #[test]

@@ -13,10 +13,11 @@ use quorate::runtime::ssh::{
     prompt::{Prompt, Prompter, Reply},
     ssh_host::SshHost,
 };
+use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    client::{FakePrompter, TIMEOUT, connect, run, secret},
-    server::{CODE, PASSWORD, Server, keygen},
+    client::{FakePrompter, TIMEOUT, connect, run, secret, wait_until},
+    server::{CODE, PASSWORD, Server, children, keygen},
     subprocess,
 };
 use crate::shared::port::ReservedPort;
@@ -108,12 +109,11 @@ fn a_key_and_a_password_are_given_where_both_are_wanted() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
     for config in PASSWORD_CONFIGS {
-        let server =
-            Server::with_config(&format!("{config}PubkeyAuthentication no\nLoginGraceTime 1"));
-        too_late(&server.spec("alice"));
+        let server = Server::with_config(&format!("{config}PubkeyAuthentication no"));
+        too_late(&server.spec("alice"), server.pid());
     }
     // Keys rejected earlier must not make the timeout look like MaxAuthTries.
-    let server = Server::with_config("LoginGraceTime 4");
+    let server = Server::start();
     let keys = ["one", "two", "three"].map(|name| server.file(name));
     for key in &keys {
         keygen(key, "ed25519", "");
@@ -126,14 +126,15 @@ fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_with_keys_that_are_refused() {
-    too_late(&subprocess::spec("alice"));
+    too_late(&subprocess::spec("alice"), subprocess::server_pid());
 }
 
-fn too_late(spec: &HostSpec) {
+fn too_late(spec: &HostSpec, server: Pid) {
     let port = spec.port.unwrap();
     let slow = SlowPrompter {
         person: FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]),
         port,
+        server,
     };
     let ssh = SshHost::connect(spec, &KeyCache::default(), &slow, &Cancel::default()).unwrap();
     assert_eq!(ssh.connection_info.user, "alice");
@@ -145,12 +146,17 @@ fn too_late(spec: &HostSpec) {
 struct SlowPrompter {
     person: FakePrompter,
     port: u16,
+    server: Pid,
 }
 
 impl Prompter for SlowPrompter {
     fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        while matches!(ask, Prompt::Password { .. }) && !hung_up(self.port) {
-            thread::yield_now();
+        if matches!(ask, Prompt::Password { .. }) {
+            // This signal ends `LoginGraceTime`. A short setting could also cut off the next login.
+            for session in children(self.server) {
+                kill_process(session, Signal::ALARM).unwrap();
+            }
+            wait_until("the server has hung up", || hung_up(self.port));
         }
         self.person.ask(ask)
     }
@@ -182,7 +188,14 @@ fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice()
 fn a_refused_login_says_what_was_tried_and_what_is_wanted() {
     let server = Server::with_config("PasswordAuthentication no\nKbdInteractiveAuthentication no");
     std::fs::write(server.file("authorized"), "").unwrap();
-    let error = connect(&server.spec("bob"), &FakePrompter::default()).err().unwrap().to_string();
+    subprocess::with_config("login::subprocess_with_a_refused_key", &server, "");
+}
+
+#[test]
+#[ignore = "run by the test above, with a configuration of its own"]
+fn subprocess_with_a_refused_key() {
+    let spec = subprocess::spec_with_key("bob");
+    let error = connect(&spec, &FakePrompter::default()).err().unwrap().to_string();
     assert!(error.starts_with("127.0.0.1 rejected the login as bob: tried the key "), "{error}");
     assert!(error.ends_with("the server accepts publickey"), "{error}");
 }
@@ -248,11 +261,15 @@ fn connection_errors_are_distinguished() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_server_with_too_many_logins_is_tried_again() {
-    let server = Server::with_config("MaxStartups 1\nLoginGraceTime 3");
-    // This connection occupies the only slot until sshd times it out.
+    let server = Server::with_config("MaxStartups 1");
+    // This connection occupies the only slot until sshd has turned the login away once.
     let mut first = TcpStream::connect(server.address).unwrap();
     first.read_exact(&mut [0; 4]).unwrap();
-    connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    thread::scope(|scope| {
+        scope.spawn(|| drop(connect(&server.spec("root"), &FakePrompter::default()).unwrap()));
+        server.wait_for_log("drop connection");
+        drop(first);
+    });
 }
 
 #[test]

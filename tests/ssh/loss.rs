@@ -1,48 +1,66 @@
 //! Slow, broken and stalled connections.
 
-use std::time::{Duration, Instant};
+use std::{
+    fs, thread,
+    time::{Duration, Instant},
+};
 
-use quorate::runtime::ssh::{Call, Host, HostError};
+use quorate::runtime::ssh::{Call, Host, HostError, ssh_host::SshHost};
 use rustix::process::{Signal, kill_process};
 
 use super::{
-    client::{FakePrompter, TIMEOUT, connect, run},
-    proxy::{self, Link, ROUND_TRIP},
+    client::{FakePrompter, TIMEOUT, connect, run, wait_until},
+    proxy::{self, Link},
     server::Server,
 };
-use crate::shared::quickest::quickest;
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn twenty_scripts_take_one_round_trip() {
     let server = Server::start();
-    let mut ssh = proxy::connect_with_latency(&server);
-    let call = Call { script: b"true", as_root: true, timeout: TIMEOUT };
-    let start = Instant::now();
-    let answers = ssh.run(&[call; 20], &mut |_, _, _| {}).unwrap();
-    let elapsed = start.elapsed();
-    assert_eq!(answers.len(), 20);
-    assert!((ROUND_TRIP..ROUND_TRIP * 2).contains(&elapsed), "{elapsed:?} for 20 scripts");
+    let (mut ssh, reply_delay) = proxy::connect_through_link(&server);
+    let tally = server.file("tally");
+    let script = format!("echo >>{}", tally.display());
+
+    thread::scope(|scope| {
+        let _replies_blocked = reply_delay.lock().unwrap();
+        scope.spawn(|| run_twenty_times(&mut ssh, &script));
+        wait_until("all scripts have run without a reply", || {
+            fs::read(&tally).is_ok_and(|lines| lines.len() == 20)
+        });
+    });
+}
+
+/// Returns how long the batch took.
+pub(crate) fn run_twenty_times(ssh: &mut SshHost, script: &str) -> Duration {
+    let call = Call { script: script.as_bytes(), as_root: true, timeout: TIMEOUT };
+    let started_at = Instant::now();
+    assert_eq!(ssh.run(&[call; 20], &mut |_, _, _| {}).unwrap().len(), 20);
+    started_at.elapsed()
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_peer_that_vanishes_is_given_up_at_the_deadline() {
-    let (limit, disconnect_timeout) = (Duration::from_secs(1), Duration::from_secs(1));
-    // The script and the disconnect each have their own timeout.
-    quickest(limit + disconnect_timeout, || {
-        let server = Server::with_config("");
-        let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
-        for pid in server.sessions() {
-            kill_process(pid, Signal::STOP).unwrap();
-        }
-        let started_at = Instant::now();
-        let ended =
-            ssh.run(&[Call { script: b"true", as_root: true, timeout: limit }], &mut |_, _, _| {});
-        assert_eq!(ended, Err(HostError::TimedOut { after: limit }));
-        drop(ssh);
-        started_at.elapsed()
-    });
+    let client = thread::spawn(leave_frozen_server);
+    wait_until("the client has disconnected", || client.is_finished());
+    client.join().unwrap();
+}
+
+/// Returns how long a script with a timeout of one second took, together with the disconnect.
+pub(crate) fn leave_frozen_server() -> Duration {
+    let server = Server::with_config("");
+    let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    for pid in server.sessions() {
+        kill_process(pid, Signal::STOP).unwrap();
+    }
+
+    let (started_at, limit) = (Instant::now(), Duration::from_secs(1));
+    let ended =
+        ssh.run(&[Call { script: b"true", as_root: true, timeout: limit }], &mut |_, _, _| {});
+    assert_eq!(ended, Err(HostError::TimedOut { after: limit }));
+    drop(ssh);
+    started_at.elapsed()
 }
 
 #[test]
@@ -78,9 +96,7 @@ fn a_truncated_script_never_runs() {
         let ended = run(&mut ssh, &text);
         assert!(matches!(ended, Err(HostError::Lost { .. })), "cut at {cut}: {ended:?}");
         // The remote shell has exited once sshd has no sessions.
-        while !server.sessions().is_empty() {
-            std::thread::yield_now();
-        }
+        server.wait_until_idle();
         assert!(!place.exists(), "cut at {cut} ran a part of the text");
     }
 }

@@ -1,6 +1,6 @@
 //! Tests of the SSH client against a real local sshd.
 //!
-//! Needs root, and the Debian packages openssh-server, openssh-client, sudo, fish, util-linux.
+//! Needs root, and `scripts/packages sshd`. Some scenarios return a time, for `benches/ssh.rs`.
 
 #![expect(
     clippy::unwrap_used,
@@ -19,6 +19,7 @@ mod lines;
 mod login;
 mod loss;
 mod messages;
+mod packages;
 mod secrets;
 mod shell;
 mod sudo;
@@ -38,7 +39,6 @@ mod shared {
     pub(crate) mod hostile;
     pub(crate) mod link;
     pub(crate) mod port;
-    pub(crate) mod quickest;
     #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;
 }

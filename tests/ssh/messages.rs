@@ -41,7 +41,13 @@ fn a_banner_is_shown_only_if_the_login_fails() {
     let prompter = FakePrompter::default();
     connect(&server.spec("root"), &prompter).unwrap();
     assert_eq!(prompter.prompts(), []);
-    let message = failure(&server.spec("nobody-here")).to_string();
+    subprocess::with_config("messages::subprocess_as_an_unknown_user", &server, "");
+}
+
+#[test]
+#[ignore = "run by the test above, with a configuration of its own"]
+fn subprocess_as_an_unknown_user() {
+    let message = failure(&subprocess::spec_with_key("nobody-here")).to_string();
     assert!(message.ends_with("; the server wrote: Closed for maintenance"), "{message}");
 }
 
@@ -125,13 +131,7 @@ fn aliases_and_proxies_apply_even_if_the_cluster_file_has_all_four_ssh_keys() {
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_through_proxies() {
-    let plain = subprocess::spec("root");
-    let identity = plain.known_hosts.as_ref().map(|file| file.with_file_name("key"));
-    let spec = |host: &str| HostSpec {
-        host: host.to_owned(),
-        identity: identity.clone(),
-        ..plain.clone()
-    };
+    let spec = |host: &str| HostSpec { host: host.to_owned(), ..subprocess::spec_with_key("root") };
     assert_eq!(
         failure(&spec("expired")).to_string(),
         "the ProxyCommand in your SSH config failed: Your session has expired"

@@ -1,6 +1,10 @@
 //! Connections to the test sshd through a slow or failing [`Link`].
 
-use std::{net::SocketAddr, time::Duration};
+use std::{
+    net::SocketAddr,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use quorate::runtime::ssh::{connect::HostSpec, ssh_host::SshHost};
 
@@ -10,20 +14,16 @@ use super::{
 };
 pub(crate) use crate::shared::link::Link;
 
-/// Long enough that elapsed time counts round trips, even on an overloaded computer.
-pub(crate) const ROUND_TRIP: Duration = Duration::from_secs(3);
-
 /// Returns the spec for one root login through `link`.
 pub(crate) fn spec_through(server: &Server, link: Link) -> HostSpec {
     spec_at(server, link.to(server.address))
 }
 
-/// Logs in as root at full speed, then slows the link down to [`ROUND_TRIP`].
-pub(crate) fn connect_with_latency(server: &Server) -> SshHost {
+/// Logs in as root. Also returns the delay of the replies, as [`Link::listen`] does.
+pub(crate) fn connect_through_link(server: &Server) -> (SshHost, Arc<Mutex<Duration>>) {
     let (address, delay) = Link::default().listen(server.address);
     let ssh = connect(&spec_at(server, address), &FakePrompter::default()).unwrap();
-    *delay.lock().unwrap() = ROUND_TRIP / 2;
-    ssh
+    (ssh, delay)
 }
 
 /// Adds the server's host key to `known_hosts` under `address`, and returns root's spec for it.

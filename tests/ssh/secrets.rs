@@ -9,7 +9,10 @@ use std::{
 
 use assert_cmd::cargo::cargo_bin;
 
-use super::server::{PASSWORD, Server};
+use super::{
+    server::{PASSWORD, Server},
+    wizard::{home, start_in},
+};
 use crate::shared::session::{Session, visible_text};
 
 pub(crate) const PASSPHRASE: &str = "open sesame";
@@ -93,14 +96,12 @@ fn type_secret(session: &mut Session, title: &str, secret: &str) {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_no_typed_secret_is_logged_or_exported() {
     let server = Server::with_config("AuthenticationMethods publickey,password");
-    let state = tempfile::tempdir().unwrap();
+    let home = home(std::slice::from_ref(&server), "");
+    let state = home.path().join("state");
     let file = cluster(&server);
     let secrets = secrets(&server);
 
-    let environment = [("QUORATE_STATE", state.path()), ("cd", state.path())];
-    let args = ["up", file.to_str().unwrap()];
-    let mut screen = Session::start_with_env(&cargo_bin("quorate"), &args, (80, 24), &environment);
-    screen.timeout = super::client::TIMEOUT;
+    let mut screen = start_in(home.path(), &["up", file.to_str().unwrap()]);
     type_secret(&mut screen, "Passphrase", MISTYPED);
     type_secret(&mut screen, "Passphrase", PASSPHRASE);
     type_secret(&mut screen, "Password", PASSWORD);
@@ -110,13 +111,13 @@ fn promise_6_no_typed_secret_is_logged_or_exported() {
     screen.press("q");
     screen.wait_for_exit();
 
-    let log = log(state.path());
+    let log = log(&state);
     let text = fs::read_to_string(&log).unwrap();
     assert!(text.contains("\"is\":\"connected\""), "the secrets let it in: {text}");
     let mut artifacts = vec![("log".to_owned(), text)];
     artifacts.push(("terminal".to_owned(), screen.raw_text()));
     for name in ["a.cast", "a.html", "a.svg", "moving.svg", "a.md"] {
-        let out = state.path().join(name);
+        let out = state.join(name);
         let mut export = Command::new(cargo_bin("quorate"));
         export.arg("export").arg(&log).arg(&out);
         if name.starts_with("moving") {

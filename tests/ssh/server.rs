@@ -6,15 +6,18 @@ use std::{
     fs,
     io::{BufRead, BufReader},
     net::SocketAddr,
-    os::unix::{fs::PermissionsExt, process::CommandExt},
+    os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process::{Child, ChildStderr, Command, Stdio},
+    sync::{Arc, LazyLock, Mutex},
     thread,
 };
 
 use quorate::runtime::ssh::connect::HostSpec;
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
+use super::client::wait_until;
 use crate::shared::port::ReservedPort;
 
 /// alice's login and sudo password. erin logs in with it too, plus a one-time code.
@@ -23,49 +26,22 @@ pub(crate) const PASSWORD: &str = "correct horse";
 const HOTP_SECRET: &str = "3132333435363738393031323334353637383930";
 pub(crate) const CODE: &str = "755224";
 
-/// Creates the users, then execs sshd. `$1` is the folder, `$2` the password, `$3` the HOTP secret.
-const SETUP: &str = r#"
-set -eu
-mount -t tmpfs tmpfs /run; mkdir /run/sshd
-mount -t tmpfs tmpfs /home
-mount -t tmpfs tmpfs /var/log
-mount -t tmpfs tmpfs /var/lib/sudo
-mkdir /run/etc; mount -t tmpfs tmpfs /run/etc; mkdir /run/etc/upper /run/etc/work
-mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work /etc
-id=7000
-for user in alice:/bin/bash bob:/bin/bash carol:/usr/bin/fish dave:/bin/sh erin:/bin/bash; do
-  name=${user%%:*}
-  mkdir "/home/$name"
-  echo "$name:x:$id:$id::/home/$name:${user#*:}" >>/etc/passwd
-  echo "$name:x:$id:" >>/etc/group
-  echo "$name:*:20000:0:99999:7:::" >>/etc/shadow
-  chown "$id:$id" "/home/$name"
-  id=$((id + 1))
-done
-printf '%s\n' "alice:$2" "erin:$2" | chpasswd
-echo "HOTP erin - $3" >/etc/oath
-cat >>/etc/pam.d/sshd <<'EOF'
-auth [success=ignore default=1] pam_succeed_if.so quiet user = erin
-auth required pam_oath.so usersfile=/etc/oath
-EOF
-cat >/etc/sudoers <<'EOF'
-Defaults secure_path="/usr/sbin:/usr/bin:/sbin:/bin"
-root ALL=(ALL:ALL) ALL
-alice ALL=(ALL:ALL) ALL
-bob ALL=(ALL:ALL) NOPASSWD: ALL
-carol ALL=(ALL:ALL) NOPASSWD: ALL
-erin ALL=(ALL:ALL) NOPASSWD: ALL
-EOF
-echo "@include $1/sudoers" >>/etc/sudoers
-echo 'echo a chatty login; echo on both >&2' >/home/bob/.bashrc
-exec setpriv --pdeathsig KILL /usr/sbin/sshd -D -e -f "$1/sshd_config"
-"#;
+const SETUP: &str = include_str!("server.sh");
+
+/// The folder with the unpacked package of sshd.
+static PACKAGE: LazyLock<PathBuf> = LazyLock::new(|| {
+    let output =
+        Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/sshd")).output().unwrap();
+    assert!(output.status.success(), "run `scripts/packages sshd` first: {output:?}");
+    String::from_utf8(output.stdout).unwrap().trim_end().into()
+});
 
 /// A running sshd. Killed when dropped.
 pub(crate) struct Server {
     pub(crate) folder: TempDir,
     pub(crate) address: SocketAddr,
     child: Child,
+    log: Arc<Mutex<Vec<String>>>,
 }
 
 impl Server {
@@ -81,41 +57,45 @@ impl Server {
     /// Starts sshd on the given loopback address.
     pub(crate) fn start_at(ip: &str, config: &str) -> Self {
         assert!(rustix::process::geteuid().is_root(), "a test sshd needs root");
-        let folder = tempfile::tempdir().unwrap();
-        // The test users must be able to read their authorized keys.
-        fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).unwrap();
+        // The test users may be unable to enter `TMPDIR`.
+        let folder = tempfile::tempdir_in("/tmp").unwrap();
         let path = |name: &str| folder.path().join(name);
         keygen(&path("host_key"), "ed25519", "");
         keygen(&path("key"), "ed25519", "");
         keygen(&path("locked"), "ed25519", "open sesame");
         let text = |name: &str| fs::read_to_string(path(name)).unwrap();
         fs::write(path("authorized"), text("key.pub") + &text("locked.pub")).unwrap();
+
         let reserved = ReservedPort::on(ip.parse().unwrap());
         let address = reserved.address;
         let (port, dir) = (address.port(), folder.path().display());
         let config = format!(
             "{config}\nListenAddress {address}\nHostKey {dir}/host_key\nPidFile none\n\
              UsePAM yes\nAuthorizedKeysFile {dir}/authorized\nStrictModes no\n\
-             PermitRootLogin yes\nPasswordAuthentication yes\nMaxStartups 100\n\
+             PermitRootLogin yes\nPasswordAuthentication yes\n\
              LogLevel VERBOSE\nMatch User dave\nForceCommand echo backups only\n"
         );
         fs::write(path("sshd_config"), config).unwrap();
         let known = format!("[{ip}]:{port} {}", text("host_key.pub"));
         fs::write(path("known_hosts"), known).unwrap();
         fs::write(path("sudoers"), "").unwrap();
+
         // A background job may ignore SIGINT, and sshd's shells would inherit that.
         let mut child = Command::new("env")
             .args(["--default-signal=INT", "unshare", "-m", "sh", "-c", SETUP, "sh"])
             .arg(folder.path())
             .args([PASSWORD, HOTP_SECRET])
+            .current_dir(&*PACKAGE)
+            .env_clear()
+            .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::piped())
             .process_group(0)
             .spawn()
             .unwrap();
-        wait_until_listening(child.stderr.take().unwrap());
-        Self { folder, address, child }
+        let log = wait_until_listening(child.stderr.take().unwrap());
+        Self { folder, address, child, log }
     }
 
     /// The spec for logging in as `user` with the unencrypted key.
@@ -145,17 +125,30 @@ impl Server {
         self.folder.path().join(name)
     }
 
+    pub(crate) fn pid(&self) -> Pid {
+        Pid::from_child(&self.child)
+    }
+
     /// The sshd processes that serve connections.
-    pub(crate) fn sessions(&self) -> Vec<rustix::process::Pid> {
-        let children_of = |parent: u32| -> Vec<u32> {
-            let children = format!("/proc/{parent}/task/{parent}/children");
-            let text = fs::read_to_string(children).unwrap_or_default();
-            text.split_whitespace().map(|pid| pid.parse().unwrap()).collect()
-        };
-        let first = children_of(self.child.id());
-        let second: Vec<_> = first.iter().flat_map(|pid| children_of(*pid)).collect();
-        let pid = |pid: u32| rustix::process::Pid::from_raw(pid.try_into().unwrap()).unwrap();
-        first.into_iter().chain(second).map(pid).collect()
+    pub(crate) fn sessions(&self) -> Vec<Pid> {
+        let first = children(self.pid());
+        let second = first.iter().copied().flat_map(children).collect();
+        [first, second].concat()
+    }
+
+    pub(crate) fn wait_until_idle(&self) {
+        wait_until("sshd has no sessions", || self.sessions().is_empty());
+    }
+
+    pub(crate) fn wait_for_log(&self, text: &str) {
+        wait_until(&format!("sshd logs {text:?}"), || {
+            self.log.lock().unwrap().iter().any(|line| line.contains(text))
+        });
+    }
+
+    /// A silent command that outlasts every timeout of the tests, but not this server.
+    pub(crate) fn endless_command(&self) -> String {
+        format!("timeout 10m tail -f /dev/null --pid={}", self.child.id())
     }
 
     fn kill(&mut self) {
@@ -163,7 +156,7 @@ impl Server {
         drop(self.child.kill());
         drop(self.child.wait());
         for pid in sessions {
-            let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
+            let _ = kill_process(pid, Signal::KILL);
         }
     }
 }
@@ -174,25 +167,34 @@ impl Drop for Server {
     }
 }
 
-/// Waits until sshd is listening, then drains its log so that it never blocks.
-fn wait_until_listening(log: ChildStderr) {
+pub(crate) fn children(parent: Pid) -> Vec<Pid> {
+    let file = format!("/proc/{0}/task/{0}/children", parent.as_raw_nonzero());
+    let text = fs::read_to_string(file).unwrap_or_default();
+    text.split_whitespace().map(|pid| Pid::from_raw(pid.parse().unwrap()).unwrap()).collect()
+}
+
+/// Waits until sshd is listening. Returns the rest of its log, which keeps growing.
+fn wait_until_listening(log: ChildStderr) -> Arc<Mutex<Vec<String>>> {
     let mut lines = BufReader::new(log).lines().map_while(Result::ok);
     let mut output = String::new();
     for line in lines.by_ref() {
         output.push_str(&line);
         output.push('\n');
         if line.contains("Server listening") {
+            let rest = Arc::new(Mutex::new(Vec::new()));
+            let writer = Arc::clone(&rest);
             // The thread exits with sshd.
-            thread::spawn(move || lines.for_each(drop));
-            return;
+            thread::spawn(move || lines.for_each(|line| writer.lock().unwrap().push(line)));
+            return rest;
         }
     }
     panic!("sshd did not start:\n{output}");
 }
 
 pub(crate) fn keygen(file: &Path, kind: &str, passphrase: &str) {
+    // With the default of 16 or more rounds, a development build takes seconds to try a passphrase.
     let status = Command::new("ssh-keygen")
-        .args(["-q", "-t", kind, "-N", passphrase, "-C", "test", "-f"])
+        .args(["-q", "-a", "1", "-t", kind, "-N", passphrase, "-C", "test", "-f"])
         .arg(file)
         .status();
     assert!(status.unwrap().success());

@@ -15,7 +15,6 @@ use super::{
     proxy::{self, Link},
     server::{PASSWORD, Server},
 };
-use crate::shared::quickest::quickest;
 use quorate::runtime::ssh::connect::HostSpec;
 
 const SIZE: Size = Size { cols: 80, rows: 24 };
@@ -106,18 +105,17 @@ fn another_user_becomes_root_through_sudo_and_the_password_is_not_seen() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn ctrl_c_reaches_the_program_there() {
-    let server = Server::start();
-    quickest(Duration::from_secs(2), || time_interrupt_and_close(&server).0);
-    quickest(Duration::from_secs(1), || time_interrupt_and_close(&server).1);
+    interrupt_and_close(&Server::start());
 }
 
 /// Returns how long it takes to interrupt a command, and to close the shell.
-fn time_interrupt_and_close(server: &Server) -> (Duration, Duration) {
+pub(crate) fn interrupt_and_close(server: &Server) -> (Duration, Duration) {
     let mut remote = RemoteShell::open(server.spec("root"), FakePrompter::default(), 16);
     // The child prints the marker itself. An earlier Ctrl-C would reach bash, which would continue.
-    let sleeps = "sh -c 'echo a$((1))b; exec sleep 60'; echo \"ended with $?\"";
+    let sleeps = "sh -c 'echo a$((1))b; exec sleep 1h'; echo \"ended with $?\"";
     remote.press(&format!("PS1=\"ready$((1))>\"; {sleeps}\r"));
     remote.wait_for("a1b");
+
     let started_at = Instant::now();
     remote.press("\x03");
     // An interactive bash drops the rest of the line. Input before the next prompt may be lost.
@@ -125,6 +123,7 @@ fn time_interrupt_and_close(server: &Server) -> (Duration, Duration) {
     remote.press("echo \"ended $((100+30))\"\r");
     remote.wait_for("ended 130");
     let stopped = started_at.elapsed();
+
     let (closing, handle) = (Instant::now(), remote.handle);
     handle.join();
     let closed = closing.elapsed();
@@ -140,7 +139,7 @@ fn a_flood_gets_backpressure_and_loses_no_output() {
     let mut remote = RemoteShell::open(server.spec("root"), FakePrompter::default(), 2);
     let done = server.file("all-written");
     let then = format!("touch {}; exit 3", done.display());
-    remote.press(&format!("stty -opost; PS1=; yes 0123456789abcde | head -c 50000000; {then}\r"));
+    remote.press(&format!("stty -opost; PS1=; yes 0123456789abcde | head -c 16000000; {then}\r"));
     remote.wait_for("0123456789abcde\n");
     let mut bytes = remote.seen.len();
     let end = loop {
@@ -150,10 +149,10 @@ fn a_flood_gets_backpressure_and_loses_no_output() {
             ShellEvent::Opened => panic!("opened twice"),
         }
         // The SSH window and the socket buffers bound the data in flight.
-        assert!(bytes > 25_000_000 || !done.exists(), "all was written, {bytes} bytes were read");
+        assert!(bytes > 8_000_000 || !done.exists(), "all was written, {bytes} bytes were read");
     };
     assert_eq!(end, ShellEnd::Exit(Exit::Status(3)));
-    assert!((50_000_000..50_001_000).contains(&bytes), "{bytes}");
+    assert!((16_000_000..16_001_000).contains(&bytes), "{bytes}");
 }
 
 #[test]

@@ -3,10 +3,13 @@
 use std::{env, fs, process::Command};
 
 use quorate::runtime::ssh::connect::HostSpec;
+use rustix::process::Pid;
 
-use super::server::Server;
+use super::{client::TIMEOUT, server::Server};
 
 /// Runs one (ignored) test of this binary with `config` as the whole of ssh's configuration.
+///
+/// A login whose key is refused needs this too, or it would go on to the user's own keys and agent.
 pub(crate) fn with_config(test: &str, server: &Server, config: &str) {
     let file = server.file("ssh_config");
     fs::write(&file, config).unwrap();
@@ -19,9 +22,14 @@ pub(crate) fn with_config(test: &str, server: &Server, config: &str) {
              mount --bind \"$1\" /etc/ssh/ssh_config; shift 2; exec \"$@\"",
         )
         .arg("sh")
-        .args([file, empty])
+        .args([&file, &empty])
+        .args(["timeout", "--verbose", "--foreground", &TIMEOUT.as_secs().to_string()])
         .arg(env::current_exe().unwrap())
         .args(["--exact", test, "--ignored", "--nocapture"])
+        .env("HOME", empty)
+        .env("LC_ALL", "C")
+        .env_remove("SSH_AUTH_SOCK")
+        .env("TEST_SSHD_PID", server.pid().as_raw_nonzero().to_string())
         .env("TEST_SSHD", server.folder.path())
         .env("TEST_SSHD_PORT", server.address.port().to_string())
         .output()
@@ -30,6 +38,17 @@ pub(crate) fn with_config(test: &str, server: &Server, config: &str) {
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "with {config}\n{stdout}\n{stderr}");
     assert!(stdout.contains("1 passed"), "no such test: {test}");
+}
+
+/// The process ID of the parent test's server.
+pub(crate) fn server_pid() -> Pid {
+    Pid::from_raw(env::var("TEST_SSHD_PID").unwrap().parse().unwrap()).unwrap()
+}
+
+/// Like [`spec`], with the server's unencrypted key.
+pub(crate) fn spec_with_key(user: &str) -> HostSpec {
+    let spec = spec(user);
+    HostSpec { identity: spec.known_hosts.as_ref().map(|file| file.with_file_name("key")), ..spec }
 }
 
 /// The spec for the parent test's server. The key comes from the ssh configuration.

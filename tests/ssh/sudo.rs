@@ -1,6 +1,6 @@
 //! Becoming root.
 
-use std::{fs, thread};
+use std::fs;
 
 use quorate::runtime::ssh::{
     Cancel,
@@ -10,10 +10,11 @@ use quorate::runtime::ssh::{
     ssh_host::SshHost,
     sudo::SudoError,
 };
+use rustix::process::Pid;
 
 use super::{
-    client::{FakePrompter, connect, run, secret},
-    server::{PASSWORD, Server},
+    client::{FakePrompter, connect, run, secret, wait_until},
+    server::{PASSWORD, Server, children},
 };
 
 fn password(again: bool) -> Prompt {
@@ -86,20 +87,27 @@ fn an_option_that_rules_out_scripts_is_named_with_a_line_that_works() {
 }
 
 /// Delays its first reply until sudo has timed out.
-struct SlowPrompter(FakePrompter);
+struct SlowPrompter<'a> {
+    person: FakePrompter,
+    server: &'a Server,
+}
 
-impl Prompter for SlowPrompter {
+impl Prompter for SlowPrompter<'_> {
     fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        let waits = || {
-            let all = fs::read_dir("/proc").unwrap().flatten();
-            let mut lines = all.filter_map(|of| fs::read_to_string(of.path().join("cmdline")).ok());
-            lines.any(|line| line.starts_with("sudo\0--stdin\0-p\0[[%p]][[password-"))
-        };
-        while self.0.prompts().is_empty() && waits() {
-            thread::yield_now();
+        if self.person.prompts().is_empty() {
+            wait_until("sudo has timed out", || !runs_sudo(self.server.pid()));
+            // On a busy computer, the next sudo could time out too.
+            self.server.sudoers("");
         }
-        self.0.ask(ask)
+        self.person.ask(ask)
     }
+}
+
+/// Whether `process` or one of its descendants is sudo.
+fn runs_sudo(process: Pid) -> bool {
+    let command = fs::read(format!("/proc/{}/cmdline", process.as_raw_nonzero()));
+    command.is_ok_and(|command| command.starts_with(b"sudo\0"))
+        || children(process).into_iter().any(runs_sudo)
 }
 
 #[test]
@@ -108,9 +116,10 @@ fn a_password_that_came_too_late_for_sudo_is_given_to_a_new_one() {
     let server = Server::start();
     // The unit is minutes. One second is sudo's minimum.
     server.sudoers("Defaults passwd_timeout=0.02");
-    let slow = SlowPrompter(FakePrompter::with_replies([secret(PASSWORD)]));
+    let person = FakePrompter::with_replies([secret(PASSWORD)]);
+    let slow = SlowPrompter { person, server: &server };
     let ssh =
         SshHost::connect(&server.spec("alice"), &KeyCache::default(), &slow, &Cancel::default());
     assert_eq!(ssh.unwrap().connection_info.root, RootAccess::SudoPassword);
-    assert_eq!(slow.0.prompts(), [password(false)]);
+    assert_eq!(slow.person.prompts(), [password(false)]);
 }

@@ -3,6 +3,7 @@
 use std::{
     io::{BufRead, BufReader, Write},
     net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream},
+    sync::{Arc, Barrier},
     thread,
     time::{Duration, Instant},
 };
@@ -24,10 +25,9 @@ use rustix::net::{AddressFamily, SocketType};
 use super::{
     authority::Authority,
     client::{FakePrompter, TIMEOUT, connect, run},
-    proxy::{ROUND_TRIP, connect_with_latency},
     server::Server,
 };
-use crate::shared::{port::ReservedPort, quickest::quickest};
+use crate::shared::port::ReservedPort;
 
 const LOOPBACK: [u8; 4] = [127, 0, 0, 1];
 
@@ -37,6 +37,16 @@ fn get(path: &str) -> Request {
 
 /// Starts a server that echoes the request path. `/metrics` is chunked, and `/silent` hangs.
 fn serve(authority: &Authority, ip: [u8; 4], version: SslVersion) -> SocketAddr {
+    serve_in_group(authority, ip, version, Arc::new(Barrier::new(1)))
+}
+
+/// Answers a handshake, and the first request, only once every server of the `group` has one.
+fn serve_in_group(
+    authority: &Authority,
+    ip: [u8; 4],
+    version: SslVersion,
+    group: Arc<Barrier>,
+) -> SocketAddr {
     let (cert, key) = authority.issue(ip);
     let mut tls = SslAcceptor::mozilla_intermediate_v5(SslMethod::tls_server()).unwrap();
     tls.set_max_proto_version(Some(version)).unwrap();
@@ -50,8 +60,12 @@ fn serve(authority: &Authority, ip: [u8; 4], version: SslVersion) -> SocketAddr 
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {
         while let Ok((peer, _)) = listener.accept() {
+            drop(peer.peek(&mut [0]));
+            group.wait();
             // Some tests expect the handshake to fail.
-            if let Ok(stream) = tls.accept(peer) {
+            if let Ok(mut stream) = tls.accept(peer) {
+                drop(stream.ssl_peek(&mut [0]));
+                group.wait();
                 drop(handle_connection(stream));
             }
         }
@@ -96,40 +110,55 @@ fn fetch(
     to: SocketAddr,
     path: &str,
 ) -> Result<String, HttpsError> {
-    let wire = ssh.dial(to, Duration::from_secs(1)).unwrap();
+    let wire = ssh.dial(to, TIMEOUT).unwrap();
     let response = client.send(wire, to.ip(), &get(path))?;
     assert_eq!(response.status, 200);
     Ok(String::from_utf8(response.body).unwrap())
+}
+
+/// A tunnel has one timeout for opening and for responses. It grows until the tunnel opens.
+fn assert_silence_times_out(ssh: &mut SshHost, client: &TlsClient, to: SocketAddr) {
+    let response = [Duration::from_secs(1), Duration::from_secs(10), TIMEOUT].into_iter().find_map(
+        |timeout| {
+            let wire = ssh.dial(to, timeout).ok()?;
+            Some(client.send(wire, to.ip(), &get("/silent")))
+        },
+    );
+    assert_eq!(response.expect("a tunnel").err(), Some(HttpsError::TimedOut));
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn requests_go_through_a_node_with_certificates_on_both_sides() {
     let server = Server::start();
+    for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
+        request_through(&server, version);
+    }
+}
+
+/// Returns how long the first 20 requests took, each of which has its own tunnel.
+pub(crate) fn request_through(server: &Server, version: SslVersion) -> Duration {
     let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
-    for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
-        let to = serve(&authority, LOOPBACK, version);
-        quickest(Duration::from_secs(2), || {
-            let started_at = Instant::now();
-            for i in 0..20 {
-                assert_eq!(
-                    fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(),
-                    format!("/{i}")
-                );
-            }
-            started_at.elapsed()
-        });
-        let wire = ssh.dial(to, TIMEOUT).unwrap();
-        let mut connection = client.open(wire, to.ip()).unwrap();
-        for (path, body) in [("/version", "/version"), ("/metrics", "abcdef"), ("/x", "/x")] {
-            assert_eq!(connection.send(&get(path)).unwrap().body, body.as_bytes());
-        }
-        drop(connection);
-        assert_eq!(fetch(&mut ssh, &client, to, "/silent"), Err(HttpsError::TimedOut));
-        assert_eq!(run(&mut ssh, "echo still here").unwrap().stdout, "still here\n");
+    let to = serve(&authority, LOOPBACK, version);
+
+    let started_at = Instant::now();
+    for i in 0..20 {
+        assert_eq!(fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
     }
+    let took = started_at.elapsed();
+
+    let wire = ssh.dial(to, TIMEOUT).unwrap();
+    let mut connection = client.open(wire, to.ip()).unwrap();
+    for (path, body) in [("/version", "/version"), ("/metrics", "abcdef"), ("/x", "/x")] {
+        assert_eq!(connection.send(&get(path)).unwrap().body, body.as_bytes());
+    }
+    drop(connection);
+
+    assert_silence_times_out(&mut ssh, &client, to);
+    assert_eq!(run(&mut ssh, "echo still here").unwrap().stdout, "still here\n");
+    took
 }
 
 /// Go, and so etcd, trusts every certificate in the CA file; a company often gives only the issuing one.
@@ -145,13 +174,8 @@ fn a_ca_file_without_its_root_is_enough() {
     }
 }
 
-/// Pipelines two requests to each server. Returns the joined bodies per server, and the time taken.
-fn request_all(
-    mut ssh: SshHost,
-    client: &TlsClient,
-    servers: &[SocketAddr],
-) -> (Vec<Option<String>>, Duration) {
-    let start = Instant::now();
+/// Pipelines two requests to each server. Returns the joined bodies per server.
+fn fetch_all(ssh: &mut SshHost, client: &TlsClient, servers: &[SocketAddr]) -> Vec<Option<String>> {
     let wires = ssh.dial_all(servers, TIMEOUT);
     let handshakes: Vec<_> = wires
         .into_iter()
@@ -171,35 +195,36 @@ fn request_all(
             [connection.read_response().unwrap().body, connection.read_response().unwrap().body];
         Some(String::from_utf8(bodies.concat()).unwrap())
     });
-    (bodies.collect(), start.elapsed())
+    bodies.collect()
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn requests_to_several_servers_share_round_trips() {
     let server = Server::start();
+    let ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    request_all(ssh, &SECOND_OF_FIVE_DOWN);
+}
+
+pub(crate) const SECOND_OF_FIVE_DOWN: [bool; 5] = [true, false, true, true, true];
+
+/// Asks servers that wait for each other, so serial requests would time out. Returns the time taken.
+pub(crate) fn request_all(mut ssh: SshHost, are_up: &[bool]) -> Duration {
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     let closed = ReservedPort::on_loopback();
-    let mut to = [(); 5].map(|()| serve(&authority, LOOPBACK, SslVersion::TLS1_3));
-    to[1] = closed.address;
-    let single = [serve(&authority, LOOPBACK, SslVersion::TLS1_3)];
-    let [first, second] = [(); 2].map(|()| connect_with_latency(&server));
-    // Measured side by side, so that both run under the same load.
-    let ((_, one), (bodies, five)) = thread::scope(|scope| {
-        let one = scope.spawn(|| request_all(first, &client, &single));
-        let five = request_all(second, &client, &to);
-        (one.join().unwrap(), five)
-    });
-    let body = |text: &str| Some(text.to_owned());
-    assert_eq!(
-        bodies,
-        [body("/0/again"), None, body("/2/again"), body("/3/again"), body("/4/again")]
-    );
-    // Each tunnel takes a round trip to open. All handshakes share one, and so do all requests.
-    // Serial handshakes or serial requests would add three. Both limits have one to spare.
-    assert!(five < one + ROUND_TRIP * (4 + 1), "{five:?} for five, {one:?} for one");
-    assert!(five < ROUND_TRIP * (5 + 2 + 1), "{five:?} at {ROUND_TRIP:?} per round trip");
+    let group = Arc::new(Barrier::new(are_up.iter().filter(|is_up| **is_up).count()));
+    let start = || serve_in_group(&authority, LOOPBACK, SslVersion::TLS1_3, Arc::clone(&group));
+    let servers: Vec<_> =
+        are_up.iter().map(|&is_up| if is_up { start() } else { closed.address }).collect();
+
+    let started_at = Instant::now();
+    let bodies = fetch_all(&mut ssh, &client, &servers);
+    let took = started_at.elapsed();
+
+    let expected = are_up.iter().enumerate().map(|(i, is_up)| is_up.then(|| format!("/{i}/again")));
+    assert_eq!(bodies, expected.collect::<Vec<_>>());
+    took
 }
 
 #[test]
@@ -215,7 +240,7 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
         for i in 0..20 {
             assert_eq!(fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
         }
-        assert_eq!(fetch(&mut ssh, &client, to, "/silent"), Err(HttpsError::TimedOut));
+        assert_silence_times_out(&mut ssh, &client, to);
         let error = ssh.dial(closed.address, TIMEOUT).err().unwrap();
         assert!(
             matches!(error, HostError::Unreachable { to, .. } if to == closed.address),

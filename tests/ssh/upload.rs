@@ -3,7 +3,7 @@
 use std::{
     fs,
     path::PathBuf,
-    sync::mpsc::{self, RecvTimeoutError},
+    sync::mpsc,
     thread,
     time::{Duration, Instant},
 };
@@ -15,12 +15,11 @@ use quorate::{
 use rustix::process::{Signal, kill_process};
 
 use super::{
-    client::{FakePrompter, connect, run, secret},
+    client::{FakePrompter, TIMEOUT, connect, run, secret},
     proxy::{self, Link},
     server::{PASSWORD, Server},
     subprocess,
 };
-use crate::shared::quickest::quickest;
 
 /// Larger than the 2 MiB channel window, and not a multiple of any buffer size.
 const BYTES: usize = 5_000_001;
@@ -120,9 +119,7 @@ fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
         assert!(matches!(came, Err(HostError::Lost { .. })), "{came:?}");
         drop(ssh);
         // The partial file is on disk once sshd has no sessions.
-        while !server.sessions().is_empty() {
-            thread::yield_now();
-        }
+        server.wait_until_idle();
         let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
         assert_ne!(
             run(&mut ssh, &format!("[ -e '{REMOTE_PATH}' ]")).unwrap().status,
@@ -139,31 +136,37 @@ fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
+fn an_upload_that_hangs_ends_when_it_is_stopped() {
+    cancel_hanging_upload();
+}
+
+/// Returns how long the cancellation took.
+pub(crate) fn cancel_hanging_upload() -> Duration {
     let server = Server::start();
     let (from, _) = file(&server, "release", 1);
-    quickest(Duration::from_secs(1), || {
-        let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
-        let (stop, (progress_tx, progress_rx)) = (Cancel::default(), mpsc::channel());
-        let upload = Upload { from: &from, bytes: BYTES as u64, to: REMOTE_PATH, stop: &stop };
-        thread::scope(|scope| {
-            let upload = scope.spawn(|| {
-                let mut sessions = server.sessions();
-                ssh.upload(&upload, &mut move |sent| {
-                    for pid in sessions.drain(..) {
-                        kill_process(pid, Signal::STOP).unwrap();
-                    }
-                    progress_tx.send(sent).unwrap();
-                })
-            });
-            let quiet = Duration::from_millis(200);
-            while progress_rx.recv_timeout(quiet) != Err(RecvTimeoutError::Timeout) {}
-            let started_at = Instant::now();
-            stop.cancel();
-            assert_eq!(upload.join().unwrap(), Err(HostError::Cancelled));
-            started_at.elapsed()
-        })
-    });
+    let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    let (stop, (progress_tx, progress_rx)) = (Cancel::default(), mpsc::channel());
+    let upload = Upload { from: &from, bytes: BYTES as u64, to: REMOTE_PATH, stop: &stop };
+    thread::scope(|scope| {
+        let upload = scope.spawn(|| {
+            let mut sessions = server.sessions();
+            ssh.upload(&upload, &mut move |sent| {
+                for pid in sessions.drain(..) {
+                    kill_process(pid, Signal::STOP).unwrap();
+                }
+                progress_tx.send(sent).unwrap();
+            })
+        });
+
+        // The first report freezes the server. The reports end once the buffers are full.
+        progress_rx.recv_timeout(TIMEOUT).unwrap();
+        while progress_rx.recv_timeout(Duration::from_millis(200)).is_ok() {}
+
+        let started_at = Instant::now();
+        stop.cancel();
+        assert_eq!(upload.join().unwrap(), Err(HostError::Cancelled));
+        started_at.elapsed()
+    })
 }
 
 #[test]

@@ -20,7 +20,7 @@ use super::{
 use crate::shared::session::Session;
 
 /// Creates a home directory with an encrypted key, an ssh alias per server, and `extra_config`.
-fn home(servers: &[Server], extra_config: &str) -> TempDir {
+pub(super) fn home(servers: &[Server], extra_config: &str) -> TempDir {
     let home = tempfile::tempdir().unwrap();
     let path = |name: &str| home.path().join(name);
     fs::create_dir_all(path(".ssh")).unwrap();
@@ -109,14 +109,18 @@ fn run_logs(state: &Path) -> String {
     runs.map(|file| fs::read_to_string(file).unwrap()).collect()
 }
 
-/// Starts the wizard in `home`, and opens the Nodes page.
-fn open_nodes_page(home: &Path) -> Session {
+/// Starts quorate in a folder from [`home`], with its state in the subfolder `state`.
+pub(super) fn start_in(home: &Path, args: &[&str]) -> Session {
     let state = home.join("state");
     let path = format!("{}/bin:{}", home.display(), env::var("PATH").unwrap());
     let environment =
         [("HOME", home), ("cd", home), ("PATH", Path::new(&path)), ("QUORATE_STATE", &state)];
-    let mut session = Session::start_with_env(&cargo_bin("quorate"), &[], (80, 24), &environment);
-    session.timeout = super::client::TIMEOUT;
+    Session::start_with_env(&cargo_bin("quorate"), args, (80, 24), &environment)
+}
+
+/// Starts the wizard in `home`, and opens the Nodes page.
+fn open_nodes_page(home: &Path) -> Session {
+    let mut session = start_in(home, &[]);
     session.wait_for("Enter practice");
     session.press("\x1b[B\r");
     session.wait_for("1  icc-etcd-1");
