@@ -8,6 +8,7 @@
 
 mod flooded;
 mod process;
+mod quickest;
 #[expect(dead_code, reason = "benchmarks use a part of the driver")]
 #[expect(clippy::expect_used, reason = "the driver is test code")]
 #[path = "../../tests/shared/session.rs"]
@@ -33,6 +34,7 @@ use rustix::time::{ClockId, clock_gettime};
 
 use self::{
     process::{TIMEOUT_FACTOR, WINDOW, launch, ms, peak_memory_mb, quorate, read_proc},
+    quickest::quickest,
     session::Session,
     table::Row,
 };
@@ -48,7 +50,7 @@ fn main() -> Result<()> {
     }
     let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("terminal");
     fs::create_dir_all(&work_dir)?;
-    let mut rows = vec![first_frame(), draw()];
+    let mut rows = vec![first_frame(), closed_terminal(), draw()];
     rows.extend(idle()?);
     rows.extend(flood(&work_dir)?);
     table::print(rows)
@@ -80,6 +82,15 @@ fn first_frame() -> Row {
     eprintln!("first frame");
     let times = (0..21).map(|_| launch(&[]).1).collect();
     Row("first frame after exec".to_owned(), percentile(times, 50), 10.0, "ms")
+}
+
+/// The time from closing the terminal to the exit, while a run plays.
+fn closed_terminal() -> Row {
+    eprintln!("a closed terminal");
+    let log = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/screens/healthy.ndjson");
+    quickest("exit after the terminal is closed", Duration::from_millis(500), || {
+        launch(&["replay", log]).0.close()
+    })
 }
 
 /// Draws a full window after each event. Measures the thread's CPU time, to exclude other load.

@@ -13,8 +13,8 @@ use super::{
 
 /// Columns and rows.
 pub(super) const WINDOW: (u16, u16) = (120, 40);
-/// Multiplies the driver's timeout, to one minute.
-pub(super) const TIMEOUT_FACTOR: u32 = 3;
+/// Multiplies the driver's timeout, to two minutes.
+pub(super) const TIMEOUT_FACTOR: u32 = 6;
 
 pub(super) fn quorate() -> PathBuf {
     env::var_os("QUORATE").map_or_else(|| env!("CARGO_BIN_EXE_quorate").into(), PathBuf::from)

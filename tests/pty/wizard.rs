@@ -6,7 +6,6 @@ use std::{
     os::unix::fs::PermissionsExt,
     path::Path,
     process::{Command, Stdio},
-    time::{Duration, Instant},
 };
 
 use openssl::{
@@ -38,9 +37,10 @@ impl Home {
         let ssh = home.path(".ssh");
         fs::create_dir_all(&ssh).expect("a directory");
         fs::create_dir_all(home.path("bin")).expect("a directory");
-        let host = |(name, last)| format!("Host {name}\n  HostName 127.0.9.{last}\n  Port 1\n");
+        let host = |(name, last)| format!("Host {name}\n  HostName 127.0.9.{last}\n");
         let config: String = [("etcd-a", 1), ("etcd-b", 2), ("etcd-c", 3)].map(host).concat();
-        fs::write(home.path(".ssh/config"), config).expect("a file");
+        // On port 22, this computer may have an sshd of its own.
+        fs::write(home.path(".ssh/config"), config + "Host *\n  Port 1\n").expect("a file");
         // ssh finds its configuration through the password database, and ignores HOME.
         let wrapper = home.path("bin/ssh");
         let script = "#!/bin/sh\nexec /usr/bin/ssh -F \"$HOME/.ssh/config\" \"$@\"\n";
@@ -194,19 +194,15 @@ fn without_a_terminal_the_usage_is_printed() {
     }
 }
 
-/// Only catches slow work before the first frame. The benchmark has the exact limit.
+/// Reading a pipe without a writer never ends. `benches/terminal` has the time limit.
 #[test]
-fn the_first_frame_waits_for_nothing() {
+fn the_first_frame_does_not_wait_for_the_ssh_configuration() {
     let home = Home::new();
-    let took = (0..5)
-        .map(|_| {
-            let started_at = Instant::now();
-            let mut session = home.open(&[], (80, 24));
-            session.wait_for_raw("Welcome", 1);
-            started_at.elapsed()
-        })
-        .min();
-    assert!(took.is_some_and(|took| took < Duration::from_millis(600)), "{took:?}");
+    let config = home.path(".ssh/config");
+    fs::remove_file(&config).expect("removed");
+    assert!(Command::new("mkfifo").arg(config).status().expect("mkfifo starts").success());
+
+    home.open(&[], (80, 24)).wait_for_raw("Welcome", 1);
 }
 
 /// Issues a certificate with the required names if `right`, or else with a template's names.

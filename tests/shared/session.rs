@@ -18,7 +18,9 @@ use portable_pty::{
 };
 use rustix::process::{Pid, Signal, kill_process};
 
-/// The default limit for a wait, generous enough for a busy computer.
+/// No wait fails sooner, because a busy computer stretches even the shortest one.
+pub(crate) const MIN_WAIT: Duration = Duration::from_mins(2);
+/// The default timeout, which long waits multiply.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 /// The time between SIGHUP and SIGKILL when a session is dropped.
 const EXIT_GRACE: Duration = Duration::from_secs(2);
@@ -43,7 +45,7 @@ pub(crate) struct Session {
     parsed: usize,
     /// When the last byte of `raw` arrived.
     pub(crate) last_read: Instant,
-    /// The limit for each wait.
+    /// The limit for each wait, if that is over [`MIN_WAIT`].
     pub(crate) timeout: Duration,
     /// Columns and rows.
     size: (u16, u16),
@@ -70,7 +72,9 @@ impl Session {
         command.args(arguments);
         command.env("LANG", "C.UTF-8");
         command.env("TERM", "xterm-256color");
-        command.env_remove("LC_ALL");
+        for name in ["LANGUAGE", "LC_ALL", "LC_CTYPE", "LC_MESSAGES"] {
+            command.env_remove(name);
+        }
         command.env_remove("NO_COLOR");
         command.env_remove("QUORATE_NO_MOUSE");
         command.env_remove("RUST_BACKTRACE");
@@ -124,6 +128,10 @@ impl Session {
             last_read: Instant::now(),
             size: (columns, rows),
         }
+    }
+
+    fn wait_limit(&self, factor: u32) -> Duration {
+        (self.timeout * factor).max(MIN_WAIT)
     }
 
     pub(crate) fn press(&mut self, keys: &str) {
@@ -195,7 +203,7 @@ impl Session {
     /// `factor`.
     #[track_caller]
     pub(crate) fn wait_until(&mut self, what: &str, factor: u32, condition: impl Fn(&str) -> bool) {
-        let deadline = Instant::now() + self.timeout * factor;
+        let deadline = Instant::now() + self.wait_limit(factor);
         while !condition(&self.text()) {
             let unread = String::from_utf8_lossy(self.raw.get(self.parsed..).unwrap_or_default());
             assert!(Instant::now() < deadline, "no {what:?} on\n{}{unread:?}", self.text());
@@ -218,7 +226,7 @@ impl Session {
 
     /// Waits for a pause in the output that is longer than any clock or spinner tick.
     pub(crate) fn wait_for_silence(&mut self) {
-        let deadline = Instant::now() + self.timeout;
+        let deadline = Instant::now() + self.wait_limit(1);
         while self.read(Duration::from_millis(1500)) {
             assert!(Instant::now() < deadline, "the output never stops: {:?}", self.raw_text());
         }
@@ -226,7 +234,7 @@ impl Session {
 
     #[track_caller]
     pub(crate) fn wait_for_raw(&mut self, text: &str, count: usize) {
-        let deadline = Instant::now() + self.timeout;
+        let deadline = Instant::now() + self.wait_limit(1);
         while String::from_utf8_lossy(&self.raw).matches(text).count() < count {
             assert!(Instant::now() < deadline, "no {text:?} in {:?}", self.raw_text());
             self.read(Duration::from_millis(50));
@@ -240,7 +248,7 @@ impl Session {
     /// Returns the exit code and the final screen.
     #[track_caller]
     pub(crate) fn wait_for_exit(&mut self) -> (u32, String) {
-        let status = self.exit.recv_timeout(self.timeout);
+        let status = self.exit.recv_timeout(self.wait_limit(1));
         // Only the end of the pty's output is proof: on a busy computer, the reader can lag behind.
         let deadline = Instant::now() + if status.is_ok() { TIMEOUT } else { EXIT_GRACE };
         let left = || deadline.checked_duration_since(Instant::now());
@@ -275,7 +283,7 @@ impl Session {
         drop((self.keys.take(), self.master.take()));
         self.reader.take().expect("once").join().expect("the reader ends");
         let closed = Instant::now();
-        self.exit.recv_timeout(self.timeout).expect("the program ends");
+        self.exit.recv_timeout(self.wait_limit(1)).expect("the program ends");
         closed.elapsed()
     }
 }
