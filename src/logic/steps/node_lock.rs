@@ -218,9 +218,9 @@ mod tests {
         let file = dir.path().join("lock").display().to_string();
         let text = LOCK_SCRIPT.replace("sleep 5", "sleep 0.1").replace("$idle_timeout", "10");
         let (mut first, mut second) = (Connection::new(), Connection::new());
-        assert_eq!(first.run(&lock("1", "jo").render(&text, &file).text), "0.\n");
-        // A long-running script does not count as idle time.
-        assert_eq!(first.run("sleep 1"), "0.\n");
+        let take = lock("1", "jo").render(&text, &file).text;
+        // A long-running script does not count as idle time. A pause between two scripts would.
+        assert_eq!(first.run(&format!("(\n{take}\n) && sleep 1")), "0.\n");
         first.assert_killed();
         assert_eq!(second.run(&lock("2", "al").render(LOCK_SCRIPT, &file).text), "0.\n");
         second.disconnect();
