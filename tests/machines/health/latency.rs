@@ -3,7 +3,8 @@
 use std::{fs, net::SocketAddr, time::Duration};
 
 use crate::{
-    shared::{link::Link, quickest::quickest},
+    shared::link::Link,
+    speed,
     support::lab::{Lab, NODES},
 };
 
@@ -12,13 +13,13 @@ const ROUND_TRIP: Duration = Duration::from_millis(100);
 /// Logging in alone takes 11.
 const ROUND_TRIPS: u32 = 32;
 
-pub(crate) fn a_check_from_far_away_costs_few_round_trips(lab: &Lab) {
+pub(crate) fn a_check_from_far_away_passes(lab: &Lab) {
     let check = |file: &str| {
         let ran = lab.quorate(&["check", file, "--plain"]);
         ran.assert_exit(0);
         ran.elapsed
     };
-    quickest(ROUND_TRIP * ROUND_TRIPS, || {
+    speed::record_quickest("time added by the latency", ROUND_TRIP * ROUND_TRIPS, || {
         let near = check(&lab.file());
         let far = check(&far_away(lab));
         println!("check: {near:?}; with {ROUND_TRIP:?} to each machine and back: {far:?}");

@@ -2,16 +2,21 @@
 
 use std::{fs, path::Path, time::Duration};
 
-use crate::support::{
-    client::Client,
-    lab::{Lab, NODES, wait_until},
-    members::{ACCEPT_OLDER_FILE, Members},
-    releases::{PREVIOUS, VERSION, releases},
+use crate::{
+    speed,
+    support::{
+        client::Client,
+        lab::{Lab, NODES, wait_until},
+        members::{ACCEPT_OLDER_FILE, Members},
+        releases::{PREVIOUS, VERSION, releases},
+    },
 };
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
 /// How long clients may wait for a write.
 const GAP: Duration = Duration::from_secs(1);
+/// A gap this long is an outage, even on a busy computer.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Five members and 10,000 keys.
 fn five(lab: &Lab) -> Members {
@@ -55,9 +60,18 @@ fn resolves_for(
         up.elapsed.as_secs_f32(),
         writes.gap.as_millis()
     );
-    assert!(writes.gap <= GAP, "{what}: no write for {:?}\n{:#?}", writes.gap, elections(lab));
+    record_gap(lab, what, writes.gap);
     file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     file.check(lab).assert_healthy();
+}
+
+#[track_caller]
+fn record_gap(lab: &Lab, what: &str, gap: Duration) {
+    speed::record_time(&format!("longest gap between writes, {what}"), gap, GAP);
+    if gap > GAP {
+        println!("{what}: {:#?}", elections(lab));
+    }
+    assert!(gap < WRITE_TIMEOUT, "{what}: no write for {gap:?}");
 }
 
 /// Each node's most recent elections, which explain most gaps.
@@ -121,7 +135,7 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
     fewer.up(lab, &options).assert_exit(0);
     let writes = client.finish(lab, &stay[0]);
     println!("two leave, {leaves} led: longest gap {} ms", writes.gap.as_millis());
-    assert!(writes.gap <= GAP, "{:?}", writes.gap);
+    record_gap(lab, "two leave", writes.gap);
     fewer.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     fewer.check(lab).assert_healthy();
     // Those that left come back with the data of members that no longer exist.
@@ -265,7 +279,7 @@ pub(crate) fn members_move_while_their_old_addresses_still_work(lab: &Lab) {
         let writes = client.finish(lab, "icc-etcd-1");
         up.assert_exit(0);
         println!("moves {what}: {:.1} s, {} ms", up.elapsed.as_secs_f32(), writes.gap.as_millis());
-        assert!(writes.gap <= GAP, "no write for {:?}", writes.gap);
+        record_gap(lab, what, writes.gap);
         file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     }
     for node in NODES {

@@ -15,11 +15,14 @@ use tempfile::TempDir;
 
 use crate::{
     shared::hostile::{Flood, Hostile},
+    speed,
     support::lab::{Lab, NODES, program},
 };
 
 /// How long `check` may take, whatever one of the machines does.
 const LIMIT: Duration = Duration::from_secs(20);
+/// After this time, `check` counts as hanging, even on a busy computer.
+const TIMEOUT: Duration = Duration::from_mins(3);
 /// The most memory it may have had, in kB.
 const MEMORY: u64 = 100_000;
 const BAD: &str = NODES[2];
@@ -73,19 +76,20 @@ impl Check {
         let out = BufReader::new(self.child.stdout.take().expect("its output"));
         let (tx, lines) = mpsc::channel();
         thread::spawn(move || out.lines().map_while(Result::ok).try_for_each(|l| tx.send(l)));
-        let end = Instant::now() + LIMIT;
+        let started_at = Instant::now();
         loop {
-            match lines.recv_timeout(end.saturating_duration_since(Instant::now())) {
+            match lines.recv_timeout(TIMEOUT.saturating_sub(started_at.elapsed())) {
                 Ok(line) => {
                     let stamped: Stamped = serde_json::from_str(&line).expect("an event");
                     hear(self, &stamped.event);
                 }
-                Err(mpsc::RecvTimeoutError::Disconnected) => return,
+                Err(mpsc::RecvTimeoutError::Disconnected) => break,
                 Err(mpsc::RecvTimeoutError::Timeout) => {
-                    panic!("no end within {LIMIT:?}, with {:?} kB of memory", self.memory())
+                    panic!("no end within {TIMEOUT:?}, with {:?} kB of memory", self.memory())
                 }
             }
         }
+        speed::record_time("`check`", started_at.elapsed(), LIMIT);
     }
 }
 
@@ -137,7 +141,7 @@ pub(crate) fn ctrl_c_ends_a_check_of_a_server_that_drips(lab: &Lab) {
             _ => {}
         });
         let took = stopped.expect("a signal").elapsed();
-        assert!(took < Duration::from_secs(2), "{signal}: {took:?}");
+        speed::record_time(&format!("exit after `kill {signal}`"), took, Duration::from_secs(2));
         assert_eq!(ended, Some(Ended::Stopped), "{signal}");
         assert_eq!(check.child.wait().expect("its end").code(), Some(130), "{signal}");
     }

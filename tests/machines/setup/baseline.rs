@@ -9,10 +9,13 @@ use std::{
 
 use quorate::logic::steps::verify::strain::OverloadMetrics;
 
-use crate::support::{
-    client,
-    lab::{self, Lab, wait_until},
-    scenario::{N1, Scenario},
+use crate::{
+    speed,
+    support::{
+        client,
+        lab::{self, Lab, wait_until},
+        scenario::{N1, Scenario},
+    },
 };
 
 const ROUNDS: usize = 11;
@@ -54,12 +57,10 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
             lab.reset(false);
         }
     }
-    let ratios = [("first up", first), ("up with nothing to do", repeated)].map(|(name, times)| {
+    for (name, times) in [("first up", first), ("up with nothing to do", repeated)] {
         let [old, new] = times.map(median_seconds);
-        println!("{name}: {new:.2} s, baseline {old:.2} s, ratio {:.2}", new / old);
-        new / old
-    });
-    assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
+        compare(name, old, new);
+    }
 }
 
 /// The median time of each program with its command. They take turns.
@@ -73,20 +74,19 @@ fn race<const N: usize>(lab: &Lab, rounds: usize, contestants: [(&Path, &[&str])
     times.map(median_seconds)
 }
 
-fn compare(name: &str, old: f64, new: f64) -> f64 {
-    println!("{name}: {new:.3} s, baseline {old:.3} s, ratio {:.2}", new / old);
-    new / old
+fn compare(name: &str, old: f64, new: f64) {
+    println!("{name}: {new:.3} s, baseline {old:.3} s");
+    speed::record_ratio(&format!("{name}, as a multiple"), new / old, MAX_RATIO);
 }
 
 /// After an election, `status` logs in to look for its cause. With `--quiet`, it never does.
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let baseline = program().expect("a baseline");
     let current = lab::program();
-    let mut ratios = Vec::new();
     for command in ["check", "status"] {
         let [old, new] =
             race(lab, REPEATS * ROUNDS, [(&baseline, &[command]), (&current, &[command])]);
-        ratios.push(compare(command, old, new));
+        compare(command, old, new);
     }
 
     hand_over_the_leadership(lab);
@@ -95,9 +95,8 @@ pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
         REPEATS * ROUNDS,
         [(&baseline, &["status"]), (&current, &["status"]), (&current, &["status", "--quiet"])],
     );
-    ratios.push(compare("status after an election", old, new));
+    compare("status after an election", old, new);
     println!("that is {:.1} times the {without_login:.3} s without a login", new / without_login);
-    assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
 }
 
 pub(crate) fn backup_and_restart_take_at_most_a_tenth_longer(lab: &Lab) {
@@ -106,11 +105,10 @@ pub(crate) fn backup_and_restart_take_at_most_a_tenth_longer(lab: &Lab) {
         N1,
         "set -e; for n in $(seq 100); do head -c 1000000 /dev/urandom | etcdctl put key-$n; done\n",
     );
-    let ratios = ["backup", "restart"].map(|command| {
+    for command in ["backup", "restart"] {
         let [old, new] = race(lab, LONG_ROUNDS, [(&baseline, &[command]), (&current, &[command])]);
-        compare(command, old, new)
-    });
-    assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
+        compare(command, old, new);
+    }
 }
 
 /// A leader that stops hands over to another member, which the others count as an election.

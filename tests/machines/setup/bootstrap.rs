@@ -8,9 +8,12 @@ use std::{
 
 use quorate::event::TaskOutcome;
 
-use crate::support::{
-    lab::{Lab, NODES},
-    run::{RunOutput, task_outcomes},
+use crate::{
+    speed,
+    support::{
+        lab::{Lab, NODES},
+        run::{RunOutput, task_outcomes},
+    },
 };
 
 /// What a person must read at the end of a bootstrap: the table, and each proof by its name.
@@ -85,7 +88,7 @@ pub(crate) fn a_second_run_is_quick(lab: &Lab) {
         .min();
     let (up, ssh) = took.expect("a measure");
     println!("up again: {up:?}, while five times ssh true takes {ssh:?}");
-    assert!(up < Duration::from_millis(1_500) || up < ssh * 4, "{up:?}, ssh {ssh:?}");
+    speed::record_time("`up` again", up, Duration::from_millis(1_500).max(ssh * 4));
 }
 
 pub(crate) fn etcdctl_just_works_for_root_in_a_login_shell(lab: &Lab) {

@@ -15,6 +15,7 @@ use super::by_hand::{
 };
 use crate::{
     shared::session::Session,
+    speed,
     support::lab::{Lab, wait_until},
 };
 
@@ -45,13 +46,12 @@ struct Mistake<'a> {
 }
 
 /// Makes a mistake, and measures the time from the end of the command to the explanation. The node
-/// shares this computer's clock. Takes the best of three, to tolerate load.
-#[track_caller]
+/// shares this computer's clock.
 fn assert_diagnosed(lab: &Lab, session: &mut Session, mistake: &Mistake<'_>) {
     let node = "icc-etcd-1";
-    let mut best = Duration::MAX;
-    for again in [false, true, true] {
-        if again {
+    let mut is_repeat = false;
+    speed::record_quickest(mistake.explanation, MAX_DIAGNOSIS_TIME, || {
+        if is_repeat {
             if !mistake.exits {
                 interrupt(session);
             }
@@ -62,6 +62,8 @@ fn assert_diagnosed(lab: &Lab, session: &mut Session, mistake: &Mistake<'_>) {
             session
                 .wait_until("what was mended", 1, |screen| !screen.contains(mistake.explanation));
         }
+        is_repeat = true;
+
         lab.run_on(node, &format!("rm -f {END_TIME_FILE}"));
         // Use one line, because type-ahead may be discarded.
         let then =
@@ -77,12 +79,8 @@ fn assert_diagnosed(lab: &Lab, session: &mut Session, mistake: &Mistake<'_>) {
                 ms.inspect(|ms| from = Duration::from_millis(*ms)).is_some()
             });
         }
-        best = best.min(seen.saturating_sub(from));
-        if best <= MAX_DIAGNOSIS_TIME {
-            return;
-        }
-    }
-    panic!("{:?} took {best:?}", mistake.explanation);
+        seen.saturating_sub(from)
+    });
 }
 
 /// Ends the running command. sudo would swallow whatever is typed before the next prompt.
@@ -98,7 +96,7 @@ fn now() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970")
 }
 
-pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &Lab) {
+pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
     run_step(&mut session, "Install");

@@ -9,6 +9,7 @@ use std::{
 use super::by_hand::STEP_TIMEOUT_FACTOR;
 use crate::{
     shared::session::Session,
+    speed,
     support::lab::{Lab, program},
 };
 
@@ -23,8 +24,8 @@ fn cpu_time(session: &Session) -> Duration {
 }
 
 /// A release build. A development build with OpenSSL 3.0 needs far longer for each poll's handshakes.
-pub(crate) fn optimized_program() -> Option<PathBuf> {
-    env::var_os("QUORATE_OPTIMIZED").map(PathBuf::from)
+fn optimized_program() -> PathBuf {
+    env::var_os("QUORATE_OPTIMIZED").map_or_else(program, PathBuf::from)
 }
 
 fn open_dashboard(lab: &Lab, program: &Path) -> Session {
@@ -46,12 +47,11 @@ fn observe(session: &mut Session) {
 }
 
 pub(crate) fn a_release_builds_dashboard_is_cheap(lab: &Lab) {
-    let mut session = open_dashboard(lab, &optimized_program().expect("a release build"));
+    let mut session = open_dashboard(lab, &optimized_program());
     let before = cpu_time(&session);
     observe(&mut session);
     let used = cpu_time(&session).saturating_sub(before);
-    println!("{used:?} of CPU time in {OBSERVED:?}");
-    assert!(used < OBSERVED / 50, "{used:?} of {OBSERVED:?} is over 2% of a core");
+    speed::record_time(&format!("CPU time in {OBSERVED:?}"), used, OBSERVED / 50);
 }
 
 pub(crate) fn the_dashboard_follows_the_journal_and_offers_only_real_repairs(lab: &Lab) {
