@@ -28,7 +28,7 @@ use crate::{
         script::{Script, Task, task::probe_passed},
         steps::{
             NodeContext, NodeFiles, SurveyedNode,
-            install::tarball::{self, CANNOT_DOWNLOAD, RelayedArchive},
+            install::tarball::{self, CAN_INSTALL_CA_BUNDLE, CANNOT_DOWNLOAD, RelayedArchive},
         },
         survey::{self, Facts, ParseFactsError},
         training::manual,
@@ -111,14 +111,20 @@ pub(super) fn check_release_download(
         return Ok(());
     };
     let answers = host.run(&[root_call(&script)], &mut |_, _, _| {})?;
-    let failure = answers.first().filter(|answer| matches!(answer.status, 1 | CANNOT_DOWNLOAD));
-    facts.download_error = failure.and_then(|answer| output_lines(answer).pop());
-    if failure.is_some_and(|answer| answer.status == CANNOT_DOWNLOAD) {
-        inputs.relayed_archive =
-            tarball::missing_archive(cluster, facts, inputs).map(|(version, url)| RelayedArchive {
-                version,
-                file: download::archive(&url, cancel),
-            });
+    let Some(answer) = answers.first() else { return Ok(()) };
+
+    let needs_upload = matches!(answer.status, CANNOT_DOWNLOAD | CAN_INSTALL_CA_BUNDLE);
+    if needs_upload && let Some((version, url)) = tarball::missing_archive(cluster, facts, inputs) {
+        let file = download::archive(&url, cancel);
+        if file.is_err() && answer.status == CAN_INSTALL_CA_BUNDLE {
+            // The node may reach a source that this computer cannot, once it has installed the bundle.
+            return Ok(());
+        }
+        inputs.relayed_archive = Some(RelayedArchive { version, file });
+    }
+
+    if needs_upload || answer.status == 1 {
+        facts.download_error = output_lines(answer).pop();
     }
     Ok(())
 }

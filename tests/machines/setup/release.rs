@@ -1,15 +1,16 @@
 //! An upstream release, from a mirror in the machines' network.
 
-use std::fs;
+use std::{env, fs, os::unix::fs::PermissionsExt};
 
 use tempfile::TempDir;
 
 use crate::support::{
-    lab::{Lab, NODES, wait_until},
+    lab::{Lab, NODES, program, wait_until},
     members::Members,
     mirror::{CUT, mirror},
-    releases::{VERSION, releases},
+    releases::{self, PREVIOUS, VERSION, releases},
     scenario::Scenario,
+    user::output_of,
 };
 
 pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab: &Lab) {
@@ -80,22 +81,72 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
     reset().assert_exit(0);
 }
 
+/// Stands in for curl on this computer: etcd's release page is the folder `$RELEASE_PAGE`.
+const CURL: &str = r#"#!/bin/sh
+for url; do :; done
+exec cat "$RELEASE_PAGE/${url#https://*/releases/download/}"
+"#;
+
+/// Makes a machine's apt offer ca-certificates. The package's file does not exist.
+const OFFER_CA_BUNDLE: &str = "cat >>/srv/quorate/repo/Packages <<END
+
+Package: ca-certificates
+Version: 1
+Architecture: all
+Filename: ./ca-certificates_1_all.deb
+Size: 1
+END
+apt-get update -q
+";
+
+pub(crate) fn nodes_without_a_ca_bundle_are_upgraded_from_the_default_source(lab: &Lab) {
+    releases::build(&[PREVIOUS]);
+    lab.run_on_all("test ! -e /etc/ssl/certs/ca-certificates.crt\n");
+    // A bundle would not help this node either, since it has no route to the source.
+    lab.run_on(NODES[0], OFFER_CA_BUNDLE);
+
+    let bin = TempDir::new().expect("a directory");
+    let curl = bin.path().join("curl");
+    fs::write(&curl, CURL).expect("a file");
+    fs::set_permissions(&curl, fs::Permissions::from_mode(0o755)).expect("a mode");
+    let path = format!("{}:{}", bin.path().display(), env::var("PATH").expect("PATH"));
+
+    let file = Members::prepared(lab);
+    file.set_etcd_options(&format!("version = \"{PREVIOUS}\"\n"));
+    let upgrade_from = |release_page| {
+        let mut up = lab.isolated_command();
+        up.arg(program()).args(["up", file.file(), "--plain", "--yes"]);
+        output_of(up.env("PATH", &path).env("RELEASE_PAGE", release_page))
+    };
+
+    let before = lab.fingerprints();
+    let refusal = upgrade_from(bin.path().join("offline"));
+    refusal.assert_exit(3).assert_prints("Let the node or this computer reach the address");
+    assert_eq!(lab.fingerprints(), before, "nothing was changed");
+
+    upgrade_from(releases::folder()).assert_exit(0).assert_prints("this computer uploads it");
+    for version in lab.run_on_all("/proc/$(pidof etcd)/exe --version\n").values() {
+        assert!(version.contains(PREVIOUS), "{version}");
+    }
+}
+
 pub(crate) fn the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it(lab: &Lab) {
     let file = Members::first(lab, 3);
     file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"https://127.0.0.1:9\"\n"));
+    // This computer cannot download either, so the nodes need the bundle.
+    lab.run_on_all(OFFER_CA_BUNDLE);
     // Another `apt-get update` holds the lock on the lists until quorate has run into it.
     lab.run_on(
         NODES[2],
-        "rm -rf /var/lib/apt/lists/*\n\
-         echo 'touch /run/held; until grep -qsa ca-certificate[s] /proc/*/cmdline; do :; done; sleep 2' >/run/hook\n\
+        "echo 'touch /run/held; until grep -qsa 300.ca-certificate[s] /proc/*/cmdline; do :; done; sleep 2; rm /run/held' >/run/hook\n\
          systemd-run -q apt-get -o 'APT::Update::Pre-Invoke::=sh /run/hook' update\n\
          until [ -e /run/held ]; do sleep 0.1; done\n",
     );
-    // The machines' package source lacks the bundle, so the task fails after the wait.
+    // The machines' package source lacks the bundle's file, so the task fails after the wait.
     let up = file.up(lab, &[]);
-    up.assert_exit(1).assert_prints("for the download\" failed on icc-etcd-3");
+    up.assert_exit(1).assert_prints("icc-etcd-3 cannot reach its package mirror");
     assert!(!up.output().contains("is busy"), "{}", up.output());
-    lab.run_on(NODES[2], "ls /var/lib/apt/lists/*_Packages*\n");
+    lab.run_on(NODES[2], "test ! -e /run/held\n");
 }
 
 pub(crate) fn preflight_names_a_noexec_mount_and_a_missing_localhost(lab: &Lab) {

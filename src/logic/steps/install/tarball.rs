@@ -40,6 +40,8 @@ Pin-Priority: -1
 pub(crate) const LINK_PROGRAMS: &str = include_str!("tarball/link_programs.sh");
 /// The exit status of a [`trial_download`] that has not received a file.
 pub const CANNOT_DOWNLOAD: i32 = 3;
+/// The exit status of a [`trial_download`] on a node that has no CA bundle, but whose apt offers one.
+pub const CAN_INSTALL_CA_BUNDLE: i32 = 4;
 /// Long enough for downloads over a slow connection.
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
 
@@ -205,7 +207,7 @@ fn purge_package(cluster: &Cluster, member: &Member) -> Task {
     .with_resurvey()
 }
 
-/// HTTPS downloads need the system's CA bundle.
+/// HTTPS downloads need the system's CA bundle. A node that gets the archive uploaded needs none.
 fn install_ca_bundle(version: EtcdVersion) -> Task {
     let probe = format!(
         "[ -x {RELEASES_DIR}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] || \

@@ -43,6 +43,7 @@ pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> Str
         .var("version", version)
         .var("source", url)
         .var("cannot_download", super::CANNOT_DOWNLOAD)
+        .var("can_install_ca_bundle", super::CAN_INSTALL_CA_BUNDLE)
         .line("new=$(mktemp -d -p /var/tmp)")
         .include(SOURCE)
         .include(include_str!("scripts/trial.sh"))

@@ -1,7 +1,5 @@
 [ -d "$new" ] || exit 0
 trap 'rm -rf "$new"' EXIT
-# The installation begins with ca-certificates, where they are missing.
-case $url in https:*) [ -n "${keeps_ca_bundle:-}" ] || [ -s /etc/ssl/certs/ca-certificates.crt ] || exit 0 ;; esac
 # refuse MESSAGE [STATUS]
 refuse() {
   case $1 in *'Permission denied'* | *'No space left'*) exit 0 ;; esac
@@ -22,4 +20,13 @@ fetch() {
   [ $? != 124 ] || [ "$2" != "$file" ] || exit 0
   refuse "$said" "$cannot_download"
 }
+# A minimal Debian has no CA bundle, and its apt may offer none.
+if [ "${url%%:*}" = https ] && [ -z "${keeps_ca_bundle:-}" ] && [ ! -s /etc/ssl/certs/ca-certificates.crt ]; then
+  echo "cannot download $url: ca-certificates is not installed"
+  if apt-cache -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= policy ca-certificates 2>/dev/null |
+    grep -q 'Candidate: [0-9]'; then
+    exit "$can_install_ca_bundle"
+  fi
+  exit "$cannot_download"
+fi
 fetch_checksum
