@@ -6,6 +6,8 @@
 mod customize;
 mod gauge;
 mod repository;
+#[cfg(test)]
+mod tests;
 
 use std::{
     fs,
@@ -17,12 +19,18 @@ use std::{
 use super::{
     Progress, command,
     error::{Error, PathContext},
-    lab_dir::{LabDir, remove},
+    lab_dir::{LabDir, remove, write_atomic},
 };
 use crate::{base::sanitize, cluster::Release};
 
 /// Bootstraps Debian with systemd, D-Bus, sshd and the tools that the setup scripts call.
 const BOOTSTRAP: &str = include_str!("image/bootstrap.sh");
+/// Debian's public keys, for computers whose own are too old. An unchanged copy of the file in
+/// `/usr/share/keyrings`, from Debian's package `debian-archive-keyring` 2023.3+deb12u2.
+const KEYRING: &[u8] = include_bytes!("image/debian-archive-keyring.gpg");
+/// Arguments of `setpriv` that run a command in a PID namespace, which ends with this process.
+const ISOLATION: [&str; 7] =
+    ["--pdeathsig", "KILL", "unshare", "--pid", "--fork", "--kill-child", "--mount-proc"];
 /// Where `scripts/try` bootstraps an image while quorate compiles. The name starts like the
 /// marker's, so the directory still counts as empty and can be claimed.
 const PREBUILT_DIR: &str = ".quorate-practice-image";
@@ -68,10 +76,15 @@ fn bootstrap(
     release: Release,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(), Error> {
-    let mut command = command::command("sh");
-    command.args(["-c", BOOTSTRAP, "bootstrap.sh"]).arg(root).arg(release.code_name());
+    let keyring = root.with_extension("gpg");
+    write_atomic(&keyring, KEYRING, 0o644)?;
+
+    let mut command = command::command("setpriv");
+    command.args(ISOLATION).args(["sh", "-c", BOOTSTRAP, "bootstrap.sh"]);
+    command.arg(root).arg(release.code_name()).arg(&keyring);
     command.stdout(Stdio::null()).stderr(Stdio::piped());
-    let mut child = command.spawn().map_err(|e| command::spawn_error("sh", &command, &e))?;
+    let mut child = command.spawn().map_err(|e| command::spawn_error("setpriv", &command, &e))?;
+
     let mut gauge = gauge::Gauge::default();
     let mut output: Vec<String> = Vec::new();
     if let Some(stderr) = child.stderr.take() {
@@ -86,7 +99,9 @@ fn bootstrap(
             }
         }
     }
+
     let status = child.wait().with_path(root)?;
+    remove(&keyring)?;
     if status.success() {
         return Ok(());
     }
