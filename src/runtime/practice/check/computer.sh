@@ -219,31 +219,42 @@ addresses() {
   fi
 }
 
-# Docker and ufw set FORWARD to DROP, and br_netfilter applies that even inside one bridge. An unknown
-# policy passes: either iptables is not installed, or the caller is not root.
+accept_rule='-i qrt-+ -o qrt-+ -j ACCEPT'
+
+# The first rule that covers all of the machines' traffic decides, or else the policy. Rules that cannot be
+# read pass: either the program is not installed, or the caller is not root.
+drops_forwarded() {
+  "$1" -S FORWARD 2>/dev/null | awk -v accept="-A FORWARD $accept_rule" '
+    /^-P FORWARD DROP/ { drops = 1 }
+    $0 == accept || /^-A FORWARD -j ACCEPT$/ { drops = 0; exit }
+    /^-A FORWARD -j (DROP|REJECT)( |$)/ { drops = 1; exit }
+    END { exit !drops }'
+}
+
+# The kernel applies the rules of both backends, but `iptables` shows only those of one.
+iptables_backends() {
+  echo iptables-nft
+  # Listing the legacy table would create it.
+  if grep -qsx filter /proc/net/ip_tables_names; then echo iptables-legacy; fi
+}
+
+# Docker and ufw set FORWARD to DROP, and br_netfilter applies that even inside one bridge.
 firewall() {
-  rule='-i qrt-+ -o qrt-+ -j ACCEPT' chain=''
-  [ "$(setting net/bridge/bridge-nf-call-iptables)" != 1 ] || chain=$(iptables -S FORWARD 2>/dev/null)
-  case $chain in
-    *"$rule"*) ;;
-    *'-P FORWARD DROP'*)
-      report firewall "this computer's firewall (Docker's FORWARD DROP) blocks traffic between the machines" \
-        "as root, run: iptables -I FORWARD $rule"
-      return ;;
-  esac
-  pass firewall 'the machines can reach each other'
+  backends='' is_blocked=''
+  [ "$(setting net/bridge/bridge-nf-call-iptables)" != 1 ] || backends=$(iptables_backends)
+  for backend in $backends; do
+    drops_forwarded "$backend" || continue
+    is_blocked=yes
+    report firewall "this computer's firewall (FORWARD in $backend) blocks traffic between the machines" \
+      "as root, run: $backend -I FORWARD $accept_rule"
+  done
+  [ -n "$is_blocked" ] || pass firewall 'found no rule that blocks the machines'
 }
 
 download() {
   if is_built; then
     pass network 'not needed: the image is already built'
     return
-  fi
-  # Ubuntu 22.04's keyring is older than the keys that sign Debian 12 and 13. The callers install a missing one.
-  keyring=/usr/share/keyrings/debian-archive-keyring.gpg
-  if [ "$release" != bullseye ] && [ -e $keyring ] && ! grep -qa -e 12/bookworm -e 13/trixie $keyring; then
-    report keys "this computer's debian-archive-keyring is too old to verify $release" \
-      'use Debian 11 on the machines: --release bullseye'
   fi
   # Without `ip`, the route is unknown, and the callers report the missing package.
   routes=$(ip route show default 2>/dev/null) || return 0

@@ -3,7 +3,7 @@ use super::*;
 /// A computer on which every check passes. Shell functions take the place of its programs.
 const COMPUTER: &str = r#"
 blocks=5000000 magic=ef53 limit=128 bridged=0 rules='' routes='default via 192.0.2.1 dev eth0'
-file_systems='nodev overlay\nnodev cgroup2' modules='' keys=12/bookworm missing='' conflict=''
+file_systems='nodev overlay\nnodev cgroup2' modules='' legacy_rules='' legacy_tables=filter missing='' conflict=''
 release=bookworm machine_id=3d1219c7c4c5404aaa1f6d2a48adfda4 roots=/ users=4026531837
 command() { [ "$2" != "$missing" ]; }
 sed() { echo 1ffffffffff; }
@@ -14,14 +14,15 @@ stat() { if test "$3" = %t; then echo $magic; else echo "$blocks * 1000"; fi; }
 cat() { case $1 in *inotify*) echo $limit ;; *) echo $bridged ;; esac; }
 find() { seq 40; }
 ip() { printf %s "$routes"; }
-iptables() { echo "$rules"; }
+iptables_nft() { echo "$rules"; }
+iptables_legacy() { echo "$legacy_rules"; }
 grep() {
   for last; do :; done
   case $last in
     /proc/filesystems) printf "$file_systems\n" | env grep "$1" "$2" ;;
     */modules.dep) echo "$modules" | env grep "$1" "$2" ;;
     /etc/machine-id) echo "$machine_id" | env grep "$1" "$2" ;;
-    *keyring.gpg) echo "$keys" | env grep "$1" "$2" "$3" "$4" "$5" ;;
+    */ip_tables_names) echo "$legacy_tables" | env grep "$1" "$2" ;;
     *) env grep "$@" ;;
   esac
 }
@@ -29,8 +30,8 @@ grep() {
 
 /// The labels of the checks that fail after `change`.
 fn problems(change: &str) -> Vec<String> {
-    // The keyring has to exist, and this computer's systemd must not count.
-    let script = SCRIPT.replace("[ -e $keyring ]", "true").replace("/run/systemd/system", "/none");
+    // A function's name cannot have a hyphen, and this computer's systemd must not count.
+    let script = SCRIPT.replace("iptables-", "iptables_").replace("/run/systemd/system", "/none");
     let arguments = r#"set -- root /none/lab $release 5 198.18.30.0 "$conflict""#;
     let output = command::run("sh", &["-c", &[COMPUTER, change, arguments, &script].join("\n")]);
     let checks: Vec<_> = output.unwrap().lines().map(|line| parse_line(line).unwrap()).collect();
@@ -40,7 +41,10 @@ fn problems(change: &str) -> Vec<String> {
 #[test]
 fn each_obstacle_is_found_and_nothing_else() {
     let docker = "bridged=1 rules='-P FORWARD DROP'";
-    let cases: [(&str, &[&str]); 20] = [
+    let legacy = "bridged=1 legacy_rules='-P FORWARD DROP'";
+    let accept = "-A FORWARD -i qrt-+ -o qrt-+ -j ACCEPT";
+    let reject = "-A FORWARD -j REJECT --reject-with icmp-host-prohibited";
+    let cases: [(&str, &[&str]); 24] = [
         ("", &[]),
         ("missing=apt-get blocks=0", &["system"]),
         ("machine_id=''", &["machine ID"]),
@@ -57,10 +61,14 @@ fn each_obstacle_is_found_and_nothing_else() {
         ("conflict=wg0", &["addresses"]),
         (docker, &["firewall"]),
         (&format!("{docker} bridged=0"), &[]),
-        (&format!("{docker}'\n-A FORWARD -i qrt-+ -o qrt-+ -j ACCEPT'"), &[]),
+        (&format!("{docker}'\n{accept}'"), &[]),
+        (legacy, &["firewall"]),
+        (&format!("{legacy} legacy_tables=nat"), &[]),
+        (&format!("{legacy} rules='{accept}'"), &["firewall"]),
+        (&format!("{legacy} {docker}"), &["firewall", "firewall"]),
+        (&format!("bridged=1 rules='{reject}\n{accept}'"), &["firewall"]),
+        (&format!("bridged=1 rules='{accept}\n{reject}'"), &[]),
         ("routes=''", &["network"]),
-        ("keys=11/bullseye", &["keys"]),
-        ("keys=11/bullseye release=bullseye", &[]),
     ];
     for (change, expected) in cases {
         assert_eq!(problems(change), expected, "{change}");
