@@ -13,19 +13,32 @@ use std::{
 use tempfile::TempDir;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-/// All that the scripts may expect of macOS.
-const PROGRAMS: &str = "cat chmod date dirname grep id mkdir rm rmdir sed sh";
+/// All that the scripts may expect of macOS, besides `cat` and `uname`.
+const PROGRAMS: &str = "chmod date dirname grep id mkdir rm rmdir sed sh";
 
 /// A program's name, and the script that takes its place.
 type StandIn<'a> = (&'a str, &'a str);
 
-/// An engine that has no image or container yet, and logs its arguments.
+/// An engine that has no image or container yet, and logs its arguments. Like a sleeping Docker
+/// Desktop, it lists an image but cannot inspect it.
 fn engine(info: &str) -> String {
     format!(
         r#"echo "$*" >>~/calls
-        case $1 in info) echo '{info}' ;; container) exit 1 ;; image) test -e ~/built ;; build) : >~/built ;; esac"#
+        case $1 in
+          info) echo '{info}' ;;
+          container | image) exit 1 ;;
+          images) [ ! -e ~/built ] || echo 0123456789ab ;;
+          build) : >~/built ;;
+        esac"#
     )
 }
+
+/// Reads the kernel's files from the home folder, so that the real memory does not count.
+const CAT: StandIn<'_> =
+    ("cat", r#"case ${1:-} in /proc/* | /sys/*) set -- "$HOME$1" ;; esac; exec /bin/cat "$@""#);
+/// Ends the script with [`BUILD_STARTED`] instead of building.
+const CARGO: StandIn<'_> = ("cargo", r#"[ "$1" = --version ] || exit 42; echo cargo 1.999.0"#);
+const BUILD_STARTED: i32 = 42;
 
 struct Computer {
     home: TempDir,
@@ -43,7 +56,7 @@ impl Computer {
         for name in PROGRAMS.split(' ') {
             symlink(Path::new("/bin").join(name), bin.join(name)).unwrap();
         }
-        for (name, body) in stand_ins.iter().chain([&("uname", &*format!("echo {system}"))]) {
+        for (name, body) in stand_ins.iter().chain([&CAT, &("uname", &*format!("echo {system}"))]) {
             fs::write(bin.join(name), format!("#!/bin/sh\n{body}\n")).unwrap();
             fs::set_permissions(bin.join(name), fs::Permissions::from_mode(0o755)).unwrap();
         }
@@ -58,6 +71,19 @@ impl Computer {
         let output =
             sh.env_clear().env("HOME", home).env("PATH", home.join("bin")).output().unwrap();
         (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())
+    }
+
+    /// `path` is relative to the home folder.
+    fn write(&self, path: &str, content: &str) {
+        let path = self.home.path().join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, content).unwrap();
+    }
+
+    fn set_memory(&self, memory_mib: u32, swap_mib: u32) {
+        let (memory, swap) = (memory_mib * 1024, swap_mib * 1024);
+        self.write("proc/meminfo", &format!("MemTotal:  {memory} kB\nSwapTotal:  {swap} kB\n"));
+        self.write("proc/self/cgroup", "4:memory:/user/login\n0::/user/login\n");
     }
 
     fn calls(&self) -> String {
@@ -96,6 +122,106 @@ fn on_macos_the_notice_comes_first_and_the_launcher_enters_the_container() {
     assert_eq!(computer.run("scripts/try remove"), (0, String::new()));
     let (code, errors) = computer.run("scripts/try remove");
     assert!(code == 3 && errors.contains("has no container"), "{errors}");
+}
+
+#[test]
+fn the_image_of_a_sleeping_engine_is_built_once_and_is_removed() {
+    let computer = Computer::new("Darwin", &[("docker", &engine("Server:"))]);
+    assert_eq!(computer.run("scripts/try && scripts/try && scripts/try remove").0, 0);
+    let calls = computer.calls();
+    assert_eq!(calls.matches("\nbuild ").count(), 1, "{calls}");
+    assert!(calls.contains("\nrmi quorate-"), "{calls}");
+}
+
+#[test]
+fn the_build_starts_once_the_advised_swap_is_added() {
+    let computer = Computer::new("Linux", &[CARGO]);
+    computer.set_memory(400, 0);
+    let (code, errors) = computer.run("scripts/try demo");
+    assert!(code == 3 && errors.contains("only 400 MiB"), "{errors}");
+
+    let (before_unit, _) = errors.split_once(" MiB more memory or swap").unwrap();
+    let advised: u32 = before_unit.rsplit(' ').next().unwrap().parse().unwrap();
+    computer.set_memory(400, advised - 1);
+    assert_eq!(computer.run("scripts/try demo").0, 3);
+    computer.set_memory(400, advised);
+    assert_eq!(computer.run("scripts/try demo").0, BUILD_STARTED);
+}
+
+#[test]
+fn the_memory_limits_of_the_cgroup_and_its_ancestors_count() {
+    let low = "268435456";
+    let cases: [(&[&str], &str, u32, bool); 8] = [
+        (&["memory.max"], low, 0, false),
+        (&["user/memory.max"], low, 0, false),
+        (&["user/memory.max"], "max", 0, true),
+        (&["user/memory.max"], low, 8000, true),
+        (&["user/memory.max", "user/login/memory.swap.max"], low, 8000, false),
+        (&["memory/user/memory.limit_in_bytes"], low, 0, false),
+        (&["memory/memory.limit_in_bytes"], "9223372036854771712", 0, true),
+        (&["memory/memory.memsw.limit_in_bytes"], low, 8000, false),
+    ];
+    for (files, limit, swap_mib, builds) in cases {
+        let computer = Computer::new("Linux", &[CARGO]);
+        computer.set_memory(16000, swap_mib);
+        for file in files {
+            computer.write(&format!("sys/fs/cgroup/{file}"), limit);
+        }
+
+        let (code, errors) = computer.run("scripts/try demo");
+        assert_eq!(code, if builds { BUILD_STARTED } else { 3 }, "{files:?}: {errors}");
+        assert_eq!(errors.contains("raise the memory limit"), !builds, "{files:?}: {errors}");
+    }
+}
+
+#[test]
+fn without_enough_memory_neither_the_container_nor_the_demo_is_offered() {
+    let docker = engine("Server:");
+    let debian = [CARGO, ("apt-get", ""), ("df", ""), ("awk", "echo 9000"), ("docker", &docker)];
+    let computer = Computer::new("Linux", &debian);
+    computer.set_memory(400, 0);
+    // The other checks would look at the real computer.
+    computer.write("my clone/checks/runtime/practice/mode/can_sudo.sh", "");
+    computer.write("my clone/checks/runtime/practice/check/computer.sh", "");
+    computer.write("my clone/checks/runtime/practice/network/conflict.sh", "");
+
+    let (code, errors) = computer.run("rm src && /bin/mv checks src && scripts/try --dir ~/lab");
+    assert!(code == 3 && errors.contains("memory: the build needs"), "{errors}");
+    assert!(!errors.contains("scripts/try demo") && computer.calls().is_empty(), "{errors}");
+}
+
+/// Podman on macOS, whose machine has its options in `~/machine`. Only a stopped machine can be
+/// changed. The container runs on this computer, and has enough memory only with the right option.
+const PODMAN: &str = r#"case "$1 $2" in
+  'machine list') [ ! -e ~/machine ] || echo default ;;
+  'machine init') [ ! -e ~/machine ] && echo "$*" >~/machine && : >~/stopped ;;
+  'machine set') [ -e ~/machine ] && [ -e ~/stopped ] && echo "$*" >~/machine ;;
+  'machine stop') : >~/stopped ;;
+  'machine start') rm ~/stopped ;;
+  info*) [ ! -e ~/stopped ] && grep -q rootful ~/machine ;;
+  images*) echo 0123456789ab ;;
+  exec*)
+    for word; do case $word in QUORATE_*=*) export "$word" ;; esac; done
+    if grep -q 'memory 4096' ~/machine; then printf 'MemTotal: 3800000\nSwapTotal: 0\n' >~/proc/meminfo; fi
+    rm target/debug/quorate
+    XDG_STATE_HOME=~/inside exec scripts/try demo ;;
+esac"#;
+
+#[test]
+fn the_printed_commands_fix_a_podman_machine_that_is_missing_rootless_or_small() {
+    for options in [None, Some(""), Some("--rootful")] {
+        let computer = Computer::new("Darwin", &[CARGO, ("podman", PODMAN)]);
+        computer.set_memory(400, 0);
+        if let Some(options) = options {
+            computer.write("machine", options);
+        }
+
+        let (code, errors) = computer.run("scripts/try");
+        assert_eq!(code, 3, "{errors}");
+        let advice = errors.lines().find_map(|line| line.get(line.find("podman machine")?..));
+        assert_eq!(computer.run(advice.unwrap()), (0, String::new()));
+        assert_eq!(computer.run("scripts/try").0, BUILD_STARTED, "{options:?}");
+    }
 }
 
 #[test]
