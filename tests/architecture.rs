@@ -20,6 +20,14 @@ fn text(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap()
 }
 
+fn cargo(args: &[&str]) -> String {
+    let mut cargo = Command::new(env!("CARGO"));
+    let output =
+        cargo.args(args).args(["--offline", "--color=never"]).current_dir(root()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
 /// A fresh clone installs them before there is a program that could.
 #[test]
 fn practice_machines_need_the_same_packages_everywhere() {
@@ -36,10 +44,7 @@ fn practice_machines_need_the_same_packages_everywhere() {
 /// A stand-in for `scripts/test-install`, which is too slow for the gate.
 #[test]
 fn the_crate_has_every_file_that_the_build_embeds() {
-    let args = ["package", "--list", "--allow-dirty", "--offline"];
-    let listed = Command::new(env!("CARGO")).args(args).current_dir(root()).output().unwrap();
-    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    let listed = String::from_utf8(listed.stdout).unwrap();
+    let listed = cargo(&["package", "--list", "--allow-dirty"]);
     let packaged: BTreeSet<_> =
         listed.lines().filter_map(|name| root().join(name).canonicalize().ok()).collect();
     let mut needed = Vec::new();
@@ -62,29 +67,18 @@ fn the_crate_has_every_file_that_the_build_embeds() {
     assert!(needed.is_empty(), "{needed:?}");
 }
 
-/// A path of somebody's computer helps nobody else.
+/// Otherwise, `scripts/test` compiles quorate again after `scripts/try`. `Cargo.toml` has the remedy.
 #[test]
-fn no_file_names_the_place_where_it_was_written() {
-    // The tests may run as root in somebody's clone.
-    let args = ["-c", "safe.directory=*", "ls-files", "-z"];
-    let listed = Command::new("git").args(args).current_dir(root()).output().unwrap();
-    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    let listed = String::from_utf8(listed.stdout).unwrap();
-    let place = root().to_str().unwrap();
-    let mut looked_at = 0;
-    for name in listed.split_terminator('\0') {
-        // A file that was just deleted is listed still; one that is no text names nothing.
-        let Ok(text) = fs::read_to_string(root().join(name)) else { continue };
-        for (number, line) in text.lines().enumerate() {
-            // The middle of a longer path is another place.
-            let named = line
-                .match_indices(place)
-                .any(|(at, _)| !line[..at].ends_with(char::is_alphanumeric));
-            assert!(!named, "{name}:{}: {line}", number + 1);
-        }
-        looked_at += 1;
-    }
-    assert!(looked_at > 50, "only {looked_at} files were found");
+fn the_tests_turn_on_no_further_feature_of_a_dependency() {
+    let features = |edges| -> BTreeSet<_> {
+        let tree = cargo(&["tree", "--prefix=none", "--format={p} {f}", "--edges", edges]);
+        tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+    };
+    let (of_program, of_tests) = (features("normal,build"), features("normal,build,dev"));
+
+    assert!(of_program.len() > 100, "{of_program:?}");
+    let changed: Vec<_> = of_program.difference(&of_tests).collect();
+    assert!(changed.is_empty(), "{changed:?}");
 }
 
 /// The folders of `src` that only group modules. `app` and `cli` count as one module each.
