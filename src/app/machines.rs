@@ -17,7 +17,7 @@ use crate::{
     cluster::{MemberName, etcd::Source},
     logic::{script::quote, student::Student},
     pki::Verdict,
-    runtime::practice::{self, Check, Mode, Options},
+    runtime::practice::{self, Check, Mode, Options, SampleAction},
 };
 
 #[derive(Debug, thiserror::Error)]
@@ -165,5 +165,9 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
     let folder = options.course.iter().map(|course| course.folder.clone());
     args.extend(folder.flat_map(|folder| ["--course".into(), folder.into()]));
     args.extend(options.without_root.then(|| "--without-root".into()));
+    args.extend(options.sample.map(|action| match action {
+        SampleAction::Create => "--sample".into(),
+        SampleAction::Replace => "--replace-sample".into(),
+    }));
     args
 }

@@ -73,11 +73,16 @@ impl GlobalArgs {
         if self.json { Arc::new(NoPrompter) } else { Arc::new(TerminalPrompter) }
     }
 
-    /// Whether to open the TUI: there is a terminal, and nothing asks for plain output.
+    /// Whether to open the TUI. A command with `--yes` must not wait for keys.
     pub(crate) fn wants_tui(&self) -> bool {
+        self.allows_tui() && !self.yes
+    }
+
+    /// Whether there is a terminal, and nothing asks for plain output.
+    pub(crate) fn allows_tui(&self) -> bool {
         let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
         let dumb = env::var_os("TERM").is_none_or(|term| term == "dumb");
-        let plain_requested = self.plain || self.json || self.quiet || self.yes || self.verbose;
+        let plain_requested = self.plain || self.json || self.quiet || self.verbose;
         !plain_requested
             && !dumb
             && !is_set("ACCESSIBLE")

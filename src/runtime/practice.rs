@@ -20,16 +20,21 @@ mod namespace;
 mod network;
 mod process;
 mod releases;
+mod sample;
 mod settings;
 mod tools;
+mod umask;
 
 use std::{fs, net::Ipv4Addr, panic::resume_unwind, path::PathBuf};
 
 pub use self::{
-    check::{Check, MACHINES_LABEL, Verdict, check, check_platform, privileged_commands},
+    check::{
+        Check, MACHINES_LABEL, SAMPLE_LABEL, Verdict, check, check_platform, privileged_commands,
+    },
     error::Error,
     mode::{Mode, default_dir, ensure_manageable, existing_dir, other_owner},
     namespace::in_namespace,
+    sample::{SampleAction, is_sample},
     tools::{Package, install, missing_tools, required_tools},
 };
 use self::{
@@ -37,6 +42,7 @@ use self::{
     lab_dir::{LabDir, Settings},
     machine::{Machine, MachineConfig},
     settings::{resolve_settings, settings, validate},
+    umask::UmaskGuard,
 };
 use crate::{
     base::parallel,
@@ -73,6 +79,7 @@ pub struct Options {
     pub without_root: bool,
     /// The course that new machines are built for. Existing ones keep their names.
     pub course: Option<CourseOptions>,
+    pub sample: Option<SampleAction>,
 }
 
 #[derive(Clone, Debug)]
@@ -94,6 +101,7 @@ impl Default for Options {
             etcd: None,
             without_root: false,
             course: None,
+            sample: None,
         }
     }
 }
@@ -158,6 +166,7 @@ pub fn needs_root() -> bool {
 /// # Errors
 /// If root access, a tool, the network or disk space is missing.
 pub fn build(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<(), Error> {
+    let _umask = UmaskGuard::new();
     let lab_dir = lock_or_create(options)?;
     let settings = resolve_settings(&lab_dir, options)?;
     image::build(&lab_dir, settings.release, progress)
@@ -168,9 +177,14 @@ pub fn build(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<()
 /// # Errors
 /// Same as [`build`]. If a machine fails to boot, the error includes the tail of its console.
 pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<RunningLab, Error> {
+    let _umask = UmaskGuard::new();
     let lab_dir = lock_or_create(options)?;
     let settings = resolve_settings(&lab_dir, options)?;
     image::build(&lab_dir, settings.release, progress)?;
+    if options.sample == Some(SampleAction::Replace) {
+        sample::discard(&lab_dir)?;
+    }
+
     let machines = machines(&lab_dir, &settings)?;
     progress(Progress { percent: 100, activity: format!("booting {} machines", machines.len()) });
     lab_dir.save_settings(&settings)?;
@@ -250,6 +264,7 @@ fn existing_machines(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
 /// # Errors
 /// Same as [`up`]. An unknown name fails before any machine is changed.
 pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), Error> {
+    let _umask = UmaskGuard::new();
     let (lab_dir, settings) = lock_existing(options)?;
     let machines = machines(&lab_dir, &settings)?;
     if let Some(name) = names.iter().find(|name| !machines.iter().any(|m| m.name == **name)) {
@@ -300,9 +315,6 @@ pub fn delete_with_progress(
     on_each(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
     begin(30, "removing their network");
     network::down(&lab_dir)?;
-    if let Some(mount) = mounts::under(lab_dir.dir()).iter().find(|m| m.point != lab_dir.dir()) {
-        return Err(Error::Mounted(mount.point.clone()));
-    }
     begin(40, "deleting their disks and the image");
     lab_dir.remove()?;
     Ok(true)

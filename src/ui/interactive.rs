@@ -24,7 +24,7 @@ use crate::{
         connector::{for_cluster, network},
         disposable,
         edits::PendingEdits,
-        launch::{set_course, set_start_time},
+        launch::{run_config, set_course, set_start_time},
         run::{Claim, Run},
     },
     cluster::Login,
@@ -70,6 +70,7 @@ struct Session<'a> {
     back: Option<OpenedFrom>,
     edits: &'a PendingEdits,
     opens_drill: bool,
+    is_unattended: bool,
     last_seen: Option<&'a ClusterState>,
 }
 
@@ -101,6 +102,7 @@ pub(crate) fn run_loop(
             back: next.opened_from(origin.map(|(page, _)| page)),
             edits: &edits,
             opens_drill: next.opens_drill,
+            is_unattended: false,
             last_seen: last_seen.as_ref(),
         };
         let preface = std::mem::take(&mut preface);
@@ -122,6 +124,25 @@ pub(crate) fn run_loop(
             return Ok(NextAction::Exit(Exit::Usage));
         }
     }
+}
+
+/// Shows `up` without asking, and closes the screen when the run has its result.
+pub(crate) fn run_unattended(loaded: &LoadedCluster) -> Result<Exit> {
+    let mut config =
+        RunConfig { approved: true, keep_open: true, ..run_config(loaded, Intent::Up)? };
+    let session = Session {
+        login: &SharedLogin::new(false),
+        back: None,
+        edits: &PendingEdits::new(&loaded.file),
+        opens_drill: false,
+        is_unattended: true,
+        last_seen: None,
+    };
+    session.edits.add_certificates(loaded, &mut config)?;
+
+    let mut terminal = terminal::Session::default();
+    let outcome = run_once(&mut terminal, loaded, config, session, &mut None, Vec::new())?;
+    Ok(outcome.ended.map_or(Exit::Stopped, Exit::from))
 }
 
 /// Asks for the cluster's name if its file calls the machines disposable. `false` if the user quits.
@@ -146,7 +167,7 @@ fn run_once(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    Session { login, back, edits, opens_drill, last_seen }: Session<'_>,
+    Session { login, back, edits, opens_drill, is_unattended, last_seen }: Session<'_>,
     shared_log: &mut Option<RunLog>,
     preface: Vec<Entry>,
 ) -> Result<terminal::Outcome> {
@@ -190,6 +211,7 @@ fn run_once(
         used_for: loaded.used_for,
         opens_drill,
         is_approved,
+        is_unattended,
         mode,
         request,
         course,

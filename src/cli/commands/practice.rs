@@ -31,17 +31,18 @@ use crate::{
             start_machines, start_with_progress,
         },
         output::print_note,
+        plain_run::load_cluster,
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
     logic::{script::quote, steps::Request, student::Student},
     runtime::{
-        practice::{self, Mode, Options, State},
+        practice::{self, Mode, Options, SampleAction, State},
         ssh::{
             Cancel,
             network::{Network, SocketServer, pass_socket},
         },
     },
-    ui::interactive::wizard,
+    ui::interactive::{self, wizard},
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -84,6 +85,12 @@ pub(crate) struct PracticeOptions {
     /// A folder or URL with etcd releases, if the machines cannot download them from upstream
     #[arg(long, global = true, value_name = "FOLDER|URL")]
     pub etcd_source: Option<etcd::Source>,
+    /// For scripts/try, with --yes: show the setup on the screen, on machines that the first lab replaces
+    #[arg(long, global = true, hide = true)]
+    pub sample: bool,
+    /// For the wizard: replace the machines if they are the sample
+    #[arg(long, global = true, hide = true, conflicts_with = "sample")]
+    pub replace_sample: bool,
 }
 
 #[derive(Debug, Subcommand)]
@@ -184,6 +191,7 @@ fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     if global.wants_tui() {
         return Ok(wizard::open(options, global.chosen_course()?.as_ref(), true)?);
     }
+
     // Only the machines need root. Set up the cluster as the user, who then owns the run log.
     if practice::needs_root() {
         ensure_startable(options)?;
@@ -195,8 +203,13 @@ fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     } else {
         start_with_progress(global, options)?;
     }
+
     let cluster = Some(options.dir.join(CLUSTER_FILE).to_string_lossy().into_owned());
-    up::up(global, &UpArgs { target: Target { cluster }, ..UpArgs::default() }, Request::default())
+    let target = Target { cluster };
+    if options.sample == Some(SampleAction::Create) && global.allows_tui() {
+        return Ok(interactive::run_unattended(&load_cluster(global, &target)?)?);
+    }
+    up::up(global, &UpArgs { target, ..UpArgs::default() }, Request::default())
 }
 
 /// Starts the machines, and prints the command that sets up a cluster on them.
@@ -245,7 +258,6 @@ fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<
     }
 }
 
-/// `starts` is whether the command may create machines, which decides the default folder.
 /// The machines' folder, quoted for a shell, unless commands find it without being told.
 fn custom_dir(options: &Options) -> Option<String> {
     let is_custom = options.dir != practice::existing_dir();
@@ -259,6 +271,7 @@ fn cluster_argument(options: &Options) -> String {
         .map_or_else(|_| quote(&file.to_string_lossy()).into_owned(), |loaded| loaded.argument())
 }
 
+/// `starts` is whether the command may create machines, which decides the default folder.
 fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
     let etcd = match (args.etcd, &args.etcd_source) {
         (Some(version), source) => {
@@ -276,6 +289,12 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
         (!starts && !args.without_root && practice::is_practice_dir(&dir)).then_some(dir)
     };
     let dir = args.dir.clone().or_else(existing);
+    let sample = if args.sample {
+        Some(SampleAction::Create)
+    } else {
+        args.replace_sample.then_some(SampleAction::Replace)
+    };
+
     Ok(Options {
         dir: dir.unwrap_or_else(|| practice::default_dir(args.without_root)),
         without_root: args.without_root,
@@ -286,6 +305,7 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
         student: args.student.clone(),
         etcd,
         course: None,
+        sample,
     })
 }
 

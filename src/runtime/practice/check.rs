@@ -34,6 +34,8 @@ pub struct Check {
 
 /// The label of the check that reports existing machines.
 pub const MACHINES_LABEL: &str = "machines";
+/// Takes the place of [`MACHINES_LABEL`] if the machines are the sample of `scripts/try`.
+pub const SAMPLE_LABEL: &str = "sample";
 
 /// Runs all checks on this computer.
 pub fn check(options: &Options) -> Vec<Check> {
@@ -53,7 +55,8 @@ pub fn check(options: &Options) -> Vec<Check> {
     checks.push(check_packages(mode, &tools::missing_tools(mode)));
     checks.extend(passed);
     if !statuses.is_empty() {
-        checks.push(ok(MACHINES_LABEL, format!("{running} of {} are running", statuses.len())));
+        let label = if super::is_sample(&options.dir) { SAMPLE_LABEL } else { MACHINES_LABEL };
+        checks.push(ok(label, format!("{running} of {} are running", statuses.len())));
     }
     checks
 }

@@ -24,6 +24,8 @@ use crate::{
 const MARKER: &str = ".quorate-practice";
 /// Marks a directory whose machines run in a user namespace.
 const ROOTLESS_MARKER: &str = ".quorate-practice-rootless";
+const IMAGES: &str = "image";
+const SETTINGS: &str = "machines.json";
 
 /// The settings that the machines were created with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +42,8 @@ pub(super) struct Settings {
     /// The folder of that course.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) course: Option<PathBuf>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_sample: bool,
 }
 
 /// The practice directory. A value from [`LabDir::acquire`] keeps it locked until dropped.
@@ -75,10 +79,6 @@ impl LabDir {
         let owner = Self::open(&dir).map_or_else(|| claim(&dir), |existing| Ok(existing.owner))?;
         let lab_dir = Self { dir, owner, lock: Some(lock) };
         lab_dir.ensure_callers()?;
-        if namespace::owner().is_some() {
-            // The machines' files are created with the umask, so it must be root's usual one.
-            rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o022));
-        }
         Ok(Some(lab_dir))
     }
 
@@ -118,7 +118,7 @@ impl LabDir {
     }
 
     pub(super) fn images(&self) -> PathBuf {
-        self.dir.join("image")
+        self.dir.join(IMAGES)
     }
 
     /// The directory of a release's finished image.
@@ -147,15 +147,15 @@ impl LabDir {
 
     /// Loads the saved settings, if machines have been created here.
     pub(super) fn settings(&self) -> Option<Settings> {
-        let text = fs::read_to_string(self.file("machines.json")).ok()?;
+        let text = fs::read_to_string(self.file(SETTINGS)).ok()?;
         serde_json::from_str(&text).ok()
     }
 
     pub(super) fn save_settings(&self, settings: &Settings) -> Result<(), Error> {
-        let path = self.file("machines.json");
+        let path = self.file(SETTINGS);
         let text = serde_json::to_string_pretty(settings)
             .map_err(|e| Error::File { path: path.clone(), source: e.into() })?;
-        self.write("machines.json", text.as_bytes(), 0o644)
+        self.write(SETTINGS, text.as_bytes(), 0o644)
     }
 
     /// Writes a file atomically with the given mode, and gives it to the directory's owner.
@@ -177,16 +177,31 @@ impl LabDir {
     /// a mount point itself, as a container's volume is, it stays, and is empty.
     pub(super) fn remove(self) -> Result<(), Error> {
         // Remove the markers last, so that an interrupted delete can be retried.
-        for entry in fs::read_dir(&self.dir).with_path(&self.dir)?.flatten() {
-            if entry.file_name() != MARKER && entry.file_name() != ROOTLESS_MARKER {
-                remove(&entry.path())?;
-            }
-        }
+        self.remove_all_but(&[MARKER, ROOTLESS_MARKER])?;
         if !mounts::is_mount_point(&self.dir) {
             return remove(&self.dir);
         }
         remove(&self.file(ROOTLESS_MARKER))?;
         remove(&self.file(MARKER))
+    }
+
+    /// Removes the disks, the keys and the cluster's files. The settings stay until new ones are
+    /// saved, so that an interrupted call can be repeated.
+    pub(super) fn remove_machines(&self) -> Result<(), Error> {
+        self.remove_all_but(&[MARKER, ROOTLESS_MARKER, IMAGES, SETTINGS])
+    }
+
+    fn remove_all_but(&self, kept: &[&str]) -> Result<(), Error> {
+        if let Some(mount) = mounts::under(&self.dir).iter().find(|m| m.point != self.dir) {
+            return Err(Error::Mounted(mount.point.clone()));
+        }
+
+        for entry in fs::read_dir(&self.dir).with_path(&self.dir)?.flatten() {
+            if !kept.iter().any(|name| entry.file_name() == *name) {
+                remove(&entry.path())?;
+            }
+        }
+        Ok(())
     }
 }
 

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::{
-    DEFAULT_MACHINES, DEFAULT_SUBNET, Options,
+    DEFAULT_MACHINES, DEFAULT_SUBNET, Options, SampleAction,
     error::Error,
     lab_dir::{LabDir, Settings},
 };
@@ -22,6 +22,7 @@ pub(super) fn settings(lab_dir: &LabDir) -> Result<Settings, Error> {
         student: None,
         names: Vec::new(),
         course: None,
+        is_sample: false,
     };
     Ok(lab_dir.settings().unwrap_or(defaults))
 }
@@ -46,8 +47,10 @@ pub(super) fn validate(options: &Options) -> Result<(), Error> {
 
 /// Fills in unset options, and fails if an option conflicts with the existing machines.
 pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Settings, Error> {
-    let existing = lab_dir.settings();
     let mut base = settings(lab_dir)?;
+    // A replaced sample only supplies defaults: its release, size and network work on this computer.
+    let replaces_sample = base.is_sample && options.sample == Some(SampleAction::Replace);
+    let existing = if replaces_sample { None } else { lab_dir.settings() };
     if existing.is_none()
         && let Some(course) = options.course.as_ref()
     {
@@ -56,7 +59,13 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
             base.machines = base.names.len();
         }
     }
+
     let token = options.student.as_ref().map(Student::token).or(options.token.as_ref());
+    let is_for_a_lab = token.is_some() || options.course.is_some();
+    let is_sample = match &existing {
+        Some(existing) => existing.is_sample,
+        None => options.sample == Some(SampleAction::Create) && !is_for_a_lab,
+    };
     let requested = Settings {
         release: options.release.unwrap_or(base.release),
         machines: options.machines.unwrap_or(base.machines),
@@ -65,7 +74,9 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
         student: options.student.clone().or(base.student),
         names: base.names,
         course: base.course,
+        is_sample,
     };
+
     if let Some(existing) = existing {
         let ensure_same = |setting, existing: String, requested: String| {
             let same = existing == requested;
@@ -129,6 +140,32 @@ mod tests {
         assert_eq!(resolve_in(dir.path(), &for_course(["x", "y", "z"])), Ok(first));
         let five = Options { machines: Some(5), ..for_course(["a", "b", "c"]) };
         assert!(matches!(validate(&five), Err(Error::TooFewNames(3))));
+    }
+
+    #[test]
+    fn only_new_machines_of_no_lab_become_the_sample_and_only_the_sample_is_replaced() {
+        let dir = tempfile::tempdir().unwrap();
+        let lab_dir = LabDir::acquire(dir.path(), true).unwrap().unwrap();
+        let resolve = |sample, student: Option<&str>| {
+            let student = student.map(|name| name.parse().unwrap());
+            resolve_settings(&lab_dir, &Options { sample, student, ..Options::default() })
+        };
+        let (create, replace) = (Some(SampleAction::Create), Some(SampleAction::Replace));
+        assert!(!resolve(create, Some("Ada")).unwrap().is_sample);
+
+        lab_dir.save_settings(&Settings { machines: 3, ..resolve(create, None).unwrap() }).unwrap();
+        assert!(resolve(None, None).unwrap().is_sample);
+        assert!(resolve(None, Some("Ada")).is_err());
+
+        let adas = resolve(replace, Some("Ada")).unwrap();
+        assert_eq!((adas.is_sample, adas.machines), (false, 3));
+        lab_dir.save_settings(&adas).unwrap();
+        assert_eq!(resolve(create, None).unwrap(), adas);
+        assert!(resolve(replace, Some("Bob")).is_err());
+
+        lab_dir.write("cluster.toml", b"", 0o644).unwrap();
+        crate::runtime::practice::sample::discard(&lab_dir).unwrap();
+        assert!(lab_dir.file("cluster.toml").exists());
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::{
         machines::{BuildEvent, ensure_startable, privileged_command, sudo_notice, to_args},
     },
     base::sanitize,
-    runtime::practice::{self, Mode, Options, State},
+    runtime::practice::{self, Mode, Options, SampleAction, State},
     ui::{
         screen::{self, Context, JobError, Model},
         terminal,
@@ -37,7 +37,10 @@ pub(crate) fn build(
     options: &Options,
     model: &Model,
 ) -> Result<BuildOutcome> {
-    let machines = practice::status(options).unwrap_or_default();
+    let machines = match options.sample {
+        Some(SampleAction::Replace) => Vec::new(),
+        _ => practice::status(options).unwrap_or_default(),
+    };
     let up = machines.iter().filter(|machine| machine.state == State::Running).count();
     let is_own = options.student.is_none() || options.student == practice::student(&options.dir);
     let matches_options =

@@ -28,7 +28,7 @@ use crate::{
     pki::gitignore,
     runtime::{
         history::draft,
-        practice::{self, Mode, Options},
+        practice::{self, Mode, Options, SampleAction},
         ssh::ssh_config,
     },
     ui::{
@@ -115,9 +115,11 @@ pub(crate) fn open(
     }
 }
 
-/// Whether practice machines exist, and can start without anything being installed.
+/// Whether the user's own practice machines exist, and can start without anything being installed.
 fn has_lab(options: &Options) -> bool {
-    existing_machines(options).is_some() && practice::missing_tools(Mode::of(options)).is_empty()
+    existing_machines(options).is_some()
+        && !practice::is_sample(&options.dir)
+        && practice::missing_tools(Mode::of(options)).is_empty()
 }
 
 fn existing_machines(options: &Options) -> Option<usize> {
@@ -189,7 +191,9 @@ fn run_practice(
     model: &mut Model,
 ) -> Result<NextAction> {
     let student = model.student.clone().or_else(|| options.student.clone());
-    match building::build(terminal, &Options { student, ..options.clone() }, model)? {
+    // The Welcome page has asked whether to replace the sample.
+    let sample = model.pages.welcome.has_sample().then_some(SampleAction::Replace);
+    match building::build(terminal, &Options { student, sample, ..options.clone() }, model)? {
         building::BuildOutcome::Up => {}
         building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
         building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),

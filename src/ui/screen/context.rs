@@ -212,6 +212,8 @@ pub struct Context {
     pub practice_machines: Option<usize>,
     /// The run starts without waiting at its plan.
     pub is_approved: bool,
+    /// The screen closes by itself when the run has its result.
+    pub is_unattended: bool,
     /// The cluster file of this run; `None` in a replay.
     pub spec: Option<Spec>,
     pub firewalls: firewalls::State,

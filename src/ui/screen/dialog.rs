@@ -57,6 +57,7 @@ pub enum DialogKind {
     Install {
         /// The names of the missing packages.
         packages: String,
+        replaces_sample: bool,
     },
     /// Confirms undoing the whole run.
     UndoAll,
@@ -119,8 +120,8 @@ impl Dialog {
     }
 
     /// Preselects yes, because the user has just chosen to build the machines.
-    pub fn install(packages: String) -> Self {
-        Self::Choose { kind: DialogKind::Install { packages }, selected: 0 }
+    pub fn install(packages: String, replaces_sample: bool) -> Self {
+        Self::Choose { kind: DialogKind::Install { packages, replaces_sample }, selected: 0 }
     }
 
     /// With `has_drill`, the first choice stops members one by one.

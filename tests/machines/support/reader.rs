@@ -14,7 +14,7 @@ use tui_term::widget::{Cursor, PseudoTerminal};
 
 use super::lab::{Lab, program};
 use crate::shared::{
-    commands::{blocks, text},
+    commands::{blocks, root, text},
     session::{FRAME_END, Session},
 };
 
@@ -40,16 +40,13 @@ impl Reader {
         let home = TempDir::new().expect("a home");
         let bin = home.path().join("bin");
         let script = format!(
-            "#!/bin/sh\ncase \"$1 $2\" in practice* | 'course test') set -- \"$@\" --dir {} --subnet {} ;; esac\n\
+            "case \"$1 $2\" in practice* | 'course test') set -- \"$@\" --dir {} --subnet {} ;; esac\n\
              exec '{}' \"$@\"\n",
             lab.dir().display(),
             lab.subnet(),
             program().display()
         );
-        fs::create_dir(&bin).expect("a folder");
-        fs::write(bin.join("quorate"), script).expect("a file");
-        fs::set_permissions(bin.join("quorate"), fs::Permissions::from_mode(0o755))
-            .expect("a mode");
+        write_script(&bin.join("quorate"), &script);
         let environment = [
             ("PATH", format!("{}:{}", bin.display(), env::var("PATH").expect("a path"))),
             ("HOME", home.path().display().to_string()),
@@ -65,6 +62,22 @@ impl Reader {
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.home.path().join(name)
+    }
+
+    /// The real `scripts/try`, for this lab. The program under test takes the place of its build,
+    /// which `scripts/test-install` tests.
+    pub(crate) fn provide_try_script(&self, lab: &Lab) {
+        let try_script = format!(
+            "CARGO_TARGET_DIR=$HOME/build exec '{}' --dir {} --subnet {}",
+            root().join("scripts/try").display(),
+            lab.dir().display(),
+            lab.subnet()
+        );
+        let built = format!("exec '{}' \"$@\"", program().display());
+
+        write_script(&self.path("scripts/try"), &try_script);
+        write_script(&self.path("bin/cargo"), "echo cargo 1.999.0");
+        write_script(&self.path("build/debug/quorate"), &built);
     }
 
     /// Saves the page's TOML block.
@@ -153,6 +166,12 @@ impl Reader {
         terminal.render(buffer.area, &mut buffer);
         save_picture(name, &svg::still(&buffer, "quorate"));
     }
+}
+
+fn write_script(path: &Path, body: &str) {
+    fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
+    fs::write(path, format!("#!/bin/sh\n{body}")).expect("a file");
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("a mode");
 }
 
 /// Does nothing unless `QUORATE_PICTURES` names a folder.

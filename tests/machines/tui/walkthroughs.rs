@@ -45,11 +45,27 @@ fn end_the_drill_and_quit(reader: &mut Reader) {
     reader.quit();
 }
 
+/// Whether one frame so far has had all of `texts`.
+fn has_shown(reader: &Reader, texts: &[&str]) -> bool {
+    reader.session.frames().iter().any(|frame| texts.iter().all(|text| frame.contains(text)))
+}
+
+/// Runs `scripts/try` without pressing a key.
+fn watch_the_sample(reader: &mut Reader, lab: &Lab) {
+    reader.provide_try_script(lab);
+    reader.run(2);
+
+    assert!(has_shown(reader, &["RUNNING", "Certificates", "Install", "Configure", "Start"]));
+    let terminal = reader.session.text();
+    assert_eq!(terminal.matches(" started ").count(), 5, "{terminal}");
+    assert!(terminal.contains("practice is healthy"), "{terminal}");
+}
+
 pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     let mut reader = Reader::open(lab, "docs/first-lab.md");
-    // Its first step builds quorate, which `scripts/test-install` tests.
-    assert_eq!(reader.commands.drain(..3).next().as_deref(), Some("scripts/try"));
+    watch_the_sample(&mut reader, lab);
     build_machines(&mut reader, Some("Ada Lovelace"));
+    assert!(has_shown(&reader, &["They replace the sample cluster"]));
     reader.draw("lab-plan.svg", "in six steps");
     reader.choose(RIGHT, "Guided, step by step");
     reader.choose(DOWN, "Next: Certificates");

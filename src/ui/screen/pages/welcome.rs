@@ -116,6 +116,11 @@ impl Welcome {
         self.checks.iter().any(|check| check.label == practice::MACHINES_LABEL)
     }
 
+    /// Whether new machines would replace the sample of `scripts/try`.
+    pub(crate) fn has_sample(&self) -> bool {
+        self.checks.iter().any(|check| check.label == practice::SAMPLE_LABEL)
+    }
+
     /// Starts practice. If a prerequisite is missing, shows the remedy or offers to install it.
     fn request_practice(&mut self, cx: &mut Context) -> Vec<Effect> {
         if self.checks.is_empty() {
@@ -131,7 +136,7 @@ impl Welcome {
         if missing.is_empty() && self.has_machines() {
             return start_practice(cx);
         }
-        let install = Dialog::install(missing.join(", "));
+        let install = Dialog::install(missing.join(", "), self.has_sample());
         cx.dialogs.push_back(install);
         Vec::new()
     }

@@ -109,6 +109,10 @@ fn show_result(model: &mut Model) -> Vec<Effect> {
         model.pages.by_hand.return_to = PageId::Cluster;
         return Vec::new();
     }
+    if model.is_unattended {
+        return vec![Effect::Exit(Exit::Quit)];
+    }
+
     model.dialogs.clear();
     if std::mem::take(&mut model.opens_drill) && model.succeeded() {
         return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];

@@ -118,7 +118,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                     .to_owned(),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::Install { packages }, .. } => install_text(packages),
+        Dialog::Choose { kind: DialogKind::Install { packages, replaces_sample }, .. } => install_text(packages, *replaces_sample),
         Dialog::Choose { kind: DialogKind::HostKey(presented), .. } => host_key_text(model, presented),
         Dialog::Choose { kind: DialogKind::MoveAside { file }, .. } => (
             "There is already a cluster file",
@@ -166,14 +166,20 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
     }
 }
 
-fn install_text(packages: &str) -> (&'static str, Vec<String>) {
+fn install_text(packages: &str, replaces_sample: bool) -> (&'static str, Vec<String>) {
     let machines = "The machines run on this computer, in a network of their own. \
                     `quorate practice delete` removes everything.";
+    let sample = replaces_sample.then(|| {
+        "They replace the sample cluster of `scripts/try`, with its data and backups.".to_owned()
+    });
     let tools = (!packages.is_empty()).then(|| {
         let names = packages.replace(',', "");
         format!("This installs what they need, here, as root: apt-get install {names}")
     });
-    ("Build practice machines?", [machines.to_owned()].into_iter().chain(tools).collect())
+    (
+        "Build practice machines?",
+        [machines.to_owned()].into_iter().chain(sample).chain(tools).collect(),
+    )
 }
 
 fn confirmation_text(

@@ -60,6 +60,11 @@ pub fn lines(model: &Model) -> Vec<String> {
         live::if_unhealthy(model)
             .map(|status| format!("Since then: {}", live::headline(model, status))),
     );
+    // `scripts/try` prints the next commands itself, since its quorate is not in the PATH.
+    if model.is_unattended {
+        return lines;
+    }
+
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
     let cluster_arg = model.cluster_arg();
     lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
