@@ -1,4 +1,4 @@
-//! How `scripts/test --all` provides the older build for the `setup::baseline` tests.
+//! How `scripts/test --all` and its parts provide the older build for the `setup::baseline` tests.
 //!
 //! The scripts run in a temporary folder, with real git and a stand-in for cargo.
 #![expect(clippy::unwrap_used, reason = "helpers that clippy does not see as tests")]
@@ -41,7 +41,6 @@ impl Checkout {
             ("scripts/packages", "tests/shared/build_stand_in.sh"),
             ("scripts/etcd-releases", "tests/shared/build_stand_in.sh"),
             ("bin/cargo", "tests/shared/build_stand_in.sh"),
-            ("bin/rustc", "tests/shared/build_stand_in.sh"),
             ("bin/sudo", "tests/shared/build_stand_in.sh"),
         ] {
             let link = root.join(link);
@@ -106,6 +105,7 @@ fn all_builds_the_old_commit_apart_and_hands_it_to_the_tests() {
     let folder = checkout.root.join(FOLDER);
     for arguments in [
         "--all",
+        "--part 2",
         "--all baseline::",
         "--all --test machines baseline::",
         "--all --test ssh --test=machines",
@@ -177,8 +177,17 @@ fn the_users_own_baseline_wins() {
 #[test]
 fn the_gate_and_other_test_programs_build_no_baseline() {
     let checkout = Checkout::with_history();
-    for arguments in ["--gate", "--all --test ssh", "--all --lib plan::"] {
+    for arguments in ["--gate", "--part 1", "--part 3", "--all --test ssh", "--all --lib plan::"] {
         let run = checkout.test(arguments, &[]);
         assert_eq!((run.build, run.baseline.as_deref()), (None, Some("unset")), "{arguments}");
+    }
+}
+
+#[test]
+fn a_part_that_does_not_exist_runs_no_test_and_fails() {
+    let checkout = Checkout::without_history();
+    for arguments in ["--part", "--part 0", "--part 99", "--part two"] {
+        let run = checkout.test(arguments, &[]);
+        assert_eq!((run.code, run.baseline), (Some(2), None), "{arguments}");
     }
 }

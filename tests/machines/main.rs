@@ -3,6 +3,7 @@
 //!
 //! They need root and take long, so they run only on request:
 //! `cargo test --test machines -- --ignored [FILTER]`. The filter `[gate]` selects the tests of the gate.
+//! `speed.rs` describes how the same program runs as a benchmark.
 
 #![expect(
     clippy::expect_used,
@@ -13,6 +14,8 @@
 
 mod advice;
 mod gate;
+mod parts;
+mod speed;
 mod suite;
 
 mod backup {
@@ -179,13 +182,11 @@ mod shared {
     pub(crate) mod link;
     #[expect(clippy::unwrap_used, reason = "as above")]
     pub(crate) mod port;
-    pub(crate) mod quickest;
-    #[expect(dead_code, reason = "the tests of the screen use all of it, these a part")]
     pub(crate) mod session;
 }
 
 use std::{
-    panic,
+    env, panic,
     process::ExitCode,
     sync::{
         Arc,
@@ -198,10 +199,13 @@ use signal_hook::{consts::TERM_SIGNALS, flag};
 use support::pool::{self, Pool};
 
 fn main() -> ExitCode {
-    let mut args = Arguments::from_args();
+    let mut args =
+        Arguments::from_iter(env::args().filter(|arg| !speed::FLAGS.contains(&arg.as_str())));
+    args.include_ignored |= speed::is_benchmark_run();
     args.test_threads.get_or_insert_with(pool::capacity);
     let (pool, interrupted) = (Arc::new(Pool::new()), interrupt_flag());
-    let mut tests = suite::tests();
+    let mut tests = parts::select(suite::tests());
+    tests.retain(|test| speed::selects(test.fixture.role));
     // Between the others, each test that runs alone would wait for all labs to finish.
     tests.sort_by_key(|test| test.fixture.alone);
     let trials = tests.into_iter().map(|test| {
@@ -218,11 +222,15 @@ fn main() -> ExitCode {
         });
         trial.with_kind(kind).with_ignored_flag(true)
     });
-    let coverage = advice::coverage_tests().into_iter().chain([gate::coverage_test()]);
+    let coverage =
+        advice::coverage_tests().into_iter().chain([gate::coverage_test(), parts::coverage_test()]);
     let conclusion = libtest_mimic::run(&args, trials.chain(coverage).collect());
     pool.print_slowest(10);
     if conclusion.num_ignored > 0 {
         println!("To run the tests on machines, as root: cargo test --test machines -- --ignored");
+    }
+    if speed::is_benchmark_run() && !args.list && speed::print_table() == ExitCode::FAILURE {
+        return ExitCode::FAILURE;
     }
     conclusion.exit_code()
 }

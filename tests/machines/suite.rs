@@ -55,7 +55,6 @@ pub(crate) fn tests() -> Vec<Test> {
         safety(),
         health(),
         baseline(),
-        optimized(),
     ]
     .into_iter()
     .flatten()
@@ -97,14 +96,14 @@ fn reconcile_release() -> Release {
 fn reconcile() -> Vec<Test> {
     let release = reconcile_release();
     tests! { reconcile:
-        changes::a_machine_moves_or_is_replaced => cluster(5).on(Trixie).alone(),
-        changes::an_upgrade_costs_no_write => cluster(5).on(Trixie).alone(),
-        changes::a_member_comes_back_without_its_data_or_on_a_new_machine => cluster(5).on(release).alone(),
-        changes::members_join_and_leave_the_leader_included => cluster(5).machines(7).on(release).alone(),
-        changes::members_move_while_their_old_addresses_still_work => cluster(5).on(release).alone(),
-        changes::what_was_changed_by_hand_is_continued => cluster(5).machines(7).on(release).alone(),
-        changes::a_setting_restarts_one_member_at_a_time => cluster(5).on(release).alone(),
-        changes::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(release).alone(),
+        changes::a_machine_moves_or_is_replaced => cluster(5).on(Trixie).timed(),
+        changes::an_upgrade_costs_no_write => cluster(5).on(Trixie).timed(),
+        changes::a_member_comes_back_without_its_data_or_on_a_new_machine => cluster(5).on(release).timed(),
+        changes::members_join_and_leave_the_leader_included => cluster(5).machines(7).on(release).timed(),
+        changes::members_move_while_their_old_addresses_still_work => cluster(5).on(release).timed(),
+        changes::what_was_changed_by_hand_is_continued => cluster(5).machines(7).on(release).timed(),
+        changes::a_setting_restarts_one_member_at_a_time => cluster(5).on(release).timed(),
+        changes::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(release).timed(),
         data_safety::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(release).gate(),
         data_safety::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(release),
         data_safety::newer_data_is_never_moved_aside => cluster(3).on(release),
@@ -218,7 +217,7 @@ fn backup() -> Vec<Test> {
 
 fn tui() -> Vec<Test> {
     tests! { tui:
-        walkthroughs::a_student_does_the_first_lab => image(),
+        walkthroughs::a_student_does_the_first_lab => image().gate(),
         walkthroughs::a_teacher_changes_tests_and_marks_a_course => image(),
         walkthroughs::an_operator_goes_from_three_servers_to_an_application => bare(3),
         walkthroughs::a_presenter_records_replays_and_exports_a_talk => image(),
@@ -229,7 +228,8 @@ fn tui() -> Vec<Test> {
         other_ways::a_rejoin_accepts_other_ways_and_names_wrong_ones => cluster(3),
         other_ways::a_promotion_accepts_another_way_and_names_a_wrong_one => cluster(3),
         other_ways::a_restore_accepts_other_ways_and_names_a_wrong_one => cluster(3),
-        common_mistakes::each_mistake_in_the_labs_commands_is_explained_within_3_s => bare(5).alone(),
+        common_mistakes::each_mistake_in_the_labs_commands_is_explained => bare(5).timed(),
+        dashboard::a_release_builds_dashboard_is_cheap => cluster(5).benchmark(),
         dashboard::the_dashboard_follows_the_journal_and_offers_only_real_repairs => cluster(5).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
@@ -295,7 +295,7 @@ fn setup() -> Vec<Test> {
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).on(Trixie),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).on(Bullseye),
         bootstrap::promise_8_the_run_log_equals_the_json_output => cluster(3).gate(),
-        bootstrap::a_second_run_is_quick => cluster(5).alone(),
+        bootstrap::a_second_run_is_quick => cluster(5).benchmark(),
         bootstrap::without_any_network_one_command_ends_with_the_table => bare(3),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(3),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(3).on(Trixie),
@@ -324,6 +324,7 @@ fn setup() -> Vec<Test> {
         puppet::the_manifest_sets_up_the_package_and_never_resets_a_member => with_puppet(3),
         puppet::the_manifest_sets_up_a_release => with_puppet(3),
         release::preflight_names_a_noexec_mount_and_a_missing_localhost => bare(3),
+        release::nodes_without_a_ca_bundle_are_upgraded_from_the_default_source => cluster(3),
         release::the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it => bare(3),
         release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(3).on(Trixie),
         reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3).gate(),
@@ -336,11 +337,13 @@ fn computers() -> Vec<Test> {
     use super::setup::computers::{TABLE, the_labs_whole_life};
     let mut tests = tests! { setup:
         computers::scripts_get_more_time_where_a_login_is_slow => bare(3),
+        computers::the_advice_opens_each_iptables_backend_that_drops => nothing().gate(),
+        computers::a_machine_does_not_inherit_the_users_umask => bare(3).gate(),
         computers::a_machine_that_boots_slowly_is_awaited => bare(3),
     };
     tests.extend(TABLE.map(|line| Test {
         name: format!("setup::computers::the_labs_whole_life::{}", line.name),
-        fixture: if line.is_light() { nothing() } else { nothing().alone() },
+        fixture: line.fixture(),
         body: Box::new(move |lab| the_labs_whole_life(lab, line)),
     }));
     tests
@@ -351,7 +354,7 @@ fn node_variants() -> Vec<Test> {
     let mut tests = tests! { setup:
         variants::one_of_each_makes_a_cluster => variants(),
         variants::what_cannot_work_is_refused_with_a_command_that_fixes_it => installed(3),
-        selinux::a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed => with_selinux().alone(),
+        selinux::a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed => with_selinux().long(),
     };
     tests.extend(TABLE.map(|(name, script, version)| Test {
         name: format!("setup::variants::a_clusters_whole_life::{name}"),
@@ -373,8 +376,8 @@ fn safety() -> Vec<Test> {
         crash::ctrl_c_stops_between_changes => installed(3),
         crash::a_run_reconnects_to_a_machine_that_reboots_during_packages => installed(3),
         foreign::promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside => installed(3).gate(),
-        hostile::a_server_that_floods_is_named_and_the_others_are_checked => cluster(3).alone(),
-        hostile::ctrl_c_ends_a_check_of_a_server_that_drips => cluster(3).alone(),
+        hostile::a_server_that_floods_is_named_and_the_others_are_checked => cluster(3).timed(),
+        hostile::ctrl_c_ends_a_check_of_a_server_that_drips => cluster(3).timed(),
         locking::two_runs_of_up_in_the_same_second_make_one_cluster => installed(3).gate(),
         locking::two_different_clusters_never_share_the_nodes => installed(5),
         locking::a_second_run_names_the_lock_holder_and_read_only_commands_work => installed(3),
@@ -446,7 +449,7 @@ fn health() -> Vec<Test> {
         diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),
         diagnosis::a_setup_names_what_blocks_it => bare(3),
         diagnosis::an_old_unit_a_linked_folder_and_automatic_reboots_are_handled => bare(3),
-        latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
+        latency::a_check_from_far_away_passes => cluster(5).timed(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(3),
         reach::ufw_firewalld_and_no_firewall_make_a_healthy_cluster => with_both_firewalls(3),
         reach::a_machine_that_answers_nothing_is_reported_before_ssh_gives_up => cluster(3),
@@ -469,20 +472,12 @@ fn baseline() -> Vec<Test> {
         return Vec::new();
     }
     let mut tests = tests! { setup:
-        baseline::up_takes_at_most_a_tenth_longer => installed(5).alone(),
-        baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).alone(),
-        baseline::backup_and_restart_take_at_most_a_tenth_longer => cluster(3).alone(),
+        baseline::up_takes_at_most_a_tenth_longer => installed(5).benchmark(),
+        baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).benchmark(),
+        baseline::backup_and_restart_take_at_most_a_tenth_longer => cluster(3).benchmark(),
         baseline::it_replays_a_new_log_and_its_saved_plan_is_checked => installed(3),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };
     tests.extend(tests! { tui: student::a_lab_that_the_baseline_has_begun_continues => image(), });
     tests
-}
-
-/// These need a release build.
-fn optimized() -> Vec<Test> {
-    if super::tui::dashboard::optimized_program().is_none() {
-        return Vec::new();
-    }
-    tests! { tui: dashboard::a_release_builds_dashboard_is_cheap => cluster(5).alone(), }
 }

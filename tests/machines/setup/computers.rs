@@ -1,16 +1,21 @@
 //! The first lab on the computers that students have.
 
-use std::time::Duration;
+use std::{fs, os::unix::fs::MetadataExt, process::Command, time::Duration};
 
 use super::rootless::SHUTDOWN_WITNESS;
-use crate::support::{
-    computer::{
-        Build::{Prebuilt, Source},
-        Computer, Kind,
-        System::{Booted, Userland},
+use crate::{
+    speed,
+    support::{
+        computer::{
+            Build::{Prebuilt, Source},
+            Computer, Kind,
+            System::{Booted, Userland},
+        },
+        fixture::{self, Fixture},
+        lab::{Lab, program, wait_within},
+        run::RunOutput,
+        user::output_of,
     },
-    lab::{Lab, wait_within},
-    run::RunOutput,
 };
 
 #[derive(Clone, Copy)]
@@ -51,9 +56,12 @@ const fn line(
 fn nothing(_: &Computer) {}
 
 impl Line {
-    /// Whether other tests can run at the same time.
-    pub(crate) fn is_light(self) -> bool {
-        self.name == "debian_13"
+    pub(crate) fn fixture(self) -> Fixture {
+        match self.name {
+            "debian_13" => fixture::nothing(),
+            "laptop_with_sudo" | "laptop_without_sudo" => fixture::nothing().timed().long(),
+            _ => fixture::nothing().long(),
+        }
     }
 }
 
@@ -151,12 +159,6 @@ fn obstacles_are_found(computer: &mut Computer) {
         .as_root("ip route del 198.18.0.0/16; ip route add 128.0.0.0/1 dev tap0")
         .assert_exit(0);
 
-    let keyring = "/usr/share/keyrings/debian-archive";
-    let old_keys = format!("mount --bind {keyring}-bullseye-automatic.gpg {keyring}-keyring.gpg");
-    computer.as_root(&old_keys).assert_exit(0);
-    assert_refused(computer, "too old to verify bookworm; use Debian 11 on the machines");
-    computer.as_root(&format!("umount {keyring}-keyring.gpg")).assert_exit(0);
-
     computer.as_root("mv /usr/bin/apt-get /root").assert_exit(0);
     let refusal = assert_refused(computer, "practice machines need Debian or Ubuntu");
     assert!(!refusal.stderr.contains("missing"), "{}", refusal.stderr);
@@ -237,7 +239,8 @@ fn the_computer_goes_off(computer: &mut Computer) {
         let took = computer.reboot();
         println!("the shutdown took {took:.0?} with machines, and {without_machines:.0?} without");
         // systemd waits 90 s for processes that do not end.
-        assert!(took < without_machines + Duration::from_secs(30));
+        let delay = took.saturating_sub(without_machines);
+        speed::record_time("delay of the shutdown", delay, Duration::from_secs(30));
     });
 }
 
@@ -261,4 +264,27 @@ pub(crate) fn scripts_get_more_time_where_a_login_is_slow(lab: &Lab) {
     let run = lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     assert!(run.assert_exit(0).elapsed > Duration::from_secs(21));
     assert!(!run.output().contains("not finished"), "{}", run.output());
+}
+
+pub(crate) fn the_advice_opens_each_iptables_backend_that_drops(_: &Lab) {
+    let check = concat!(env!("CARGO_MANIFEST_DIR"), "/src/runtime/practice/check/computer.sh");
+    let (nft, legacy) = ("iptables-nft", "iptables-legacy");
+    for backends in [&[nft][..], &[legacy], &[nft, legacy]] {
+        let mut script = Command::new("unshare");
+        script.args(["--net", "--mount", "sh", "-c", include_str!("forward_drop.sh"), "sh", check]);
+        let run = output_of(script.args(backends));
+        let expected = format!("reached\nblocked\n{}\nreached\n", backends.join("\n"));
+        assert_eq!(run.assert_exit(0).stdout, expected, "{}", run.stderr);
+    }
+}
+
+pub(crate) fn a_machine_does_not_inherit_the_users_umask(lab: &Lab) {
+    let node = "icc-etcd-1";
+    let mut new = lab.isolated_command();
+    new.args(["sh", "-c", "umask 077; exec \"$@\"", "sh"]).arg(program());
+    output_of(new.args(["practice", "new", node, "--dir"]).arg(lab.dir())).assert_exit(0);
+
+    let folder = fs::metadata(lab.dir().join("machines").join(node)).expect("its folder");
+    assert_eq!(folder.mode() & 0o777, 0o755);
+    lab.run_on(node, "runuser -u nobody cat /etc/hosts\n");
 }

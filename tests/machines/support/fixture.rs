@@ -18,6 +18,14 @@ pub(crate) enum Stage {
     },
 }
 
+/// Whether `cargo test` or `cargo bench` runs an entry of the suite.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Role {
+    Test,
+    Benchmark,
+    Both,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fixture {
     pub(crate) stage: Stage,
@@ -25,7 +33,9 @@ pub(crate) struct Fixture {
     /// 3, 5 or 7.
     pub(crate) machines: usize,
     pub(crate) alone: bool,
+    pub(crate) is_long: bool,
     pub(crate) in_gate: bool,
+    pub(crate) role: Role,
 }
 
 /// No image and no machines: the test builds both.
@@ -85,7 +95,15 @@ pub(crate) fn cluster(members: usize) -> Fixture {
 
 impl Fixture {
     fn new(stage: Stage, machines: usize) -> Self {
-        Self { stage, release: Release::default(), machines, alone: false, in_gate: false }
+        Self {
+            stage,
+            release: Release::default(),
+            machines,
+            alone: false,
+            is_long: false,
+            in_gate: false,
+            role: Role::Test,
+        }
     }
 
     /// The same for all fixtures that boot from the same snapshot. `None` if there is no snapshot.
@@ -107,9 +125,24 @@ impl Fixture {
         Self { machines, ..self }
     }
 
-    /// For a test that measures time: no other test runs meanwhile.
+    /// For a test that would disturb others, or that they would disturb: no other runs meanwhile.
     pub(crate) fn alone(self) -> Self {
         Self { alone: true, ..self }
+    }
+
+    /// For a test that compiles quorate or emulates a computer. It runs alone, in a part of its own.
+    pub(crate) fn long(self) -> Self {
+        Self { is_long: true, ..self.alone() }
+    }
+
+    /// For a test that also has speed limits, which [`crate::speed`] applies. It runs alone.
+    pub(crate) fn timed(self) -> Self {
+        Self { role: Role::Both, ..self.alone() }
+    }
+
+    /// Like [`Self::timed`], for an entry that only measures speed. `cargo test` leaves it out.
+    pub(crate) fn benchmark(self) -> Self {
+        Self { role: Role::Benchmark, ..self.alone() }
     }
 
     /// Puts the test into the gate, which every change has to pass before it lands.

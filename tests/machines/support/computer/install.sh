@@ -33,10 +33,8 @@ chroot root useradd --uid 1234 --create-home --shell /bin/bash student
 [ -z "$SUDO" ] || echo 'student ALL=(ALL) NOPASSWD: ALL' >root/etc/sudoers.d/student
 
 mkdir $clone
-git -c safe.directory='*' -C "$SOURCE" ls-files -z | tar -C "$SOURCE" --null -T - -c | tar -C $clone -x
+tar -C "$SOURCE" --exclude=./.git --exclude=./target --exclude-caches-all --mode=a+rX -c . | tar -C $clone -x
 if [ -n "${TOOLCHAIN:-}" ]; then
-  git -C $clone init --quiet
-  git -C $clone add --all
   trust_local_certificates root
 else
   echo '#!/bin/sh' >$clone/scripts/packages
