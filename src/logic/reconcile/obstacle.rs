@@ -22,6 +22,7 @@ const HTTP_URLS: &str = "ETCD_LISTEN_CLIENT_HTTP_URLS";
 /// Each kind of obstacle has its own remedy in the catalog of findings.
 enum ObstacleKind {
     Container,
+    SharedUnit,
     WalDir,
     HttpUrls,
     UnreadableConfiguration,
@@ -50,6 +51,7 @@ pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let Obstacle { kind, why, subject } = find(node.member, node.facts)?;
     let key = match kind {
         ObstacleKind::Container => Key::CANNOT_TAKE_OVER,
+        ObstacleKind::SharedUnit => Key::CANNOT_TAKE_OVER_SHARED_UNIT,
         ObstacleKind::WalDir => Key::CANNOT_TAKE_OVER_WAL_DIR,
         ObstacleKind::HttpUrls => Key::CANNOT_TAKE_OVER_HTTP_URLS,
         ObstacleKind::UnreadableConfiguration => Key::CANNOT_TAKE_OVER_UNREADABLE,
@@ -89,11 +91,14 @@ fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
 }
 
 fn in_unit(facts: &Facts, process: &Process) -> Option<Obstacle> {
-    Some(if process.unit.is_none() {
+    Some(if process.unit.is_none() && process.shared_unit.is_none() {
         let why = "no systemd service starts it, so it may be a container or a static pod";
         Obstacle::new(ObstacleKind::Container, why, "")
     } else if process.has_private_network || facts.data_dir_is_private() {
         Obstacle::new(ObstacleKind::Container, "it runs in a container", "")
+    } else if let Some(unit) = &process.shared_unit {
+        let why = format!("it runs inside {unit}, which is not etcd's own unit");
+        Obstacle::new(ObstacleKind::SharedUnit, why, unit)
     } else if let Some(part) = process.unreadable.first() {
         let why = format!("{part} in its configuration would be lost");
         Obstacle::new(ObstacleKind::UnreadableConfiguration, why, part)

@@ -32,8 +32,10 @@ pub fn script() -> Script {
 pub struct Process {
     pub pid: u32,
     pub executable: String,
-    /// The systemd service that started the process; `None` for a container, for example.
+    /// The systemd service that runs only this process; `None` for a container, for example.
     pub unit: Option<String>,
+    /// Another program's service that contains the process, such as `ssh.service`. Never stop it.
+    pub shared_unit: Option<String>,
     /// Keyed by variable name, such as `ETCD_NAME`.
     pub settings: BTreeMap<String, String>,
     /// Flags or a configuration file override settings that quorate writes.
@@ -62,6 +64,7 @@ impl Process {
             pid: pid.parse().ok()?,
             executable: executable.trim_end_matches(" (deleted)").to_owned(),
             unit: values("process-unit ").next().map(str::to_owned),
+            shared_unit: values("process-shared-unit ").next().map(str::to_owned),
             ignores_env_file: flags.keys().any(|key| settings::is_managed(key)),
             settings: variables.chain(flags).filter(|(_, value)| !value.is_empty()).collect(),
             unreadable: BTreeSet::new(),

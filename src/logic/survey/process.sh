@@ -35,11 +35,32 @@ setting() {
   fi
 }
 
+# is_own_unit UNIT: whether the unit runs nothing but the process $main, so that quorate may stop it. An etcd
+# that was started from a login, cron or supervisor is in their unit.
+is_own_unit() {
+  [ "$1" != etcd.service ] || return 0
+  # Without a main process, a unit such as rc-local.service has only left etcd behind. An init script has none either.
+  case $1 in
+    *etcd*) ;;
+    *) [ "$(systemctl show -p MainPID --value "$1")" -gt 0 ] || return 1 ;;
+  esac
+  # shellcheck disable=SC2013 # one number on each line
+  for sibling in $(grep -lsF "/$1" /proc/[0-9]*/cgroup | cut -d / -f 3); do
+    [ "$sibling" != "$main" ] || continue
+    sibling_exe=$(readlink "/proc/$sibling/exe") || continue
+    sibling_exe=${sibling_exe% (deleted)}
+    # A start script may stay etcd's parent, and pass on its output.
+    case ${sibling_exe##*/} in sh | dash | bash | su | sudo | runuser | flock | tee | logger) ;; *) return 1 ;; esac
+  done
+}
+
 # Prints the facts of the process $main, and sets $own to its data directory, and $wal to its wal-dir. Fails if there is none.
 describe_process() {
   [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ] || return 1
   while read -r line; do
-    case $line in */system.slice/*.service) echo "process-unit ${line##*/}"; break ;; esac
+    case $line in */system.slice/*.service) ;; *) continue ;; esac
+    if is_own_unit "${line##*/}"; then echo "process-unit ${line##*/}"; else echo "process-shared-unit ${line##*/}"; fi
+    break
   done <"/proc/$main/cgroup"
   started=$({
     sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline"
