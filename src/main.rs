@@ -9,9 +9,12 @@ fn main() -> ExitCode {
     // The first call into OpenSSL decides whether it frees its locks at exit, which crashes any
     // thread that still uses them. `init` passes OPENSSL_INIT_NO_ATEXIT; `openssl::sha` skips `init`.
     openssl::init();
-    if let Err(error) = color_eyre::install() {
-        eprintln!("quorate: {error}");
-    }
+
+    // Only panics print a backtrace. With RUST_BACKTRACE set, the hook for errors would spend a
+    // third of a second on resolving one for each error.
+    let (panic_hook, _) = color_eyre::config::HookBuilder::default().into_hooks();
+    panic_hook.install();
+
     match cli::run(cli::parse()) {
         Ok(exit) => exit.into(),
         Err(error) => {
