@@ -23,7 +23,7 @@ use quorate::{
     },
 };
 
-use super::draw;
+use super::{draw, shared::sweep};
 
 static LOGS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/logs");
@@ -181,7 +181,7 @@ fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: if sweep::is_full() { 60 } else { 10 }, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn no_damage_breaks_what_is_shown_of_a_log(

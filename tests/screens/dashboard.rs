@@ -18,7 +18,7 @@ use quorate::{
 };
 
 use self::scene::{LONG, SHORT, Scene};
-use super::{AGREES, draw, key, model_at, snapshot, ui_text};
+use super::{AGREES, draw, key, model_at, shared::sweep::sweep, snapshot, ui_text};
 
 const CAN_REPAIR: RepairOptions = RepairOptions { can_repair: true, needs_restore: false };
 
@@ -124,7 +124,9 @@ fn the_header_the_picture_and_the_table_agree_at_every_size_and_in_every_state()
         "xxxxx", "ttttt", "+++++++", "x+t+w++", "++xxxx+", "++++++l",
     ];
     let sizes = [(60, 16), (80, 24), (100, 30), (160, 24), (80, 40), (120, 40), (200, 50)];
-    for (signs, prefix) in states.into_iter().flat_map(|signs| [(signs, SHORT), (signs, LONG)]) {
+    for (signs, prefix) in
+        sweep(states.into_iter().flat_map(|signs| [(signs, SHORT), (signs, LONG)]))
+    {
         let mut scene = Scene::new(signs.len(), prefix);
         scene.poll(signs);
         for (width, height) in sizes {

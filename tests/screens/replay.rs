@@ -15,7 +15,7 @@ use quorate::{
     },
 };
 
-use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, snapshot, ui_text};
+use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, shared::sweep, snapshot, ui_text};
 
 pub(super) const BY_HAND: &str = include_str!("../fixtures/logs/v1-by-hand.ndjson");
 const DRILL: &str = include_str!("../fixtures/logs/v1-drill.ndjson");
@@ -119,7 +119,7 @@ fn viewer_action() -> impl Strategy<Value = (u64, Option<KeyCode>)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: if sweep::is_full() { 12 } else { 3 }, failure_persistence: None, ..ProptestConfig::default() })]
 
     /// After any sequence of actions, the state reflects all events so far, and the screen equals
     /// that of a direct seek.
