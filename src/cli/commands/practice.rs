@@ -215,6 +215,11 @@ fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
 /// Starts the machines, and prints the command that sets up a cluster on them.
 fn up(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     let up = start_with_progress(global, options)?;
+    // The sample's setup follows by itself.
+    if options.sample == Some(SampleAction::Create) {
+        return Ok(Exit::Success);
+    }
+
     for (name, address) in &up.machines {
         print_note(global, &format!("{name}  {address}"))?;
     }

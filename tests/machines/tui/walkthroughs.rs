@@ -55,7 +55,7 @@ fn watch_the_sample(reader: &mut Reader, lab: &Lab) {
     reader.provide_try_script(lab);
     reader.run(2);
 
-    assert!(has_shown(reader, &["RUNNING", "Certificates", "Install", "Configure", "Start"]));
+    assert!(has_shown(reader, &["running", "╭ ✓ Certs", "╭ ✓ Install"]));
     let terminal = reader.session.text();
     assert_eq!(terminal.matches(" started ").count(), 5, "{terminal}");
     assert!(terminal.contains("practice is healthy"), "{terminal}");
