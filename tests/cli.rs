@@ -22,7 +22,7 @@ fn quorate(dir: &TempDir, args: &str) -> Command {
     let built = || env!("CARGO_BIN_EXE_quorate").into();
     let mut command = Command::new(env::var_os("QUORATE_BIN").unwrap_or_else(built));
     command.args(args.split(' ')).current_dir(dir).env("QUORATE_STATE", dir.path().join("state"));
-    command.env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
+    command.env("HOME", dir.path()).env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
     command
 }
 

@@ -238,6 +238,9 @@ fn a_clone_by_git_for_windows_has_the_same_bytes() {
     let (repository, clone) = (dir.path().join("git"), dir.path().join("clone"));
     let git = |arguments: &[&str]| {
         let mut git = Command::new("git");
+        git.env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap())
+            .env("GIT_CONFIG_NOSYSTEM", "1");
         git.args(["-c", "core.autocrlf=true", "-c", "safe.directory=*"]).args(arguments);
         let output =
             git.current_dir(ROOT).env("GIT_DIR", &repository).env("GIT_WORK_TREE", ROOT).output();

@@ -170,6 +170,15 @@ pub fn fill(template: &str, values: &[(&str, &dyn Display)]) -> String {
     script + rest
 }
 
+/// A shell with the locale that scripts have on a node, and none of this user's settings.
+#[cfg(test)]
+pub(crate) fn node_shell() -> std::process::Command {
+    let mut shell = std::process::Command::new("/bin/sh");
+    shell.env_clear().env("PATH", std::env::var_os("PATH").unwrap());
+    shell.env("LC_ALL", "C").env("HOME", "/nonexistent");
+    shell
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

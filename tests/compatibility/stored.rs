@@ -52,7 +52,7 @@ fn copy_folder(folder: &Path, relocate: impl Fn(&str, &Path) -> String) -> TempD
 fn quorate(dir: &TempDir, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
     command.args(arguments).current_dir(dir.path()).env("QUORATE_STATE", dir.path().join("state"));
-    command.env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
+    command.env("HOME", dir.path()).env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
     command.output().unwrap()
 }
 

@@ -148,11 +148,10 @@ fn shell_word(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use yaml_rust2::{Yaml, YamlLoader};
 
     use super::*;
+    use crate::logic::script::node_shell;
 
     const HOSTS: [&str; 2] = ["192.0.2.1:2379", "[2001:db8::2]:2379"];
     const URLS: &str = "https://192.0.2.1:2379,https://[2001:db8::2]:2379";
@@ -220,7 +219,7 @@ mod tests {
     fn names_and_paths_stay_text_in_a_shell() {
         let script = files(Application::Etcdctl, None).concat()
             + "printenv ETCDCTL_ENDPOINTS ETCDCTL_CACERT";
-        let output = Command::new("sh").args(["-c", &script]).output().unwrap();
+        let output = node_shell().args(["-c", &script]).output().unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{URLS}\n{FOLDER}/ca.crt\n"));
     }
 

@@ -128,7 +128,7 @@ fn finding<V>(key: Key<V>, member: &Member, values: Values<V>, line: &str) -> Di
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::file::tests::lab;
+    use crate::{cluster::file::tests::lab, logic::script::node_shell};
 
     #[test]
     fn a_refused_peer_is_a_mistake_only_while_the_member_waits() {
@@ -201,7 +201,7 @@ mod tests {
                  stat() {{ echo {settings_changed_at}; }}\n"
             );
             let script = format!("{node}{LAST_START_SCRIPT}echo journal");
-            let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+            let output = node_shell().args(["-c", &script]).output().unwrap();
             output.stdout == b"journal\n"
         };
         assert!(reads_journal(99));

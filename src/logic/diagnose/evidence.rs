@@ -245,7 +245,9 @@ pub(super) fn excerpt(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, process::Command};
+    use crate::logic::script::node_shell;
+
+    use std::fs;
 
     /// The records have the format of auditd's log, and the clock says 5000.
     #[test]
@@ -271,7 +273,7 @@ mod tests {
                 "getenforce() {{ echo {mode}; }}; date() {{ echo 5000; }}; journalctl() {{ :; }}\n\
                  now=200.5; property() {{ echo 100000000; }}\n"
             );
-            let output = Command::new("sh").args(["-uc", &(node + &script)]).output().unwrap();
+            let output = node_shell().args(["-uc", &(node + &script)]).output().unwrap();
             let has_denial = output.stdout.starts_with(b"denial denied  { execute }");
             assert_eq!(has_denial, is_evidence, "{mode} {log}: {output:?}");
         }

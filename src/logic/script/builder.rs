@@ -73,16 +73,15 @@ impl From<ScriptBuilder> for String {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use super::*;
+    use crate::logic::script::node_shell;
 
     #[test]
     fn values_reach_the_script_unchanged() {
         for value in ["", "it's $(id) `id` \"a\" \\ ^ ! * ~", "two\nlines\n", "-n"] {
             let script = Script::builder().var("a", value).var("b", 1).args([value, "z"]);
             let script = script.line(r#"printf '%s|' "$a" "$b" "$@""#).build();
-            let output = Command::new("sh").args(["-uc", &script.text]).output().unwrap();
+            let output = node_shell().args(["-uc", &script.text]).output().unwrap();
             assert_eq!(output.stdout, format!("{value}|1|{value}|z|").as_bytes());
         }
     }

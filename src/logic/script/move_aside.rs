@@ -22,7 +22,9 @@ pub fn rename(path: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, process::Command};
+    use crate::logic::script::node_shell;
+
+    use std::fs;
 
     #[test]
     fn a_file_that_is_replaced_twice_in_one_second_is_kept_twice() {
@@ -31,9 +33,7 @@ mod tests {
         let script = format!(
             "set -e\ndate() {{ echo now; }}\necho 1 >ca.pem\n{keep}echo 2 >ca.pem\n{keep}rm ca.pem"
         );
-        assert!(
-            Command::new("sh").args(["-c", &script]).current_dir(&dir).status().unwrap().success()
-        );
+        assert!(node_shell().args(["-c", &script]).current_dir(&dir).status().unwrap().success());
         let files =
             fs::read_dir(&dir).unwrap().map(|file| fs::read_to_string(file.unwrap().path()));
         let mut kept: Vec<_> = files.map(Result::unwrap).collect();

@@ -122,9 +122,10 @@ pub(crate) fn cat(content: &str, target: &str) -> ScriptBuilder {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, os::unix::fs::PermissionsExt, process::Command};
+    use std::{fs, os::unix::fs::PermissionsExt};
 
     use super::*;
+    use crate::logic::script::node_shell;
 
     #[test]
     fn promise_5_a_file_is_synced_before_its_rename_and_its_folder_afterwards() {
@@ -141,7 +142,7 @@ mod tests {
                  put_in_place state/new state/record\n",
                 DURABLE.replace("/bin/sync", "sync")
             );
-            let output = Command::new("sh").args(["-ec", &script]).current_dir(&dir).output();
+            let output = node_shell().args(["-ec", &script]).current_dir(&dir).output();
             assert_eq!(String::from_utf8(output.unwrap().stdout).unwrap(), expected);
         }
     }
@@ -163,7 +164,7 @@ mod tests {
                 facts.files.insert(path.clone(), Digest::of(content.as_bytes()).to_string());
                 facts.file_modes.insert(path.clone(), mode);
                 let probe = String::from(expected.probe());
-                let output = Command::new("sh").args(["-c", &probe]).output().unwrap();
+                let output = node_shell().args(["-c", &probe]).output().unwrap();
                 assert_eq!(expected.is_in(&facts), output.status.success(), "{content} {mode:o}");
             }
         }

@@ -169,10 +169,10 @@ pub fn clear_corrupt_alarm(host: &Host<'_>) -> Task {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, os::unix::fs::PermissionsExt, process::Command};
+    use std::{fs, os::unix::fs::PermissionsExt};
 
     use super::*;
-    use crate::cluster::file::tests::lab;
+    use crate::{cluster::file::tests::lab, logic::script::node_shell};
 
     /// A mock `etcdctl` with three members: the second is the leader, and the third is down.
     const ETCDCTL: &str = r#"#!/bin/sh
@@ -204,7 +204,7 @@ esac
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
         let script =
             script.replace("/usr/bin/etcdctl", program.to_str().unwrap()).replace("exec 3<>", ": ");
-        let out = Command::new("sh").args(["-c", &script]).output().unwrap();
+        let out = node_shell().args(["-c", &script]).output().unwrap();
         assert!(out.stderr.is_empty(), "{out:?}\n{script}");
         let requests = fs::read_to_string(dir.join("etcdctl.log")).unwrap_or_default();
         let requests =

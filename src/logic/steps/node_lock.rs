@@ -93,10 +93,11 @@ pub fn parse_holder(output: &str) -> Option<Holder> {
 mod tests {
     use std::{
         io::{BufRead, BufReader, Write},
-        process::{Child, ChildStdout, Command, Stdio},
+        process::{Child, ChildStdout, Stdio},
     };
 
     use super::*;
+    use crate::logic::script::node_shell;
 
     fn lock(run: &str, user: &str) -> NodeLock {
         let (run, user, host) = (run.to_owned(), user.to_owned(), "lap top".to_owned());
@@ -108,7 +109,7 @@ mod tests {
 
     impl Connection {
         fn new() -> Self {
-            let mut shell = Command::new("sh");
+            let mut shell = node_shell();
             let mut shell =
                 shell.arg("-s").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
             let out = BufReader::new(shell.stdout.take().unwrap());
@@ -175,7 +176,7 @@ mod tests {
         // The file names no login process, so the holder's connection counts as gone.
         let script =
             format!("exec 9>{file}; flock 9; echo 1 none $$ >&9; echo locked; (cat; :); :");
-        let mut program = Command::new("sh");
+        let mut program = node_shell();
         program.args(["-c", &script]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut program = program.spawn().unwrap();
         let mut echo = BufReader::new(program.stdout.take().unwrap()).lines();

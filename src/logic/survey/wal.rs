@@ -163,9 +163,10 @@ fn decode_varint(bytes: &mut &[u8]) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, process::Command};
+    use std::fs;
 
     use super::*;
+    use crate::logic::script::node_shell;
 
     #[test]
     fn leftovers_of_a_rejected_etcd_are_not_member_data() {
@@ -173,7 +174,7 @@ mod tests {
         let member = dir.path().join("member");
         let nobodys = || {
             let text = format!("{HAS_NO_DATA}has_no_data {}", dir.path().display());
-            Command::new("sh").arg("-c").arg(text).status().unwrap().success()
+            node_shell().arg("-c").arg(text).status().unwrap().success()
         };
         fs::create_dir_all(member.join("snap")).unwrap();
         fs::write(member.join("snap/db"), vec![0; 16384]).unwrap();

@@ -148,7 +148,7 @@ mod tests {
         let lab_dir = LabDir::acquire(dir.path(), true).unwrap().unwrap();
         let resolve = |sample, student: Option<&str>| {
             let student = student.map(|name| name.parse().unwrap());
-            resolve_settings(&lab_dir, &Options { sample, student, ..Options::default() })
+            resolve_settings(&lab_dir, &Options { student, sample, ..Options::default() })
         };
         let (create, replace) = (Some(SampleAction::Create), Some(SampleAction::Replace));
         assert!(!resolve(create, Some("Ada")).unwrap().is_sample);

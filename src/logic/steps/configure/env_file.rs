@@ -388,13 +388,14 @@ pub fn probe_unconfigured(facts: &Facts, inputs: &NodeInputs) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, path::PathBuf, process::Command, sync::Arc};
+    use std::{fs, path::PathBuf, sync::Arc};
 
     use super::*;
     use crate::{
         cluster::{ClusterId, MemberId, file::tests::lab},
         event::observation::KnownMember,
         logic::{
+            script::node_shell,
             steps::{ExistingCluster, NodeFiles},
             survey::settings::{expand, parse_key_list},
         },
@@ -442,7 +443,7 @@ mod tests {
             let script = script
                 .replace(ENV_FILE, &path("etcd"))
                 .replace("/etc/default/.etcd", &path(".etcd"));
-            let out = Command::new("/bin/sh").args(["-c", &script]).output().unwrap();
+            let out = node_shell().args(["-c", &script]).output().unwrap();
             assert!(out.stderr.is_empty(), "{out:?}\n{script}");
             (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap())
         }

@@ -179,6 +179,7 @@ pub fn parse_progress(line: &str) -> Option<(u8, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::logic::script::node_shell;
 
     #[test]
     fn dpkg_repair_waits_for_the_lock() {
@@ -191,7 +192,7 @@ mod tests {
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
         std::fs::set_permissions(&program, mode).unwrap();
         let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
-        let mut sh = std::process::Command::new("sh");
+        let mut sh = node_shell();
         let output =
             sh.args(["-c", &repair_dpkg().change.text]).env("PATH", path).output().unwrap();
         assert!(output.status.success(), "{output:?}");

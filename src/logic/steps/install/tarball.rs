@@ -322,9 +322,8 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use super::*;
+    use crate::logic::script::node_shell;
 
     #[test]
     fn installing_the_ca_bundle_waits_for_the_lock_of_apts_lists() {
@@ -341,7 +340,7 @@ END
 chmod +x apt-get
 PATH=$PWD:$PATH"#;
         let script = install_ca_bundle(EtcdVersion::new(3, 6, 17)).change.text;
-        let mut shell = Command::new("sh");
+        let mut shell = node_shell();
         shell.args(["-c", &format!("{apt}\n{script}")]).current_dir(&folder);
         let output = shell.output().unwrap();
         assert!(output.status.success() && folder.path().join("lists").exists(), "{output:?}");

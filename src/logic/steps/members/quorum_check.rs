@@ -43,7 +43,7 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::file::tests::lab;
+    use crate::{cluster::file::tests::lab, logic::script::node_shell};
 
     #[test]
     fn a_voter_is_asked_at_its_peer_address_if_it_is_there() {
@@ -57,7 +57,7 @@ mod tests {
              for id in a b c d; do url_of $id; done",
             include_str!("quorum_check.sh")
         );
-        let output = std::process::Command::new("sh").args(["-uc", &script]).output().unwrap();
+        let output = node_shell().args(["-uc", &script]).output().unwrap();
         let expected = "https://10.0.0.1:2379\nhttps://10.0.0.2:2379\nhttps://10.0.0.3:2379\n";
         assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
     }

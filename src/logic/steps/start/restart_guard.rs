@@ -89,7 +89,7 @@ pub(super) fn restart_if_serving(node: &NodeContext<'_>) -> ScriptBuilder {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
+    use crate::logic::script::node_shell;
 
     #[test]
     fn promise_12_the_guard_passes_only_if_the_others_have_a_quorum() {
@@ -104,7 +104,7 @@ mod tests {
                      {}require_quorum_without peer{all} 'not restarted'; echo stopped",
                     include_str!("restart_guard/functions.sh")
                 );
-                let output = Command::new("sh").args(["-uc", &script]).output().unwrap();
+                let output = node_shell().args(["-uc", &script]).output().unwrap();
                 let expected =
                     if down <= spare { "stopped" } else { "not restarted: no answer from m" };
                 assert!(

@@ -1,4 +1,5 @@
 use super::*;
+use crate::logic::script::node_shell;
 
 const SUM: &str = "3a9445d4560ad6de1c375756b2a17d97713df44cbd20a658c871fe108af7ef5d";
 
@@ -83,7 +84,7 @@ fn scripts_are_valid_sh() {
     tasks.push(send_packages(&debs, &donor()));
     for task in &tasks {
         for script in [&task.probe, &task.change] {
-            let mut sh = std::process::Command::new("sh");
+            let mut sh = node_shell();
             let output = sh.args(["-n", "-c", &script.text]).output().unwrap();
             assert!(output.status.success(), "{}: {output:?}", script.text);
         }
@@ -100,7 +101,7 @@ fn a_copied_file_is_checked_where_it_is_written() {
     for (sent, is_valid) in [("YWJj", true), ("YWJk", false)] {
         let text = String::from(tasks::decode_script(&content, &temp))
             .replace(&content.placeholder(), sent);
-        let output = std::process::Command::new("sh").args(["-c", &text]).output().unwrap();
+        let output = node_shell().args(["-c", &text]).output().unwrap();
         assert_eq!(output.status.success(), is_valid, "{output:?}");
     }
 }
@@ -115,11 +116,7 @@ fn install(apt: &str) -> std::process::Output {
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     std::fs::set_permissions(&program, mode).unwrap();
     let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
-    std::process::Command::new("sh")
-        .args(["-c", &task.change.text])
-        .env("PATH", path)
-        .output()
-        .unwrap()
+    node_shell().args(["-c", &task.change.text]).env("PATH", path).output().unwrap()
 }
 
 #[test]

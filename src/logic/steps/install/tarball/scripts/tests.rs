@@ -9,6 +9,7 @@ use std::{
 };
 
 use super::*;
+use crate::logic::script::node_shell;
 
 const VERSION: EtcdVersion = EtcdVersion::new(3, 6, 17);
 
@@ -48,7 +49,7 @@ fn fake_archive(message: &str) -> Vec<u8> {
         fs::write(top.join(name), format!("#!/bin/sh\necho '{message}'\n")).unwrap();
     }
     let pack = "chmod 755 */*; tar -cz *";
-    let packed = Command::new("sh").args(["-c", pack]).current_dir(dir.path()).output().unwrap();
+    let packed = node_shell().args(["-c", pack]).current_dir(dir.path()).output().unwrap();
     assert!(packed.status.success(), "{packed:?}");
     packed.stdout
 }
@@ -56,9 +57,8 @@ fn fake_archive(message: &str) -> Vec<u8> {
 /// Runs the script with `root` in place of `/opt/etcd`.
 fn run(script: &str, root: &Path) -> (bool, String) {
     let script = script.replace(RELEASES_DIR, &root.display().to_string());
-    let mut sh = Command::new("sh");
-    // A configured proxy could not reach the loopback address.
-    let sh = sh.args(["-c", &script]).env("no_proxy", "127.0.0.1");
+    let mut sh = node_shell();
+    let sh = sh.args(["-c", &script]);
     let out = sh.output().unwrap();
     assert!(out.stderr.is_empty(), "{out:?}");
     (out.status.success(), String::from_utf8(out.stdout).unwrap())
