@@ -8,6 +8,7 @@ use std::{
 use super::{FailedTo, Result, user_files::read_text};
 use crate::{
     base::atomic_file,
+    event::RunStarted,
     logic::record::Record,
     runtime::{
         history::{
@@ -63,6 +64,13 @@ pub(crate) enum RecordingError {
 /// Finds the log that `query` selects: `last`, a date or a path.
 pub(crate) fn find_log(query: &str) -> Result<PathBuf> {
     Ok(find::log(query).map_err(RecordingError::NotFound)?)
+}
+
+/// The demo's first event, without the time that reading all of its log takes.
+pub(crate) fn demo_start() -> Result<RunStarted> {
+    let first_line = DEMO.split_inclusive(|byte| *byte == b'\n').next().unwrap_or(DEMO);
+    let log = RunLogReader::from_bytes(first_line).failed_to("read the recording")?;
+    Ok(log.started().clone())
 }
 
 /// Opens the log that `query` selects, which can also be `demo`.

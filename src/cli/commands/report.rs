@@ -13,7 +13,7 @@ use super::export::{Recording, anonymize_events, write_and_announce};
 use crate::{
     app::{
         Exit,
-        recordings::{check_output_path, find_log, lab_events},
+        recordings::{check_output_path, demo_start, find_log, lab_events},
         report_file,
         submissions::{self, Submission},
     },
@@ -121,8 +121,7 @@ fn save(
 }
 
 fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
-    let demo = Recording::open(true, "demo")?.events;
-    let demo = start_event(&demo).ok_or_else(|| usage_error("the demo has no run"))?;
+    let demo = &demo_start()?;
     let single = match args.verify.as_slice() {
         [file] if !file.is_dir() => Some(file),
         _ => None,
