@@ -17,6 +17,7 @@ mod shared {
     #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;
     pub(crate) mod snapshots;
+    pub(crate) mod sweep;
 }
 
 use std::{
@@ -196,7 +197,7 @@ fn redacted_names_appear_nowhere() {
     // The ID that etcd gave the repaired member.
     assert!(read(Path::new(DETAILS)).contains("Member 64bdc4e473b4de2d added"));
     names.push("64bdc4e473b4de2d".to_owned());
-    for (log, name, more) in [
+    for (log, name, more) in shared::sweep::sweep([
         (HEALTHY, "a.md", &[][..]),
         (HEALTHY, "a.html", &[]),
         (HEALTHY, "a.svg", &["--animate"]),
@@ -206,13 +207,13 @@ fn redacted_names_appear_nowhere() {
         (DETAILS, "a.html", &[]),
         ("demo", "a.md", &[]),
         ("demo", "a.svg", &["--animate"]),
-    ] {
+    ]) {
         let (_dir, out) = exported(log, name, &[more, &["--anonymous"]].concat());
         let text = read(&out).to_lowercase();
         let found: Vec<_> = names.iter().filter(|old| text.contains(old.as_str())).collect();
         assert!(found.is_empty(), "{log} {name}: {found:?}");
     }
-    for log in [HEALTHY, DETAILS, "demo"] {
+    for log in shared::sweep::sweep([HEALTHY, DETAILS, "demo"]) {
         let (_dir, cast) = exported(log, "a.cast", &["--anonymous"]);
         for screen in players::screens(&read(&cast)) {
             let text = screen.join("\n").to_lowercase();

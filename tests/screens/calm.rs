@@ -16,7 +16,7 @@ use super::{
     progress::{REPAIR, start_of},
     replay::replayed,
     save_pictures,
-    shared::sweep::sweep,
+    shared::sweep::{self, sweep},
     sizes::{all_pages, page_states},
     ui_text, words,
 };
@@ -55,7 +55,7 @@ fn no_moment_of_a_replay_has_a_cut_name_or_error_or_a_stale_line() {
         for record in records(log) {
             model.run.apply(&record);
             if record.ms >= due_ms {
-                due_ms = record.ms + 100;
+                due_ms = record.ms + if sweep::is_full() { 100 } else { 1000 };
                 quorate::ui::screen::follow_replay(&mut model);
                 let problems = describe_flaws(&format!("{} ms", record.ms), &mut model);
                 assert!(problems.is_empty(), "{problems}");
