@@ -258,3 +258,8 @@ fn a_clone_by_git_for_windows_has_the_same_bytes() {
         assert!(read(&clone) == read(Path::new(ROOT)), "{file} differs");
     }
 }
+
+#[test]
+fn help_needs_nothing_of_the_computer() {
+    assert_eq!(Computer::new("Linux", &[]).run("scripts/try --help"), (0, String::new()));
+}

@@ -87,6 +87,12 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     stop_the_leader(&mut reader);
     reader.draw("lab-drill.svg", "took over");
     end_the_drill_and_quit(&mut reader);
+
+    // A student who returns to the first step keeps the lab as it is.
+    reader.commands.push_front("scripts/try".to_owned());
+    reader.run(1);
+    reader.wait_for("You already have practice machines");
+
     reader.finish();
     let report = fs::read_to_string(reader.path("report.md")).expect("a report");
     assert!(report.contains("| student | Ada Lovelace |") && !lab.dir().exists(), "{report}");
