@@ -186,7 +186,7 @@ fn the_gate_and_other_test_programs_build_no_baseline() {
 #[test]
 fn a_part_that_does_not_exist_runs_no_test_and_fails() {
     let checkout = Checkout::without_history();
-    for arguments in ["--part", "--part 0", "--part 99", "--part two"] {
+    for arguments in ["--part", "--part 0", "--all --part 99", "--part two"] {
         let run = checkout.test(arguments, &[]);
         assert_eq!((run.code, run.baseline), (Some(2), None), "{arguments}");
     }
