@@ -107,15 +107,14 @@ fn every_other_command_is_understood() {
                     let words = ["quorate"].iter().chain(words);
                     assert!(Cli::try_parse_from(words).is_ok(), "{}", line.text);
                 }
-                ["cargo", "bench", "--bench", name] => {
-                    let bench = format!("[[bench]]\nname = \"{name}\"");
+                ["cargo", "bench", flag @ ("--bench" | "--test"), name] => {
+                    let bench = format!("[[{}]]\nname = \"{name}\"", flag.trim_start_matches('-'));
                     assert!(manifest.contains(&bench), "{}", line.text);
                 }
                 ["cargo", "release-file"] => {
                     assert!(text(".cargo/config.toml").contains("\nrelease-file = "));
                 }
                 ["cargo", "build" | "clippy" | "install" | "test", ..] | ["export", ..] => {}
-                ["time", script] => assert!(root().join(script).is_file(), "{script}"),
                 _ => panic!("{}: nothing here knows how to check it", line.text),
             }
             seen += 1;
