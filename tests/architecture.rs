@@ -81,6 +81,21 @@ fn the_tests_turn_on_no_further_feature_of_a_dependency() {
     assert!(changed.is_empty(), "{changed:?}");
 }
 
+/// With any other setting, a later script would not reuse the build of `scripts/try`.
+#[test]
+fn the_scripts_build_with_the_same_settings() {
+    let settings = |script| -> BTreeSet<_> {
+        let is_setting = |word: &&str| word.starts_with("CARGO_") && word.contains('=');
+        text(script).split_whitespace().filter(is_setting).map(str::to_owned).collect()
+    };
+
+    let of_try = settings("scripts/try");
+    assert!(of_try.contains("CARGO_INCREMENTAL=0"), "{of_try:?}");
+    for script in ["scripts/test", "scripts/test-anywhere"] {
+        assert_eq!(settings(script), of_try, "{script}");
+    }
+}
+
 /// The folders of `src` that only group modules. `app` and `cli` count as one module each.
 const GROUPS: [&str; 4] = ["base", "logic", "runtime", "ui"];
 
