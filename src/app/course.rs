@@ -111,7 +111,7 @@ impl ChosenCourse {
     }
 }
 
-/// The course of a lab on machines that may be broken.
+/// The course of a lab. Its scripts run only on machines that may be broken.
 pub(crate) fn of(loaded: &LoadedCluster) -> Result<&'static Course> {
     let built_for = || lab_dir(loaded).and_then(practice::course_folder).map(CourseChoice::Folder);
     match lab_record::read(&loaded.lab_key()).course.or_else(built_for) {

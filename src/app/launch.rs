@@ -118,7 +118,8 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
 /// Decides whether the run is for teaching, and which course it follows.
 pub(crate) fn set_course(loaded: &LoadedCluster, config: &mut RunConfig) -> Result<()> {
     config.practice = disposable::may_break(loaded);
-    config.course = config.practice.then(|| course::of(loaded)).transpose()?;
+    let is_lab = config.practice || loaded.is_lab;
+    config.course = is_lab.then(|| course::of(loaded)).transpose()?;
     Ok(())
 }
 

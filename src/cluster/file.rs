@@ -119,6 +119,7 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         cluster: Arc::new(cluster),
         etcd: Arc::new(etcd),
         used_for: clients::used_for(&root)?,
+        is_lab: clients::is_lab(&root)?,
         extra_names: clients::extra_names(&root)?,
         jump: jump(&root)?,
         disposable: root.boolean("disposable")?.is_some_and(|flag| flag.value),

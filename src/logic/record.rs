@@ -65,7 +65,7 @@ pub enum Detail {
         /// The name that the practice machines were built for.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         student: Option<String>,
-        /// The course that the run follows; `None` on live machines, and in older logs.
+        /// The course that the run follows; `None` outside a lab, and in older logs.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         course: Option<Box<Syllabus>>,
         /// Names the cluster in a command, if its name leads to another copy of its folder.

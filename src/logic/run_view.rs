@@ -62,7 +62,7 @@ pub struct RunView {
     pub predictions: Predictions,
     /// The name that the practice machines were built for.
     pub student: Option<String>,
-    /// The course that the run follows; `None` on live machines, and in older logs.
+    /// The course that the run follows; `None` outside a lab, and in older logs.
     pub course: Option<Box<Syllabus>>,
     /// The commands that quorate has typed into the user's shell: where, and for which task.
     pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
@@ -329,6 +329,11 @@ impl RunView {
             ClusterHealth::Unknown | ClusterHealth::NotStarted | ClusterHealth::Forming
         );
         (exists && !self.has_intent(Intent::Reset)).then_some(cluster)
+    }
+
+    /// Whether the run belongs to a student's lab, on any machines.
+    pub fn is_lab(&self) -> bool {
+        self.course.is_some() || self.started.as_ref().is_some_and(|started| started.practice)
     }
 
     pub fn has_intent(&self, intent: Intent) -> bool {

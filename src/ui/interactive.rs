@@ -175,7 +175,8 @@ fn run_once(
     set_start_time(&mut config, now);
     let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
     let has_exercises = config.practice && config.intent != Intent::Reset;
-    let earlier_runs = has_exercises.then(|| {
+    let continues_lab = config.is_lab() && config.intent != Intent::Reset;
+    let earlier_runs = continues_lab.then(|| {
         let started = config.start_event("");
         let earlier = runs::newest_first(claim.log_path());
         runs::continued_lab(earlier.filter(|run| run.has_same_cluster(&started)))

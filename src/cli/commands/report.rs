@@ -24,13 +24,11 @@ use crate::{
         output::{print_note, terminal_width},
     },
     event::words::count,
-    ui::export::{
-        report::{
-            self, Detail, answers,
-            marks::{self, Row},
-            verify,
-        },
-        start_event,
+    runtime::history::runs,
+    ui::export::report::{
+        self, Detail, answers,
+        marks::{self, Row},
+        verify,
     },
 };
 
@@ -87,7 +85,7 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     let text =
         report::markdown(&events, if args.commands { Detail::Commands } else { Detail::Summary });
     if let Some(out) = &args.out {
-        let is_lab = start_event(&events).is_some_and(|started| started.practice);
+        let is_lab = runs::split(&events).iter().any(|run| run.state.is_lab());
         return save(global, args, out, text, is_lab);
     }
     io::stdout().write_all(text.as_bytes())?;

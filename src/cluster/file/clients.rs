@@ -6,12 +6,23 @@ use super::{
 };
 use crate::cluster::{application::Application, extra_name::ExtraName};
 
+/// The value of `used_for` that names no application.
+pub(super) const LAB: &str = "lab";
+
+pub(super) fn is_lab(root: &Table<'_>) -> Result<bool, FileError> {
+    Ok(root.text("used_for")?.is_some_and(|text| text.value.eq_ignore_ascii_case(LAB)))
+}
+
 pub(super) fn used_for(root: &Table<'_>) -> Result<Option<Application>, FileError> {
+    if is_lab(root)? {
+        return Ok(None);
+    }
+
     let Some(Located { value: text, line }) = root.text("used_for")? else { return Ok(None) };
     let known = text.parse().ok().filter(|known| Application::WITH_DATA.contains(known));
     known.map(Some).ok_or_else(|| {
         let ids = Application::WITH_DATA.map(Application::id).join(", ");
-        let why = format!("is unknown; use one of {ids}, or delete the line");
+        let why = format!("is unknown; use one of {ids}, {LAB}, or delete the line");
         error_at(line, Problem::Word { what: "the application", text, why })
     })
 }

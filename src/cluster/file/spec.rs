@@ -19,6 +19,8 @@ pub struct Spec {
     pub firewall: Option<FirewallPolicy>,
     /// The application that the screen offers to connect.
     pub used_for: Option<Application>,
+    /// `used_for = "lab"`: a student sets the cluster up to learn. That allows no harm to it.
+    pub is_lab: bool,
     /// Every member's certificate has these names, besides its own.
     pub extra_names: Vec<ExtraName>,
     /// The SSH destination through which members without an `ssh_host` are reached.
@@ -38,6 +40,7 @@ impl Spec {
             etcd: Arc::new(etcd),
             firewall: None,
             used_for: None,
+            is_lab: false,
             extra_names: Vec::new(),
             jump: None,
             client_addresses: BTreeMap::new(),
@@ -104,5 +107,9 @@ mod tests {
         let hostile = text.replace("'gate'", "'-oProxyCommand=x'");
         assert!(Spec::parse(&hostile, Path::new("/lab"), None).is_err());
         assert_eq!(Spec::parse(&spec.to_toml(), Path::new("/other"), None), Ok(spec));
+
+        let lab = Spec::parse(&text.replace("patroni", "lab"), Path::new("/lab"), None).unwrap();
+        assert_eq!((lab.is_lab, lab.used_for), (true, None));
+        assert_eq!(Spec::parse(&lab.to_toml(), Path::new("/other"), None), Ok(lab));
     }
 }

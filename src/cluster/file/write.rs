@@ -25,8 +25,17 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
 
 pub(super) fn write_spec(spec: &Spec) -> String {
     // Without `..`, a new field does not compile until it is written too.
-    let Spec { cluster, etcd, firewall, used_for, extra_names, jump, client_addresses, disposable } =
-        spec;
+    let Spec {
+        cluster,
+        etcd,
+        firewall,
+        used_for,
+        is_lab,
+        extra_names,
+        jump,
+        client_addresses,
+        disposable,
+    } = spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -35,7 +44,11 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         "# Must be different for each of your clusters; it is part of every ID.".to_owned(),
         line("token", cluster.token.as_str()),
     ];
-    lines.extend(used_for.map(|application| line("used_for", application.id())));
+    if *is_lab {
+        lines.push(line("used_for", super::clients::LAB));
+    } else if let Some(application) = used_for {
+        lines.push(line("used_for", application.id()));
+    }
     lines.extend(disposable.then(|| "disposable = true".to_owned()));
     lines.extend([
         String::new(),

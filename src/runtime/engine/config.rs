@@ -26,7 +26,7 @@ pub struct RunConfig {
     pub practice: bool,
     /// The name that the practice machines were built for.
     pub student: Option<String>,
-    /// The course that the log names; `None` on live machines.
+    /// The course that the log names; `None` outside a lab.
     pub course: Option<&'static Course>,
     /// The nodes on which the student has left a step by hand unfinished. Their wrong files are
     /// the student's own.
@@ -90,6 +90,11 @@ pub struct ReviewedPlan {
 }
 
 impl RunConfig {
+    /// Whether the run teaches. Only [`Self::practice`] relaxes a safety rule.
+    pub fn is_lab(&self) -> bool {
+        self.practice || self.course.is_some()
+    }
+
     /// Whether the run makes the cluster match its file, unlike a check or a restart.
     pub fn applies_file(&self) -> bool {
         self.intent == Intent::Up && self.request.operation == Operation::Apply

@@ -429,8 +429,8 @@ pub fn after_run(
         Intent::Check | Intent::Members => Ended::Well,
     };
     // During a fault, this advice to restart every member would compete with the remedy.
-    // Practice machines have the lab's settings on purpose.
-    if config.intent == Intent::Check && ended == Ended::Well && !config.practice {
+    // A lab leaves this setting out on purpose.
+    if config.intent == Intent::Check && ended == Ended::Well && !config.is_lab() {
         let has_name = || certificates::disallowed::all_have_peer_name(config);
         found.extend(verify::peer_port::open(config.vault.etcd(), facts(), has_name));
     }

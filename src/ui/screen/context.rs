@@ -280,7 +280,12 @@ impl Context {
         waits && self.run.started.as_ref().is_some_and(|started| changes(started.intent))
     }
 
-    /// Whether these are practice machines, even in a replay.
+    /// Whether a student follows the lab, on any machines, and even in a replay.
+    pub fn is_lab(&self) -> bool {
+        self.practice() || self.run.course.is_some()
+    }
+
+    /// Whether the machines may be broken for teaching, even in a replay.
     pub fn practice(&self) -> bool {
         match self.mode {
             RunMode::Live => false,
@@ -292,7 +297,7 @@ impl Context {
     /// Whether the checklist of a step shows a command only when the user asks for it.
     pub(crate) fn hides_commands(&self) -> bool {
         let chosen = self.run.by_hand.hides_commands.or(self.live.earlier.hides_commands);
-        self.practice() && chosen.unwrap_or(self.course.hides_commands)
+        self.is_lab() && chosen.unwrap_or(self.course.hides_commands)
     }
 
     pub fn selected(&self) -> Option<&NodeState> {
@@ -387,7 +392,7 @@ impl Context {
     /// Whether the student has left a setup after Start, so that only Verify is still to do.
     pub(crate) fn resumes_at_verify(&self) -> bool {
         let has_done = |step| self.live.earlier.finished.iter().any(|(_, done)| *done == step);
-        self.practice() && has_done(Step::Start) && !has_done(Step::Verify)
+        self.is_lab() && has_done(Step::Start) && !has_done(Step::Verify)
     }
 
     /// How many practice machines there are, or will be.

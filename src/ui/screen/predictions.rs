@@ -81,7 +81,7 @@ fn ask(cx: &mut Context, question: AskedQuestion) -> Effect {
 }
 
 fn can_ask(cx: &Context) -> bool {
-    cx.practice() && cx.capabilities.refresh && cx.replay.is_none() && cx.accepts_commands()
+    cx.is_lab() && cx.capabilities.refresh && cx.replay.is_none() && cx.accepts_commands()
 }
 
 fn is_recording(cx: &Context) -> bool {

@@ -39,7 +39,7 @@ impl Coordinator {
             }
             RunCommand::Watch { nodes, step } => {
                 let mode =
-                    if self.config.practice { ManualMode::Assist } else { ManualMode::Watch };
+                    if self.config.is_lab() { ManualMode::Assist } else { ManualMode::Watch };
                 let events = self.run.watch_manual_step(&nodes, step, mode);
                 self.emit_all(events);
                 self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);

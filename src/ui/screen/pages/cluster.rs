@@ -394,7 +394,7 @@ pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, Jo
     cx.live.report = result.as_ref().ok().map(|saved| saved.path.clone());
     cx.notice = Some(match result {
         Ok(SavedReport { path, unanswered }) => {
-            let to_do = unanswered.filter(|left| *left > 0 && cx.practice());
+            let to_do = unanswered.filter(|left| *left > 0 && cx.is_lab());
             let to_do = to_do.map(|left| format!("{} to answer. ", count(left, "question")));
             format!("{}Report saved: {}", to_do.unwrap_or_default(), cx.path(&path))
         }

@@ -110,7 +110,7 @@ impl Guided {
         let mut choices =
             vec![GuidedChoice::Run(names(if idle.is_empty() { &pending } else { &idle }))];
         // One member alone never becomes ready, so the last two steps run on all nodes.
-        if !cx.practice()
+        if !cx.is_lab()
             && pending.len() == cx.run.nodes.len()
             && pending.len() > 1
             && !matches!(step, Step::Start | Step::Verify)
@@ -304,7 +304,7 @@ impl Page for Guided {
         let is_by_hand = |choice: &GuidedChoice| {
             matches!(choice, GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_))
         };
-        if cx.practice() && choices.iter().any(is_by_hand) || cx.hides_commands() {
+        if cx.is_lab() && choices.iter().any(is_by_hand) || cx.hides_commands() {
             let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }

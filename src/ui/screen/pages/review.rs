@@ -97,7 +97,7 @@ impl Review {
         actions.filter(|action| *action != ReviewAction::Save || can_save).chain(replace).collect()
     }
 
-    /// Preselects guided mode for a new practice cluster, or for an exercise with a guided repair.
+    /// Preselects guided mode for a lab's new cluster, or for an exercise with a guided repair.
     /// Otherwise preselects running all steps, which asks for confirmation on real machines. For a
     /// reset of real machines, Cancel is preselected.
     fn select_default(&mut self, cx: &mut Context) {
@@ -105,12 +105,12 @@ impl Review {
         let is_reset = cx.run.has_intent(Intent::Reset);
         let is_lesson =
             cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
-        let preferred = match (cx.practice(), cx.run.was_running && cx.run.has_existing_cluster()) {
+        let preferred = match (cx.is_lab(), cx.run.was_running && cx.run.has_existing_cluster()) {
             _ if cx.run.has_nothing_to_do() && cx.resumes_at_verify() => ReviewAction::Guided,
             _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
             _ if is_lesson && actions.contains(&ReviewAction::Guided) => ReviewAction::Guided,
+            _ if is_reset && !cx.practice() => ReviewAction::Cancel,
             (true, false) if !cx.run.is_restore() => ReviewAction::Guided,
-            (false, _) if is_reset => ReviewAction::Cancel,
             _ => ReviewAction::RunAll,
         };
         self.choice = actions.iter().position(|action| *action == preferred).unwrap_or_default();

@@ -68,7 +68,7 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
 /// the step that was left unfinished.
 fn continue_lab(model: &Model) -> Option<Effect> {
     let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
-    if !is_from_welcome || !model.practice() || !model.run.has_intent(Intent::Up) {
+    if !is_from_welcome || !model.is_lab() || !model.run.has_intent(Intent::Up) {
         return None;
     }
     let guided = Effect::Open(Destination::Page(PageId::Guided));

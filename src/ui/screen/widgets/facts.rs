@@ -164,7 +164,7 @@ fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
 fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (us, _) = cx.run.nodes.iter().filter_map(|node| node.fsync).max()?;
     let value = format!("99% within {}", units::millis(us));
-    Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.practice()) {
+    Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.is_lab()) {
         (false, _) => Fact::new("disk writes", value),
         (true, true) => {
             Fact::new("disk writes", "slow, fine for practice").with_note(format!("; {value}"))
@@ -224,7 +224,7 @@ fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
             Fact::with_symbol("last backup", theme.warning(), "unknown".to_owned(), theme)
                 .with_note(format!(", {} not asked", count(unasked, "node")))
         }
-        None if cx.practice() => Fact::new("last backup", theme.muted("none yet")),
+        None if cx.is_lab() => Fact::new("last backup", theme.muted("none yet")),
         None => Fact::with_symbol("last backup", theme.warning(), "none found".to_owned(), theme),
     })
 }

@@ -77,7 +77,7 @@ fn lines(model: &Model, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let mut lines = key_lines(model, theme);
     lines.extend([Line::default(), Span::styled("Glossary", theme.strong).into()]);
     lines.extend(entries(lesson::glossary(), theme, cells));
-    if model.practice() && model.replay.is_none() {
+    if model.is_lab() && model.replay.is_none() {
         lines.extend(entries(lesson::lab_glossary(), theme, cells));
     }
     lines

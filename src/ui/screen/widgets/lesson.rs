@@ -23,8 +23,8 @@ use crate::{
 /// does not follow that lab.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
     let mut lesson = adapt_to_user(cx, lesson_for(step, cx.run.installs_release));
-    // These notes are about the files that a course puts into /root.
-    if !cx.practice() && matches!(step, Step::Certificates | Step::Configure) {
+    // These notes are about the files that a lab puts into the home directory.
+    if !cx.is_lab() && matches!(step, Step::Certificates | Step::Configure) {
         lesson.by_hand.clear();
     }
     lesson
@@ -58,10 +58,10 @@ pub(crate) fn is_rebuild(cx: &Context) -> bool {
     matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
 }
 
-/// Removes the lesson's course sections unless these are practice machines, and its commands while
+/// Removes the lesson's course sections outside a lab, and its commands while
 /// they are hidden.
 pub(crate) fn adapt_to_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
-    if !cx.practice() {
+    if !cx.is_lab() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
     }
     if cx.hides_commands() && cx.run.ended.is_none() {

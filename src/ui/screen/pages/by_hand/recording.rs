@@ -1,4 +1,4 @@
-//! Records the shell's screen for a replay, if a presenter asks for it on practice machines.
+//! Records the shell's screen for a replay, if a presenter asks for it in a lab.
 
 use std::time::Duration;
 
@@ -28,8 +28,8 @@ pub struct Recording {
 
 impl ByHand {
     pub(super) fn recording_hints(&self, cx: &Context) -> impl Iterator<Item = KeyHint> {
-        // A real machine may show secrets.
-        let can_record = cx.practice() && cx.accepts_commands();
+        // An operator's machine may show secrets.
+        let can_record = cx.is_lab() && cx.accepts_commands();
         let label = if self.recording.is_some() { "stop recording" } else { "record" };
         let record = can_record.then(|| KeyHint::new(&[Command::RecordShell], label));
         record.into_iter().chain(bookmark(cx))

@@ -355,7 +355,7 @@ pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &
     }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     paragraph("Stuck? h gives you a hint, then does the step for you.", Style::new());
-    if cx.practice() {
+    if cx.is_lab() {
         paragraph("The report notes the hints you used. That is fine.", Style::new());
     }
     paragraph(" ", Style::new());

@@ -114,7 +114,7 @@ impl ClusterAction {
             Self::Log => return format!("Follow etcd's journal on {node}."),
             Self::Drill => "Stop the leader while a client writes, and watch the election.",
             Self::Exercises => "See the whole course: what you have done, and what comes next.",
-            Self::Report if cx.practice() && !cx.course.syllabus.questions.is_empty() => {
+            Self::Report if cx.is_lab() && !cx.course.syllabus.questions.is_empty() => {
                 "Save your report as Markdown. The file has questions for you to answer."
             }
             Self::Report => "Save a report of this run as Markdown.",
@@ -205,12 +205,12 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can_connect && lists_connect_early(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (can_break, Action::Exercises),
-        (can.archive && is_practice, Action::Report),
+        (can.archive && cx.is_lab(), Action::Report),
         (can_break, Action::InjectFault),
         (can.rerun, Action::Change),
         (can.backups, Action::Backups),
         (can.rerun, Action::CheckAgain),
-        (can.archive && !is_practice, Action::Report),
+        (can.archive && !cx.is_lab(), Action::Report),
         (!is_practice && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
         (can_connect && !lists_connect_early(cx), Action::Connect),
@@ -276,7 +276,7 @@ pub(super) fn should_offer_renewal(cx: &Context) -> bool {
 /// Whether Connect goes near the start of the menu: the cluster is meant for an application, or it
 /// is a live cluster whose version kubeadm accepts.
 fn lists_connect_early(cx: &Context) -> bool {
-    cx.used_for.is_some() || !cx.practice() && cx.version().is_some_and(kubeadm::accepts)
+    cx.used_for.is_some() || !cx.is_lab() && cx.version().is_some_and(kubeadm::accepts)
 }
 
 /// Whether a drill is possible after a new check: this run found members down, but they have

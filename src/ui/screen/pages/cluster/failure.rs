@@ -131,7 +131,7 @@ impl FailurePanel {
         if self.problem(cx).and_then(|f| f.node).is_some() && cx.capabilities.shell {
             actions.push(FailureAction::Shell);
         }
-        if cx.capabilities.archive && cx.practice() {
+        if cx.capabilities.archive && cx.is_lab() {
             actions.push(FailureAction::Watch(cx.step().unwrap_or(Step::Preflight)));
         }
         actions.push(FailureAction::Leave);

@@ -250,7 +250,7 @@ fn current_warnings(cx: &Context) -> Vec<String> {
     let problems = problems.map(|problem| format!("{} {}", problem.says, problem.remedy));
     let others = applications::other_findings(cx)
         .into_iter()
-        .filter(|finding| !cx.practice() || !SPEED_FINDINGS.iter().any(|id| finding.id == *id))
+        .filter(|finding| !cx.is_lab() || !SPEED_FINDINGS.iter().any(|id| finding.id == *id))
         .map(|finding| finding.says);
     let mut warnings: Vec<_> = problems.chain(others).collect();
     // A check reports failed backups too, so skip the backup's warning if it is already listed.
