@@ -123,8 +123,8 @@ fn from_nothing_to_a_cluster_file_and_back() {
 #[test]
 fn promise_4_nothing_is_deleted_another_cluster_file_is_moved_aside() {
     let home = Home::new();
-    fs::create_dir(home.path("icc-etcd")).expect("a directory");
-    fs::write(home.path("icc-etcd/cluster.toml"), "# mine\n").expect("a file");
+    fs::create_dir(home.path("etcd")).expect("a directory");
+    fs::write(home.path("etcd/cluster.toml"), "# mine\n").expect("a file");
     let mut session = home.open(&[], (80, 24));
     session.wait_for("Enter practice");
     session.press("\x1b[B\r");
@@ -141,10 +141,10 @@ fn promise_4_nothing_is_deleted_another_cluster_file_is_moved_aside() {
     session.choose("\x1b[B", CONTINUE);
     session.press("\r");
     session.wait_for("There is already a cluster file");
-    assert_eq!(fs::read_to_string(home.path("icc-etcd/cluster.toml")).expect("it"), "# mine\n");
+    assert_eq!(fs::read_to_string(home.path("etcd/cluster.toml")).expect("it"), "# mine\n");
     session.press("\x1b[B\r");
     session.wait_for("cannot be used");
-    let files = fs::read_dir(home.path("icc-etcd")).expect("a directory").flatten();
+    let files = fs::read_dir(home.path("etcd")).expect("a directory").flatten();
     let aside = files.map(|file| file.path()).find(|path| {
         path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("cluster.toml.2"))
     });
@@ -168,7 +168,7 @@ fn a_killed_wizard_keeps_the_answers() {
     session.wait_for_exit();
     session.assert_terminal_restored();
     let mut session = home.open(&[], (80, 24));
-    session.wait_for("▸ Continue icc-etcd");
+    session.wait_for("▸ Continue etcd");
     session.press("\r");
     session.wait_for("1  n1           127.0.9.7");
     session.press("\x03");
@@ -313,8 +313,8 @@ fn certificates_are_imported_and_missing_ones_requested() {
     session.press("\r");
     session.wait_for("Enter write request");
     session.press("\r");
-    session.wait_for("Saved in ./icc-etcd/requests");
-    let requests = fs::read_dir(home.path("icc-etcd/requests")).expect("it is there");
+    session.wait_for("Saved in ./etcd/requests");
+    let requests = fs::read_dir(home.path("etcd/requests")).expect("it is there");
     let mut names: Vec<_> =
         requests.flatten().map(|file| file.file_name().to_string_lossy().into_owned()).collect();
     names.sort();
@@ -322,28 +322,28 @@ fn certificates_are_imported_and_missing_ones_requested() {
     assert_eq!(names, [".gitignore", "etcd-c-key.pem", "etcd-c.csr", "mail-to-the-CA-team.txt"]);
 
     // The CA returns no key. The key is next to the CSR.
-    let request = fs::read(home.path("icc-etcd/requests/etcd-c.csr")).expect("the request");
+    let request = fs::read(home.path("etcd/requests/etcd-c.csr")).expect("the request");
     write("answer.pem", &sign_request(&request).expect("a bundle"));
     session.press("r");
     // The passphrase was asked once.
     session.wait_for("All 24 checks passed");
-    session.wait_for("Found in ./icc-etcd/requests, with the requests: etcd-c-key.pem.");
+    session.wait_for("Found in ./etcd/requests, with the requests: etcd-c-key.pem.");
     session.press("\r");
     session.wait_for("The cluster ID will be");
     session.choose("\x1b[B", CONTINUE);
     session.press("\r");
     session.wait_for("cannot be used");
-    let text = fs::read_to_string(home.path("icc-etcd/cluster.toml")).expect("it is saved");
+    let text = fs::read_to_string(home.path("etcd/cluster.toml")).expect("it is saved");
     assert!(text.contains("key = \"{member}-key.pem\""), "{text}");
-    let key = fs::read(home.path("icc-etcd/etcd-c-key.pem")).expect("it is written");
+    let key = fs::read(home.path("etcd/etcd-c-key.pem")).expect("it is written");
     let key = PKey::private_key_from_pem(&key).expect("a key without a passphrase");
-    let known = fs::read(home.path("icc-etcd/requests/etcd-c-key.pem")).expect("it stays there");
+    let known = fs::read(home.path("etcd/requests/etcd-c-key.pem")).expect("it stays there");
     let known = PKey::private_key_from_pem(&known).expect("a key");
     assert!(key.public_eq(&known), "the key of the new certificate");
-    let chain = fs::read(home.path("icc-etcd/etcd-c.pem")).expect("it is written");
+    let chain = fs::read(home.path("etcd/etcd-c.pem")).expect("it is written");
     assert_eq!(X509::stack_from_pem(&chain).expect("PEM").len(), 2, "with its intermediate");
     session.press("\x1b");
-    session.wait_for("Saved in        ./icc-etcd");
+    session.wait_for("Saved in        ./etcd");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();

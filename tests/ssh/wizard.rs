@@ -134,7 +134,7 @@ fn assert_wizard_leaks_nothing(config: &str) {
     let state = home.path().join("state");
     let mut session = open_nodes_page(home.path());
     session.press("\x1b[200~etcd-1 etcd-2 etcd-3\x1b[201~");
-    session.wait_until("three new hosts", 1, |screen| screen.matches("! new").count() == 3);
+    session.wait_until("three new hosts", 1, |screen| screen.matches("· new").count() == 3);
     session.press("\r");
     session.wait_for("Three machines are new to this computer");
     session.wait_for("showed this key");
@@ -203,7 +203,7 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     let home = home(&servers, "");
     let mut session = open_nodes_page(home.path());
     session.press("\x1b[200~etcd-1\x1b[201~");
-    session.wait_for("! new");
+    session.wait_for("· new");
     session.press("\r");
     session.wait_for("Continue (1 key left)");
     session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));

@@ -279,8 +279,9 @@ fn on_key_while_editing(
     // Questions are always being edited, so the arrows are the way to move between them.
     let has_questions =
         matches!(model.page, PageId::Edit | PageId::Import) && model.dialogs.is_empty();
-    let leaves_field =
-        matches!(command, Some(Command::Up | Command::Down)) && (single_field || has_questions);
+    let has_rows = model.page == PageId::Nodes && model.dialogs.is_empty();
+    let leaves_field = matches!(command, Some(Command::Up | Command::Down))
+        && (single_field || has_questions || has_rows);
     let is_edit = !leaves_field
         && !matches!(
             command,

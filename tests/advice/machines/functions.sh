@@ -42,7 +42,7 @@ open_wizard() {
 
 # From the Nodes page, with Continue selected.
 accept_keys() {
-  await '! new'
+  await '· new'
   press Enter
   for n in 1 2 3; do
     await "icc-etcd-$n showed this key"

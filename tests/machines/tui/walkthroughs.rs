@@ -127,7 +127,7 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
     reader.choose(DOWN, "Set up your own servers");
     let list: String = lab.nodes().iter().map(|n| format!("{n} {}\n", lab.address(n))).collect();
     reader.answer("paste a list", &format!("\x1b[200~{list}\x1b[201~"));
-    reader.session.wait_until("three keys", 1, |screen| screen.matches("! new").count() == 3);
+    reader.session.wait_until("three keys", 1, |screen| screen.matches("· new").count() == 3);
     reader.draw("cluster-nodes.svg", "▸ Continue");
     reader.choose(DOWN, "Continue");
     for node in lab.nodes() {

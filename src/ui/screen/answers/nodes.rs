@@ -6,6 +6,7 @@ mod login;
 mod paste;
 mod rows;
 mod ssh_target;
+mod suggestions;
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ pub(crate) use self::{
     address_list::{address_list, fill_rows},
     login::{on_route_resolved, retry_logins, start_logins},
     paste::{check_paste_size, parse_lists, split_user},
-    rows::{remove_untouched, row},
+    rows::{is_untouched, remove_untouched, row, touched_rows},
+    suggestions::{follow_own_names, move_misplaced_name},
 };
 pub use self::{
     login::{LoginResult, LoginStage, SshRoute},
@@ -44,13 +46,17 @@ pub struct State {
     pub paste_summary: Option<String>,
     /// The addresses that the last paste skipped or chose between.
     pub paste_notes: Vec<String>,
+    /// While the cluster has this name, the user has not chosen one.
+    suggested_cluster_name: String,
 }
 
 impl Default for State {
     fn default() -> Self {
         let row = |n: usize| row(&default_name(n), "");
+        let form = Form::new(COLUMNS, (1..=5).flat_map(row).collect());
         Self {
-            form: Form::new(COLUMNS, (1..=5).flat_map(row).collect()),
+            suggested_cluster_name: suggestions::cluster_name(&form),
+            form,
             routes: BTreeMap::new(),
             aliases: BTreeMap::new(),
             targets: BTreeMap::new(),

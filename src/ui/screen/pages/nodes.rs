@@ -7,22 +7,26 @@ use std::collections::BTreeMap;
 use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
-use crate::ui::screen::{
-    Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
-    answers::{
-        access,
-        nodes::{
-            COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, SshTarget, address_list,
-            describe_tolerance, fill_rows, member, members, parse_lists, parse_paste,
-            remove_untouched, retry_logins, row, rows, split_user, start_logins,
+use crate::{
+    event::words::count,
+    ui::screen::{
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+        answers::{
+            access,
+            nodes::{
+                COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, SshTarget, address_list,
+                describe_tolerance, fill_rows, follow_own_names, member, members,
+                move_misplaced_name, parse_lists, parse_paste, remove_untouched, retry_logins, row,
+                rows, split_user, start_logins,
+            },
         },
+        input::{
+            form::{Field, Form, LetterKeys},
+            keymap::Command,
+        },
+        status_line,
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    input::{
-        form::{Field, Form, LetterKeys},
-        keymap::Command,
-    },
-    status_line,
-    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
 const SEE_BELOW: &str = "See the error below the table.";
@@ -78,13 +82,19 @@ impl Page for Nodes {
         }
         match member(form, form.row()) {
             _ if form.on_button() => {
-                let count = rows(&used_rows(form));
-                format!("{count} members: {}.", describe_tolerance(count))
+                let total = rows(&used_rows(form));
+                format!("{}: {}.", count(total, "member"), describe_tolerance(total))
             }
             Err(RowError::Typo(corrected, _)) => {
                 format!("Press Enter to change row {} to {corrected}.", form.row() + 1)
             }
+            Err(_) if form.focus.is_multiple_of(COLUMNS) => {
+                "Type a name or an address, or paste a list. Unused rows are dropped.".to_owned()
+            }
             Err(_) => "Type an address, or paste a list. Each row is checked as you go.".to_owned(),
+            Ok((name, address)) if has_new_key(cx.answers.nodes.logins.get(&address)) => {
+                format!("{name} answers. You will compare its host key on the next page.")
+            }
             Ok((name, address)) => {
                 format!("The other members reach {name} at {address}. Checking changes nothing.")
             }
@@ -95,9 +105,13 @@ impl Page for Nodes {
         let form = &mut cx.answers.nodes.form;
         if command == Command::Next {
             form.focus = next_missing(form);
+            start_with_missing_name(form);
             return Vec::new();
         }
         if form.move_focus(command) {
+            if command == Command::Down {
+                start_with_missing_name(form);
+            }
             return Vec::new();
         }
         if command == Command::Enter && form.on_button() {
@@ -177,6 +191,9 @@ impl Page for Nodes {
             return set_target(cx, field, address, arguments, before);
         }
         if !is_list(field, &text) {
+            if !field.is_multiple_of(COLUMNS) && before.is_empty() {
+                move_misplaced_name(&mut cx.answers.nodes.form, field);
+            }
             return on_row_edited(cx, field);
         }
         cx.answers.nodes.form.set(field, before);
@@ -215,6 +232,10 @@ fn used_rows(form: &Form) -> Form {
     form
 }
 
+fn has_new_key(login: Option<&LoginResult>) -> bool {
+    matches!(login, Some(LoginResult::Failed { stage: LoginStage::NewKey, .. }))
+}
+
 /// What is wrong with the selected row, or with all rows if Continue is selected.
 fn problem(cx: &Context) -> Option<String> {
     let form = &cx.answers.nodes.form;
@@ -224,7 +245,9 @@ fn problem(cx: &Context) -> Option<String> {
         Err(RowError::Invalid(message)) => Some(format!("Row {}: {message}.", form.row() + 1)),
         Err(RowError::Empty | RowError::Typo(..)) => None,
         Ok((name, address)) => match cx.answers.nodes.logins.get(&address)? {
-            LoginResult::Failed { reason, .. } => Some(format!("{name}: {reason}")),
+            LoginResult::Failed { stage, reason } if *stage != LoginStage::NewKey => {
+                Some(format!("{name}: {reason}"))
+            }
             _ => None,
         },
     }
@@ -275,6 +298,9 @@ fn apply_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
         (form.focus, cx.notice) = (field, Some(message));
         return Vec::new();
     }
+
+    follow_own_names(cx);
+    let form = &mut cx.answers.nodes.form;
     form.focus = 0;
     form.focus = next_missing(form);
     cx.answers.nodes.paste_summary = Some(format!("Read a list of {} addresses", list.len()));
@@ -291,12 +317,19 @@ fn next_missing(form: &Form) -> usize {
     row.map_or(form.fields.len(), |row| row * COLUMNS + 1)
 }
 
+/// Selects the row's name instead of its address, if the row has no name yet.
+fn start_with_missing_name(form: &mut Form) {
+    if form.text(form.row() * COLUMNS).is_empty() {
+        form.focus = form.row() * COLUMNS;
+    }
+}
+
 /// A digit typed on a name starts the missing address, instead of changing the name.
 fn skip_to_address(cx: &mut Context, request: InputRequest) {
     let form = &mut cx.answers.nodes.form;
     let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
-    let has_name = form.focus.is_multiple_of(COLUMNS) && !form.text(form.focus).is_empty();
-    if digit && has_name && form.text(form.focus + 1).is_empty() {
+    let is_on_name = form.focus.is_multiple_of(COLUMNS) && !form.on_button();
+    if digit && is_on_name && form.text(form.focus + 1).is_empty() {
         form.focus += 1;
     }
 }
@@ -317,6 +350,7 @@ fn set_target(
     arguments: &str,
     before: &str,
 ) -> Vec<Effect> {
+    follow_own_names(cx);
     let nodes = &mut cx.answers.nodes;
     let target = match SshTarget::parse(arguments) {
         Ok(target) => target,
@@ -336,12 +370,18 @@ fn set_target(
 
 /// Retries the login for an edited row. In `user@host`, `user` becomes the SSH user.
 fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
-    if let Some((user, host)) = split_user(cx.answers.nodes.form.text(index)) {
-        let (user, host) = (user.to_owned(), host.to_owned());
-        cx.answers.nodes.form.set(index, &host);
-        if let Some(effects) = access::adopt_user(cx, &[user].into()) {
-            return effects;
-        }
+    let text = cx.answers.nodes.form.text(index).to_owned();
+    let login = split_user(&text);
+    if let Some((_, host)) = login {
+        cx.answers.nodes.form.set(index, host);
+    }
+    follow_own_names(cx);
+    start_with_missing_name(&mut cx.answers.nodes.form);
+
+    if let Some((user, _)) = login
+        && let Some(effects) = access::adopt_user(cx, &[user.to_owned()].into())
+    {
+        return effects;
     }
     if let Ok((_, address)) = member(&cx.answers.nodes.form, index / COLUMNS) {
         cx.answers.nodes.logins.remove(&address);
@@ -372,6 +412,7 @@ fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
     }
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));
     cx.answers.nodes.form = Form::new(COLUMNS, fields.collect());
+    follow_own_names(cx);
     cx.answers.nodes.paste_summary = Some(message);
     cx.answers.nodes.paste_notes = notes;
     cx.answers.nodes.aliases = aliases.into_iter().collect();

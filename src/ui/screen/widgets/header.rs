@@ -69,8 +69,9 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
 /// The name and size of the cluster that is open, or that the wizard describes.
 fn cluster(model: &Model) -> Option<(String, usize)> {
     let Some(started) = &model.run.started else {
-        let draft = || (etcd::name(model).to_string(), nodes::rows(&model.answers.nodes.form));
-        return wizard::is_open(model).then(draft);
+        let total = nodes::touched_rows(&model.answers.nodes.form);
+        return (wizard::is_open(model) && total > 0)
+            .then(|| (etcd::name(model).to_string(), total));
     };
     // While members join or leave, the cluster differs from its file.
     let total = match model.run.changes.voters().len() {

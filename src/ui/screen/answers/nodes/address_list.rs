@@ -2,7 +2,7 @@
 
 use super::{
     paste::MAX_ROWS,
-    rows::{COLUMNS, default_name, row, rows},
+    rows::{COLUMNS, default_name, is_untouched, row, rows},
 };
 use crate::ui::screen::input::{addresses, form::Form};
 
@@ -37,7 +37,7 @@ pub(crate) fn fill_rows(form: &mut Form, first: usize, list: &[String]) -> Resul
         form.fields.extend(row(&name.unwrap_or_default(), address));
     }
     for row in free.into_iter().skip(list.len()).rev() {
-        if form.text(row * COLUMNS) == default_name(row + 1) {
+        if is_untouched(form, row) {
             form.fields.drain(row * COLUMNS..(row + 1) * COLUMNS);
         }
     }

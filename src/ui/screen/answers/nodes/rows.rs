@@ -104,17 +104,32 @@ pub(super) fn default_name(n: usize) -> String {
     format!("icc-etcd-{n}")
 }
 
+pub(super) fn is_default_name(name: &str) -> bool {
+    name.strip_prefix("icc-etcd-").is_some_and(|n| n.parse::<usize>().is_ok())
+}
+
 pub(crate) fn row(name: &str, address: &str) -> [Field; COLUMNS] {
-    let is_default = name.strip_prefix("icc-etcd-").is_some_and(|n| n.parse::<usize>().is_ok());
-    let name = if is_default { Field::suggested("name", name) } else { Field::new("name", name) };
+    let name = if is_default_name(name) {
+        Field::suggested("name", name)
+    } else {
+        Field::new("name", name)
+    };
     [name, Field::new("address", address)]
+}
+
+/// Whether the row has neither an address nor a name of the user's own.
+pub(crate) fn is_untouched(form: &Form, row: usize) -> bool {
+    let name = form.text(row * COLUMNS);
+    (name.is_empty() || name == default_name(row + 1)) && form.text(row * COLUMNS + 1).is_empty()
+}
+
+/// The number of rows that the user has filled in, at least in part.
+pub(crate) fn touched_rows(form: &Form) -> usize {
+    (0..rows(form)).filter(|row| !is_untouched(form, *row)).count()
 }
 
 /// Removes the last rows if the user has left them as they were. The first row stays.
 pub(crate) fn remove_untouched(form: &mut Form) {
-    let is_untouched = |form: &Form, row: usize| {
-        form.text(row * COLUMNS) == default_name(row + 1) && form.text(row * COLUMNS + 1).is_empty()
-    };
     let Some(last) = (0..rows(form)).rfind(|row| !is_untouched(form, *row)) else { return };
     form.fields.truncate((last + 1) * COLUMNS);
     form.focus = form.focus.min(form.fields.len());

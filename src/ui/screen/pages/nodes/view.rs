@@ -11,7 +11,8 @@ use crate::{
     ui::screen::{
         Context,
         answers::nodes::{
-            COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, member, members, rows,
+            COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, is_untouched, member,
+            members, rows, touched_rows,
         },
         input::{form::Form, keymap::Command, mouse::Target},
         widgets::{
@@ -34,7 +35,7 @@ const MAX_NOTE_LINES: usize = 3;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.answers.nodes.form;
-    let total = rows(form);
+    let total = touched_rows(form);
     let error = long_problem(cx);
     let below = if writer.rows_left() >= 18 { ROWS_BELOW } else { 1 };
     let panel = Panel::new("Nodes").active(!form.on_button()).summary(count(total, "row"));
@@ -55,6 +56,7 @@ fn continue_label(all_rows: &Form) -> String {
         (0, Err(_)) => "Continue (duplicate row)".to_owned(),
         (0, Ok(_)) if total < rows(all_rows) => format!("Continue with {}", number(total)),
         (0, Ok(_)) => "Continue".to_owned(),
+        _ if touched_rows(form) == 0 => "Continue (no address yet)".to_owned(),
         (1, _) => "Continue (1 row left)".to_owned(),
         (n, _) => format!("Continue ({n} rows left)"),
     }
@@ -136,7 +138,12 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
 }
 
 fn draw_network(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let total = rows(&cx.answers.nodes.form);
+    let total = touched_rows(&cx.answers.nodes.form);
+    let size = if total == 0 {
+        ("Size".to_owned(), "three members survive one failure, and five survive two.".to_owned())
+    } else {
+        (text::capitalize(&number(total)), format!("{}.", describe_tolerance(total)))
+    };
     let login_note = match cx.answers.access.user() {
         "" => String::new(),
         user => format!("; quorate logs in as {user}"),
@@ -144,7 +151,7 @@ fn draw_network(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     for (label, text) in [
         ("SSH".to_owned(), describe_route(cx)),
         ("Members".to_owned(), format!("reach each other at ADDRESS{login_note}")),
-        (text::capitalize(&number(total)), format!("{}.", describe_tolerance(total))),
+        size,
     ] {
         writer.line(theme.labeled(&label, 9, text));
     }
@@ -183,6 +190,8 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
                 });
             return if is_forwarded {
                 vec!["· type the address for the other members".into()]
+            } else if is_untouched(form, row) && !name.is_empty() {
+                vec![theme.muted("· a suggested name; type your own")]
             } else if looked_up && form.text(row * COLUMNS + 1).is_empty() {
                 vec!["· your SSH config has no address for it".into()]
             } else {
@@ -241,7 +250,7 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
             [
                 cell(theme.ok(), "yes", REACHED_WIDTH),
                 match failed_at {
-                    LoginStage::NewKey => cell(theme.warning(), "new", KEY_WIDTH),
+                    LoginStage::NewKey => cell(theme.muted("·"), "new", KEY_WIDTH),
                     LoginStage::ChangedKey => cell(theme.error(), "changed", KEY_WIDTH),
                     _ => cell(theme.ok(), "known", KEY_WIDTH),
                 },
