@@ -63,7 +63,7 @@ pub(super) fn lab_dir(loaded: &LoadedCluster) -> Option<&Path> {
 
 /// Returns the student that a practice cluster was built for, unless its token was changed since.
 pub(crate) fn student(loaded: &LoadedCluster) -> Option<Student> {
-    practice::student(lab_dir(loaded)?).filter(|student| *student.token() == loaded.cluster.token)
+    practice::student(lab_dir(loaded)?).filter(|student| student.owns(&loaded.cluster.token))
 }
 
 /// Refuses another user's practice machines, unless that user has shared their keys.

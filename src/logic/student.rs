@@ -4,6 +4,7 @@
 use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
+use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
 use crate::cluster::{Digest, Token};
 
@@ -24,11 +25,49 @@ pub struct Student {
 pub struct InvalidName;
 
 impl Student {
-    /// The name's ASCII letters and digits, and a digest of the whole name:
-    /// `ada-lovelace-177f85df`. Reports are verified with it, so it must never change.
+    /// The token for new machines: the name without its accents, and a digest of the whole name,
+    /// as in `ada-lovelace-177f85df`.
     pub fn token(&self) -> &Token {
         &self.token
     }
+
+    /// Whether this or an earlier version derives `token` from the name. Reports are verified with
+    /// it, so a token that it accepts must stay accepted.
+    pub fn owns(&self, token: &Token) -> bool {
+        // Version 0.5 dropped accented letters, and hashed the name as the keyboard had encoded it.
+        let name = self.name.to_lowercase();
+        let spellings: [String; 3] = [name.nfc().collect(), name.nfd().collect(), name];
+        *token == self.token || spellings.iter().any(|name| token_text(name, name) == token.as_str())
+    }
+}
+
+/// `name` in lower case, with each Latin letter in ASCII.
+pub fn without_accents(name: &str) -> String {
+    let mut plain = String::new();
+    for letter in name.to_lowercase().nfd().filter(|c| !is_combining_mark(*c)) {
+        // Unicode does not decompose these.
+        match letter {
+            'ß' => plain.push_str("ss"),
+            'æ' => plain.push_str("ae"),
+            'œ' => plain.push_str("oe"),
+            'þ' => plain.push_str("th"),
+            'đ' | 'ð' => plain.push('d'),
+            'ħ' => plain.push('h'),
+            'ı' => plain.push('i'),
+            'ł' => plain.push('l'),
+            'ø' => plain.push('o'),
+            _ => plain.push(letter),
+        }
+    }
+    plain
+}
+
+/// The ASCII words of `readable`, and the digest of `hashed`.
+fn token_text(readable: &str, hashed: &str) -> String {
+    let digest = Digest::of(hashed.as_bytes());
+    let words = readable.split(|c: char| !c.is_ascii_alphanumeric());
+    let words = words.filter(|word| !word.is_empty()).chain(digest.as_str().get(..8));
+    words.collect::<Vec<_>>().join("-")
 }
 
 impl FromStr for Student {
@@ -42,11 +81,10 @@ impl FromStr for Student {
         if !is_valid || name.chars().count() > MAX_NAME_CHARS {
             return Err(InvalidName);
         }
-        let lower_case = name.to_lowercase();
-        let digest = Digest::of(lower_case.as_bytes());
-        let words = lower_case.split(|c: char| !c.is_ascii_alphanumeric());
-        let words = words.filter(|word| !word.is_empty()).chain(digest.as_str().get(..8));
-        let token = words.collect::<Vec<_>>().join("-").parse().map_err(|_| InvalidName)?;
+
+        let readable: String = without_accents(&name).chars().take(MAX_NAME_CHARS).collect();
+        let composed: String = name.to_lowercase().nfc().collect();
+        let token = token_text(&readable, &composed).parse().map_err(|_| InvalidName)?;
         Ok(Self { name, token })
     }
 }
@@ -85,6 +123,27 @@ mod tests {
         assert_eq!(token("  ada   LOVELACE "), token("Ada Lovelace"));
         assert_ne!(token("Jörg"), token("Jürg"));
         assert_ne!(token("李娜"), token("王伟"));
+    }
+
+    #[test]
+    fn a_token_spells_the_name_however_its_accents_are_encoded() {
+        for (name, start) in [
+            ("Zoë Müller", "zoe-muller-"),
+            ("Łukasz Søren Groß", "lukasz-soren-gross-"),
+            ("Đặng Thị Işık", "dang-thi-isik-"),
+        ] {
+            assert!(token(name).starts_with(start), "{}", token(name));
+            assert_eq!(token(&name.nfd().collect::<String>()), token(name));
+        }
+        assert_ne!(token("Zoë"), token("Zoe"));
+    }
+
+    #[test]
+    fn a_token_of_an_earlier_version_still_belongs_to_its_student() {
+        let earlier = "zo-o-neil-92e4c41e".parse().unwrap();
+        let owns = |name: &str| name.parse::<Student>().unwrap().owns(&earlier);
+        assert!(owns("Zoë O'Neil") && owns("Zoe\u{308} O'Neil"));
+        assert!(!owns("Zoé O'Neil"));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use super::{
     error::Error,
     lab_dir::{LabDir, Settings},
 };
-use crate::{cluster::Release, logic::student::Student};
+use crate::cluster::Release;
 
 /// The cluster token that the lab uses.
 const DEFAULT_TOKEN: &str = "etcd-cluster-0";
@@ -60,7 +60,11 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
         }
     }
 
-    let token = options.student.as_ref().map(Student::token).or(options.token.as_ref());
+    let token = match (&options.student, &existing) {
+        (Some(student), Some(existing)) if student.owns(&existing.token) => Some(&existing.token),
+        (Some(student), _) => Some(student.token()),
+        (None, _) => options.token.as_ref(),
+    };
     let is_for_a_lab = token.is_some() || options.course.is_some();
     let is_sample = match &existing {
         Some(existing) => existing.is_sample,
@@ -93,6 +97,7 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::logic::student::Student;
 
     fn resolve_in(dir: &std::path::Path, options: &Options) -> Result<Settings, String> {
         let lab_dir = LabDir::acquire(dir, true).unwrap().unwrap();
@@ -123,6 +128,16 @@ mod tests {
         LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&ada).unwrap();
         assert_eq!(resolve_in(dir.path(), &Options::default()), Ok(ada));
         assert!(resolve_in(dir.path(), &named("Bob")).unwrap_err().starts_with("the token"));
+    }
+
+    #[test]
+    fn machines_keep_the_token_that_an_earlier_version_gave_their_student() {
+        let dir = tempfile::tempdir().unwrap();
+        let zoe = Options { student: "Zoë O'Neil".parse().ok(), ..Options::default() };
+        let token = "zo-o-neil-92e4c41e".parse().unwrap();
+        let earlier = Settings { token, ..resolve_in(dir.path(), &zoe).unwrap() };
+        LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&earlier).unwrap();
+        assert_eq!(resolve_in(dir.path(), &zoe), Ok(earlier));
     }
 
     #[test]

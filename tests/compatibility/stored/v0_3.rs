@@ -223,7 +223,7 @@ fn the_practice_folder_keeps_its_student_and_its_machines() {
     let student = practice::student(&folder).unwrap();
     assert_eq!(student.to_string(), STUDENT);
     let spec = Spec::parse(&text(&folder.join("cluster.toml")), &folder, None).unwrap();
-    assert_eq!(student.token(), &spec.cluster.token);
+    assert!(student.owns(&spec.cluster.token));
 
     let status = says(&dir, &["practice", "status", "--dir", folder.to_str().unwrap()]);
     for [name, _, address] in MEMBERS {

@@ -33,7 +33,23 @@ pub(super) struct Comparison<'a> {
 
 /// The index of the line with the checksums. A table can quote anything that the user has typed.
 pub(super) fn position(report: &str) -> Option<usize> {
-    report.lines().position(|line| line.contains(LABEL) && !is_row(line))
+    positions(report).next()
+}
+
+/// There are several in a file with more than one report.
+pub(super) fn positions(report: &str) -> impl Iterator<Item = usize> {
+    let lines = report.lines().enumerate();
+    lines.filter(|(_, line)| line.contains(LABEL) && !is_row(line)).map(|(index, _)| index)
+}
+
+/// What is left of `text` without the lines of [`render`].
+pub(super) fn remove_from(text: &str) -> String {
+    let Some((before, listed)) = text.split_once(LABEL) else { return text.to_owned() };
+    let is_sum = |word: &str| word.len() == DIGITS && word.bytes().all(|b| b.is_ascii_hexdigit());
+    let quoted = listed.trim_start().strip_prefix('`').and_then(|rest| rest.split_once('`'));
+    let quoted = quoted.filter(|(sums, _)| sums.split_whitespace().all(is_sum));
+    let after = quoted.map_or(listed, |(_, after)| after);
+    format!("{before}{}", after.replacen(NOTE, "", 1))
 }
 
 /// `None` if the report has no checksums.

@@ -6,6 +6,8 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use unicode_normalization::UnicodeNormalization;
+
 use super::{cells::cells, checksums, format_start, statement::StatedWork};
 use crate::{
     cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token},
@@ -63,7 +65,7 @@ impl Verdict {
             failures.push(format!("the IDs do not match the token: {first}"));
         }
         if let Some(student) =
-            self.student.as_ref().filter(|student| *student.token() != self.token)
+            self.student.as_ref().filter(|student| !student.owns(&self.token))
         {
             failures.push(format!("the token {} is not that of {student}", self.token));
         }
@@ -89,7 +91,7 @@ impl fmt::Display for Verdict {
         }
         self.mismatches.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
         match &self.student {
-            Some(student) if student.token() == token => {
+            Some(student) if student.owns(token) => {
                 writeln!(f, "✓ The token is that of {student}.")
             }
             Some(student) => {
@@ -128,6 +130,19 @@ const EARLIER_DEMOS: [(&str, &str); 2] = [
 /// # Errors
 /// If a required row is missing, invalid or contradicted by another.
 pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
+    let as_saved = verify_exactly(report, demo);
+    if as_saved.as_ref().is_ok_and(Verdict::has_passed) {
+        return as_saved;
+    }
+
+    // An editor can compose or decompose accents. The checksums count only a decomposed one's letter.
+    let forms: [String; 2] = [report.nfc().collect(), report.nfd().collect()];
+    let verdicts = forms.iter().filter_map(|form| verify_exactly(form, demo).ok());
+    let verdicts = as_saved.clone().into_iter().chain(verdicts);
+    verdicts.min_by_key(|verdict| verdict.failures().len()).map_or(as_saved, Ok)
+}
+
+fn verify_exactly(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     let mut token = None::<Token>;
     let mut cluster = None::<ClusterId>;
     let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
@@ -135,7 +150,9 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     let mut listed = Vec::new();
     let mut student = None::<Student>;
     let mut is_demo = false;
-    for cells in report.lines().filter_map(cells) {
+    // An answer can have any table, such as the member list of the exam's cluster.
+    let end = checksums::positions(report).last().unwrap_or(usize::MAX);
+    for cells in report.lines().take(end).filter_map(cells) {
         match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
             ["token", value, ..] => set_once("token", &mut token, parse("token", value)?)?,
             ["student", name] => set_once("student", &mut student, parse("student", name)?)?,
@@ -211,7 +228,7 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
 /// Undoes an editor that has curled the apostrophe in a name, if the token shows that it has.
 fn with_original_apostrophes(student: Student, token: &Token) -> Student {
     let straight = student.to_string().replace(['’', '‘'], "'").parse::<Student>();
-    straight.ok().filter(|straight| straight.token() == token).unwrap_or(student)
+    straight.ok().filter(|straight| straight.owns(token)).unwrap_or(student)
 }
 
 /// Whether two reports name the same cluster ID.
