@@ -10,7 +10,7 @@ use crate::{
         Ended, Hint, Step, TaskId,
         words::{list, number},
     },
-    logic::record::change::{Difference, Subject},
+    logic::record::{change::{Difference, Subject}, exercise::ExerciseAction},
 };
 
 /// The steps of a setup that can be done by hand.
@@ -23,8 +23,7 @@ pub struct LabWork {
     pub steps: BTreeSet<(MemberName, Step)>,
     /// The later work on the cluster, oldest first.
     pub procedures: Vec<ManualProcedure>,
-    /// How often the user has used help in steps and procedures. Help in exercises is counted
-    /// separately.
+    /// How often the user has used help in steps, procedures and exercises.
     pub help_uses: usize,
     /// The step and the question of each prediction that was answered before its step began.
     pub predictions: BTreeSet<(Step, String)>,
@@ -148,7 +147,9 @@ impl LabWork {
             let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
             self.finished.extend(finished.map(|step| (node.plan.name.clone(), step)));
         }
-        self.help_uses += run.help_uses().len();
+        let actions = run.exercise_events.iter().map(|(_, event)| &event.action);
+        let in_exercises = actions.filter(|action| matches!(action, ExerciseAction::Helped { .. }));
+        self.help_uses += run.help_uses().len() + in_exercises.count();
         let answered = run
             .predictions
             .all()
@@ -260,7 +261,7 @@ impl LabWork {
         phrases
     }
 
-    /// `3 of 5 steps on icc-etcd-1 and a rejoin, with three hints`; `None` if quorate did it all.
+    /// `3 of 5 steps on icc-etcd-1 and a rejoin, with help three times`; `None` if quorate did it all.
     pub fn summary(&self) -> Option<String> {
         let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
         let on_node = |node: &MemberName| {
@@ -269,12 +270,12 @@ impl LabWork {
         };
         let parts: Vec<_> =
             nodes.into_iter().map(on_node).chain(self.describe_procedures()).collect();
-        let hints = match self.help_uses {
-            0 => "without hints".to_owned(),
-            1 => "with one hint".to_owned(),
-            many => format!("with {} hints", number(many)),
+        let help = match self.help_uses {
+            0 => "without help".to_owned(),
+            1 => "with help once".to_owned(),
+            many => format!("with help {} times", number(many)),
         };
-        (!parts.is_empty()).then(|| format!("{}, {hints}", list(&parts)))
+        (!parts.is_empty()).then(|| format!("{}, {help}", list(&parts)))
     }
 }
 
@@ -317,9 +318,9 @@ mod tests {
         let start = SETUP.lines().next().unwrap();
         let summary = |next: RunView| LabWork::of([&first, &next]).summary().unwrap();
         let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
-        assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with two hints");
+        assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with help two times");
         let undone = RunEvent::StepUndone { node: node(), step: Step::Configure };
-        assert_eq!(summary(view(start, [undone])), "2 of 5 steps on icc-etcd-1, with two hints");
-        assert_eq!(summary(first.clone()), "4 of 5 steps on icc-etcd-1, with two hints");
+        assert_eq!(summary(view(start, [undone])), "2 of 5 steps on icc-etcd-1, with help two times");
+        assert_eq!(summary(first.clone()), "4 of 5 steps on icc-etcd-1, with help two times");
     }
 }

@@ -34,7 +34,7 @@ use super::{
 };
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::{Ended, RunStarted},
+    event::{Ended, RunStarted, words::count},
     logic::{
         findings::{Tag, has_tag},
         record::{Record, syllabus::Syllabus},
@@ -173,7 +173,7 @@ fn render_summary(runs: &[Run], work: &LabWork, effort: &Effort) -> String {
     let cells = [
         work::summary(work, effort),
         predictions::summary(runs),
-        help::summary(runs, work.help_uses),
+        (work.help_uses > 0).then(|| count(work.help_uses, "time")),
     ];
     if cells.iter().all(Option::is_none) {
         return "\n".to_owned();
@@ -209,8 +209,7 @@ fn count_totals(
             .iter()
             .filter(|procedure| procedure.is_complete())
             .count(),
-        help_uses: work.help_uses
-            + exercises.iter().map(|exercise| exercise.hints.len()).sum::<usize>(),
+        help_uses: work.help_uses,
         mistakes: mistakes::are_logged(runs).then(|| mistakes::list(runs).len()),
         predictions_right: predictions
             .iter()

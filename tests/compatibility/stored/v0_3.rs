@@ -331,4 +331,5 @@ fn what_an_older_report_does_not_state_is_unknown_in_the_table() {
     let totals = "steps=1 procedures=0 help=7 mistakes=unknown right=4 predicted=5 asked=5 \
                   exercises=1 begun=2";
     assert_has_line(&text(&dir.path().join("new.md")), &[totals]);
+    assert_has_line(&text(&dir.path().join("new.md")), &["| 7 times |"]);
 }

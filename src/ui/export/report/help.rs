@@ -5,9 +5,8 @@ use super::super::{
     run_record::RunRecord,
 };
 use crate::{
-    event::{Hint, words::count},
+    event::Hint,
     logic::run_view::lab_work::Help,
-    runtime::history::{exercises, runs::Run},
 };
 
 /// Each use of help in a step, as a row's cells. The table of exercises has their help.
@@ -28,16 +27,6 @@ pub(super) fn uses(records: &[RunRecord]) -> Vec<[String; 3]> {
         }
     }
     rows
-}
-
-/// `3 times, and hints in 1 exercise`; `None` without any help.
-pub(super) fn summary(runs: &[Run], uses: usize) -> Option<String> {
-    let exercises =
-        exercises::list(runs).iter().filter(|exercise| exercise.help_summary().is_some()).count();
-    let uses = (uses > 0).then(|| count(uses, "time"));
-    let exercises = (exercises > 0).then(|| format!("hints in {}", count(exercises, "exercise")));
-    let parts: Vec<_> = uses.into_iter().chain(exercises).collect();
-    (!parts.is_empty()).then(|| parts.join(", and "))
 }
 
 /// One row for each node and kind of help. Renders nothing if there was none.
