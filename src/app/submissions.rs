@@ -37,46 +37,107 @@ pub(crate) struct Submission {
     pub(crate) text: Result<String, Unreadable>,
 }
 
-/// Each file in `paths` or below them, once. A file is read when its turn comes.
-pub(crate) fn collect(paths: &[PathBuf]) -> Result<impl Iterator<Item = Submission>> {
-    let mut seen = BTreeSet::new();
-    let mut found: Vec<_> = paths.iter().flat_map(|path| walk(path)).collect();
-    found.retain(|(path, _)| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone())));
-    if found.is_empty() {
-        let names: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
-        return Err(RecordingError::NoSubmissions(names.join(", ")).into());
-    }
-    Ok(found.into_iter().map(|(path, error)| Submission {
-        text: error.map_or_else(|| read(&path), |error| Err(error.into())),
-        path,
-    }))
+/// Why a file or a folder is not read.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+pub(crate) enum SkipReason {
+    #[error("left by a file manager")]
+    System,
+    #[error("hidden")]
+    Hidden,
+    #[error("an editor's backup")]
+    Backup,
+    #[error("CSV or JSON, such as a table of marks")]
+    Table,
+    #[error("an empty folder")]
+    EmptyFolder,
 }
 
-/// The files below `root`, and the folders that cannot be listed. Follows no link to a folder.
-fn walk(root: &Path) -> impl Iterator<Item = (PathBuf, Option<io::Error>)> {
-    let entries = WalkDir::new(root).sort_by_file_name().into_iter();
-    let entries = entries.filter_entry(|entry| {
-        entry.depth() == 0 || !is_clutter(&entry.file_name().to_string_lossy())
-    });
-    entries.filter_map(move |entry| match entry {
-        Ok(entry) if entry.file_type().is_dir() || entry.depth() == 0 && root.is_dir() => None,
-        Ok(entry) => Some((entry.into_path(), None)),
-        Err(error) => {
-            let path = error.path().unwrap_or(root).to_owned();
-            Some((path, Some(error.into_io_error().unwrap_or_else(|| io::Error::other("a loop")))))
+/// Everything in some paths or below them, once. A link to a folder counts as a file.
+#[derive(Default)]
+pub(crate) struct Listing {
+    roots: Vec<PathBuf>,
+    /// The files, and the folders that cannot be listed.
+    found: Vec<(PathBuf, Option<io::Error>)>,
+    pub(crate) skipped: Vec<(PathBuf, SkipReason)>,
+}
+
+impl Listing {
+    pub(crate) fn of(roots: &[PathBuf]) -> Self {
+        let mut listing = Self { roots: roots.to_vec(), ..Self::default() };
+        for root in roots {
+            listing.walk(root);
         }
-    })
+
+        let mut seen = BTreeSet::new();
+        listing.found.retain(|(path, _)| seen.insert(location(path)));
+        listing.skipped.retain(|(path, _)| seen.insert(location(path)));
+        listing
+    }
+
+    /// Reads each file when its turn comes.
+    pub(crate) fn read(self) -> Result<impl Iterator<Item = Submission>> {
+        if self.found.is_empty() {
+            let names: Vec<_> = self.roots.iter().map(|path| path.display().to_string()).collect();
+            return Err(RecordingError::NoSubmissions(names.join(", ")).into());
+        }
+        Ok(self.found.into_iter().map(|(path, error)| Submission {
+            text: error.map_or_else(|| read(&path), |error| Err(error.into())),
+            path,
+        }))
+    }
+
+    fn walk(&mut self, root: &Path) {
+        let mut entries = WalkDir::new(root).sort_by_file_name().into_iter();
+        while let Some(entry) = entries.next() {
+            let entry = match entry {
+                Ok(entry) => entry,
+                Err(error) => {
+                    let path = error.path().unwrap_or(root).to_owned();
+                    let error = error.into_io_error().unwrap_or_else(|| io::Error::other("a loop"));
+                    self.found.push((path, Some(error)));
+                    continue;
+                }
+            };
+
+            let is_root = entry.depth() == 0;
+            let is_folder = entry.file_type().is_dir() || is_root && root.is_dir();
+            if !is_root && let Some(reason) = skip_reason(&entry.file_name().to_string_lossy()) {
+                if is_folder {
+                    entries.skip_current_dir();
+                }
+                self.skipped.push((entry.path().to_owned(), reason));
+            } else if !is_folder {
+                self.found.push((entry.into_path(), None));
+            } else if fs::read_dir(entry.path()).is_ok_and(|mut files| files.next().is_none()) {
+                self.skipped.push((entry.into_path(), SkipReason::EmptyFolder));
+            }
+        }
+    }
 }
 
-/// What systems and editors leave in a folder, and the teacher's own table of marks.
-fn is_clutter(name: &str) -> bool {
-    const NAMES: [&str; 3] = ["__macosx", "thumbs.db", "desktop.ini"];
-    const STARTS: [&str; 2] = [".", "~$"];
-    const ENDS: [&str; 7] = ["~", "#", ".bak", ".swp", "zone.identifier", ".csv", ".json"];
+/// Resolves only the folder, because a link to another student's file is a submission of its own.
+fn location(path: &Path) -> PathBuf {
+    let path = Path::new(".").join(path);
+    let folder = path.parent().and_then(|folder| folder.canonicalize().ok());
+    let resolved = folder.zip(path.file_name()).map(|(folder, name)| folder.join(name));
+    resolved.unwrap_or(path)
+}
+
+fn skip_reason(name: &str) -> Option<SkipReason> {
     let name = name.to_lowercase();
-    NAMES.contains(&name.as_str())
-        || STARTS.iter().any(|start| name.starts_with(start))
-        || ENDS.iter().any(|end| name.ends_with(end))
+    let ends_with = |ends: &[&str]| ends.iter().any(|end| name.ends_with(end));
+
+    if ends_with(&["__macosx", ".ds_store", "thumbs.db", "desktop.ini", "zone.identifier"]) {
+        Some(SkipReason::System)
+    } else if name.starts_with("~$") || ends_with(&["~", "#", ".bak", ".swp"]) {
+        Some(SkipReason::Backup)
+    } else if name.starts_with('.') {
+        Some(SkipReason::Hidden)
+    } else if ends_with(&[".csv", ".json"]) {
+        Some(SkipReason::Table)
+    } else {
+        None
+    }
 }
 
 /// Reads a text file in any common encoding, or says what else it is.
@@ -96,6 +157,7 @@ pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
             Unreadable::OtherFormat("a word processor's document")
         }
         [b'P', b'K', 3, 4, ..] | [0x1f, 0x8b, ..] | [b'7', b'z', 0xbc, ..] => Unreadable::Archive,
+        _ if ["tar", "xz", "bz2", "zst", "rar"].contains(&extension.as_str()) => Unreadable::Archive,
         _ if size as u64 > limit => Unreadable::TooLarge,
         _ => {
             let text = sanitize::decode(&bytes);

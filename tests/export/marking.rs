@@ -1,15 +1,20 @@
 //! `quorate report --verify` with a class's files: one row for each, as a table, JSON and CSV.
 
+mod nothing_lost;
+mod ownership;
+
 use std::{
     collections::BTreeMap,
     fs::{self, File},
     os::unix::fs::symlink,
-    process::Command,
+    process::{Command, Output},
 };
 
 use assert_cmd::cargo::cargo_bin;
+use quorate::logic::training::course::Course;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use unicode_normalization::UnicodeNormalization;
 
 use super::{
     quorate, read, root,
@@ -36,17 +41,25 @@ impl Class {
         fs::write(path, content).expect("written");
     }
 
-    fn verify(&self, args: &[&str]) -> (Option<i32>, String) {
+    fn run(&self, args: &[&str]) -> Output {
         let mut command = Command::new(cargo_bin("quorate"));
         command.args(["report", "--verify"]).args(args).current_dir(&self.0);
-        let output = command.output().expect("quorate starts");
+        command.output().expect("quorate starts")
+    }
+
+    fn stdout(&self, format: &str) -> String {
+        String::from_utf8(self.run(&["class", format]).stdout).expect("UTF-8")
+    }
+
+    fn verify(&self, args: &[&str]) -> (Option<i32>, String) {
+        let output = self.run(args);
         let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8");
         (output.status.code(), text)
     }
 
     /// The rows of `--json`, by their file's path in the folder.
     fn rows(&self) -> BTreeMap<String, Value> {
-        let (_, output) = self.verify(&["class", "--json"]);
+        let output = self.stdout("--json");
         let row = |line: &str| {
             let row: Value = serde_json::from_str(line).expect("JSON");
             (row["file"].as_str().expect("a file").trim_start_matches("class/").to_owned(), row)
@@ -55,7 +68,7 @@ impl Class {
     }
 
     fn spreadsheet(&self) -> Vec<BTreeMap<String, String>> {
-        let (_, output) = self.verify(&["class", "--csv"]);
+        let output = self.stdout("--csv");
         assert!(output.starts_with("\u{feff}student,") && output.ends_with("\r\n"), "{output}");
         let mut reader = csv::Reader::from_reader(output.as_bytes());
         reader.deserialize().collect::<Result<_, _>>().expect("CSV")
@@ -96,7 +109,7 @@ fn a_platforms_download_gives_one_row_for_each_student() {
         (&json!(4), &json!(2))
     );
     assert_eq!(ada["missing"][0], "Verify by hand");
-    assert_eq!(ada["course"], "Bootstrapping a H/A etcd cluster");
+    assert_eq!(ada["course"], Course::built_in().syllabus.title);
     let sheet = class.spreadsheet();
     let cells = ["student", "verified", "steps_by_hand", "mistakes", "unanswered"];
     assert_eq!(cells.map(|name| sheet[1][name].as_str()), ["李娜", "yes", "4", "0", "7"]);
@@ -178,12 +191,13 @@ fn a_students_text_is_only_text_in_a_spreadsheet_and_a_terminal() {
         ("a.md", &report_of("007", &[])),
         ("b.md", &submitted_by("=HYPERLINK(\"x\",\"y\")")),
         ("c\u{1b}[2J\n.md", &submitted_by("Kim\u{1b}]0;title\u{7}\u{202e}")),
-        ("d.md", &format!("{}| 1 | started | \u{1b}[2J | x |\n", report_of("Zed", &[]))),
+        ("d.md", &format!("| 1 | started | \u{1b}[2J | x |\n{}\u{1b}[2J", report_of("Zed", &[]))),
+        (".\u{1b}[2J", ""),
         ("e.md", "| member | \u{1b}[2J | x | y |\n"),
     ]);
     let names: Vec<_> = class.spreadsheet().iter().map(|row| row["student"].clone()).collect();
     assert_eq!(names, ["'007", "'=HYPERLINK(\"x\",\"y\")", "Kim", "Zed", ""]);
-    for args in [&["class"][..], &["class", "--csv"], &["class/d.md"], &["class/e.md"]] {
+    for args in [&["class"][..], &["class", "--csv"], &["class", "--answers"], &["class/d.md"], &["class/e.md"]] {
         let (_, output) = class.verify(args);
         assert!(!output.contains(['\u{1b}', '\u{7}', '\u{202e}']), "{output:?}");
     }
@@ -212,9 +226,10 @@ fn one_file_keeps_its_verdict_and_exit_codes_in_every_format() {
 fn copies_among_three_hundred_reports_share_a_row() {
     let class = Class::new(&[]);
     write_three_hundred_reports(&class.0.path().join("class"));
+    assert_eq!(class.rows().len(), 10);
     let (_, table) = class.verify(&["class"]);
     assert!(
-        table.contains("Verified: 10 of 10 files.") && table.contains("and 26 more"),
+        table.contains("Verified: 300 of 300 files.") && table.matches("/report.md").count() == 300,
         "{table}"
     );
 }
@@ -246,6 +261,51 @@ fn work_is_complete_only_for_the_teachers_course_and_with_all_that_it_requires()
     );
     let (code, message) = class.verify(&["class", "--course", "nonexistent"]);
     assert!(code == Some(2) && message.contains("no course folder"), "{message}");
+}
+
+#[test]
+fn a_teacher_can_reword_a_hint_but_not_change_a_check() {
+    let class = Class::new(&[("ada.md", &report_of(ADA, &[]))]);
+    let course = class.0.path().join("mine");
+    assert_eq!(quorate(&["course", "new", &course.to_string_lossy()]).0, Some(0));
+    let file = course.join("exercises/15-status/exercise.toml");
+    let original = read(&file);
+
+    for (old, new, expected) in [("It is under RAFT", "See RAFT", 0), ("|| exit 1", "|| exit 0", 1)] {
+        assert!(original.contains(old), "{old}");
+        fs::write(&file, original.replace(old, new)).expect("written");
+        let (code, table) = class.verify(&["class", "--course", "mine"]);
+        assert_eq!(code, Some(expected), "{table}");
+    }
+}
+
+#[test]
+fn composing_or_decomposing_accents_is_no_edit() {
+    let stored = read(&root().join("tests/fixtures/0.4/report.md"));
+    for report in [stored, report_of("Zoë O'Neil", &[]), report_of("Zoe\u{308} O'Neil", &[])] {
+        for text in [report.nfc().collect::<String>(), report.nfd().collect()] {
+            let edited = text.replacen("by quorate", "by hand", 1);
+            let rows = Class::new(&[("a.md", &text), ("b.md", &edited)]).rows();
+            assert_eq!(rows["a.md"]["verified"], true);
+            assert_eq!(rows["a.md"]["student"], "Zoë O'Neil");
+            assert_eq!(rows["b.md"]["problems"], json!(["the section \"Who did what\" was edited"]));
+        }
+    }
+}
+
+#[test]
+fn an_answer_can_have_a_table_or_share_its_questions_paragraph() {
+    let tables = "Answer:\n\n| token | the same |\n| 1a | started | exam-1 | https://exam-1:2380 |";
+    let second = &Course::built_in().syllabus.questions[1].text;
+    let report = report_of(ADA, &[]).replacen("Answer:", tables, 1);
+    let report = report.replace(second.as_str(), &format!("{second}\nBoth usages."));
+    let class = Class::new(&[("ada.md", &report)]);
+
+    let row = &class.rows()["ada.md"];
+    assert_eq!((&row["verified"], &row["unanswered"]), (&json!(true), &json!([3, 4, 5, 6, 7])));
+    let sheet = class.stdout("--answers");
+    assert!(sheet.contains("### Ada Lovelace\n\n    Both usages.\n"), "{sheet}");
+    assert!(!sheet.contains("Outside the form"), "{sheet}");
 }
 
 #[test]

@@ -16,21 +16,33 @@ use quorate::{
 
 /// The report of a setup with steps by hand, on machines that were built for the student `name`.
 pub(crate) fn report_of(name: &str, flags: &[&str]) -> String {
-    let student: Student = name.parse().expect("a name");
+    report(Some(&name.parse().expect("a name")), Course::built_in(), flags, str::to_owned)
+}
+
+/// Without a student, it is a lab on the university's machines. `edit` changes the rest of the log.
+pub(crate) fn report(
+    student: Option<&Student>,
+    course: &Course,
+    flags: &[&str],
+    edit: impl Fn(&str) -> String,
+) -> String {
+    let shared_token = "etcd-cluster-0".parse().expect("a token");
+    let token = student.map_or(&shared_token, Student::token);
     let log = include_str!("../fixtures/screens/by-hand.ndjson");
     let (first, rest) = log.split_once('\n').expect("a run");
     let mut first: Record = serde_json::from_str(first).expect("a record");
     let RunEvent::RunStarted(started) = &mut first.event else { unreachable!("a log's start") };
-    started.token = Some(student.token().clone());
+    started.token = Some(token.clone());
+    started.practice = student.is_some();
     let addresses = started.members.iter().map(|member| (member.name.clone(), member.address));
-    let identity = Identity::of(student.token(), addresses);
+    let identity = Identity::of(token, addresses);
     let mut ids = vec![(started.cluster_id.to_string(), identity.cluster.to_string())];
     ids.extend(
         started.members.iter().map(|m| (m.id.to_string(), identity.members[&m.name].to_string())),
     );
 
-    let (kind, student) = (OperationKind::Apply, Some(student.to_string()));
-    let course = Some(Box::new(Course::built_in().syllabus.clone()));
+    let (kind, student) = (OperationKind::Apply, student.map(Student::to_string));
+    let course = Some(Box::new(course.syllabus.clone()));
     first.detail = Some(Box::new(Detail::Operation {
         kind,
         installs_release: false,
@@ -40,7 +52,7 @@ pub(crate) fn report_of(name: &str, flags: &[&str]) -> String {
         argument: None,
     }));
 
-    let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
+    let log = format!("{}\n{}", serde_json::to_string(&first).expect("JSON"), edit(rest));
     let file = tempfile::NamedTempFile::new().expect("a file");
     fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))
         .expect("written");
@@ -55,7 +67,7 @@ pub(crate) fn write_three_hundred_reports(class: &Path) {
     for student in 0..10 {
         let report = report_of(&format!("Student {student}"), &[]);
         for copy in 0..30 {
-            let folder = class.join(format!("{student}-{copy}"));
+            let folder = class.join(format!("{student}/{copy}"));
             fs::create_dir_all(&folder).expect("a folder");
             fs::write(folder.join("report.md"), &report).expect("written");
         }

@@ -15,7 +15,7 @@ use crate::{
         Exit,
         recordings::{check_output_path, demo_start, find_log, lab_events},
         report_file,
-        submissions::{self, Submission},
+        submissions::{self, Listing, Submission},
     },
     base::sanitize,
     cli::{
@@ -125,10 +125,8 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         _ => None,
     };
     let course = global.chosen_course()?.map(|chosen| &chosen.course.syllabus);
-    let mark = |name: &str, text: &str| {
-        let row = Row::verify(name, text, demo).judged_against(course);
-        if args.answers { row.with_answers(text) } else { row }
-    };
+    let mark = |name: &str, text: &str| Row::verify(name, text, demo, course);
+
     let mut checks = None;
     let rows = if let Some(file) = single {
         let name = file.display().to_string();
@@ -139,14 +137,24 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         checks = Some(verify::verify(&text, demo).map_err(|error| refuse(&error))?);
         vec![mark(&name, &text)]
     } else {
-        marks::compare(submissions::collect(&args.verify)?.map(|Submission { path, text }| {
+        let listing = Listing::of(&args.verify);
+        // Even with --quiet, since it may be a student's only file.
+        for (path, reason) in &listing.skipped {
+            let path = sanitize::line(path.as_os_str().as_encoded_bytes());
+            writeln!(io::stderr(), "Skipped {path}: {reason}")?;
+        }
+
+        let rows = listing.read()?.map(|Submission { path, text }| {
             let name = path.display().to_string();
             match text {
                 Ok(text) => mark(&name, &text),
                 Err(error) => Row::unreadable(&name, &error.to_string()),
             }
-        }))
+        });
+        rows.collect()
     };
+    let rows = marks::compare(rows);
+
     let output = if args.csv {
         marks::csv(&rows)?
     } else if global.json {

@@ -9,6 +9,9 @@ pub struct Syllabus {
     pub title: String,
     /// The digest of the course's files. It does not depend on their encoding or line endings.
     pub digest: Digest,
+    /// The digest of only its requirements and checks; `None` in older logs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub criteria: Option<Digest>,
     /// The report's questions, in their order.
     pub questions: Vec<ReportQuestion>,
     pub required: Requirements,

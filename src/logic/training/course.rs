@@ -3,6 +3,7 @@
 //! The built-in course is `assets/course`. A teacher's folder has the same files, which
 //! docs/courses.md describes.
 
+mod criteria;
 mod error;
 mod exercises;
 pub mod files;
@@ -92,6 +93,7 @@ impl Course {
         let mut course = Self { exercises, predictions, ..Self::empty(files) };
         course.syllabus.questions = questions::read(files)?;
         manifest::read_into(&mut course)?;
+        course.syllabus.criteria = Some(criteria::digest(&course));
         Ok(course)
     }
 
@@ -99,6 +101,7 @@ impl Course {
         let syllabus = Syllabus {
             title: String::new(),
             digest: files.digest(),
+            criteria: None,
             questions: Vec::new(),
             required: Requirements::default(),
         };

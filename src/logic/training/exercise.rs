@@ -69,10 +69,10 @@ pub struct ExerciseStep {
     pub hint: String,
     /// The solution. `None` if it is the fault's [`Repair`], and in an exam.
     pub command: Option<String>,
-    check: String,
+    pub(super) check: String,
     /// A later step undoes this one, so it is not checked again once it has passed.
     #[serde(default)]
-    once: bool,
+    pub(super) once: bool,
     /// In an exam, the check has to pass on one node only, such as the one with a client's key.
     #[serde(default)]
     pub any_node: bool,

@@ -24,7 +24,7 @@ use jiff::Timestamp;
 
 use self::{
     effort::Effort,
-    statement::{COURSE_ROW, COURSE_VERSION_ROW, SUMMARY_COLUMNS},
+    statement::{COURSE_ROW, COURSE_VERSION_ROW, CRITERIA_ROW, FINGERPRINT_ROW, SUMMARY_COLUMNS},
     totals::Totals,
 };
 use super::{
@@ -34,6 +34,7 @@ use super::{
 };
 use crate::{
     base::units::{TimeStyle, utc_time},
+    cluster::Digest,
     event::{Ended, RunStarted, words::count},
     logic::{
         findings::{Tag, has_tag},
@@ -47,8 +48,10 @@ use crate::{
     },
 };
 
-/// How much of the digest of a course's files a report shows.
-const COURSE_VERSION_DIGITS: usize = 8;
+/// How much of a digest a report shows.
+const DIGEST_DIGITS: usize = 8;
+/// Few enough that a run has logged them before a report can be saved.
+const FINGERPRINT_RECORDS: usize = 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
@@ -139,7 +142,11 @@ fn render_header(
         run.map(|run| escape_markdown(&format_start(&run.started))).unwrap_or_default()
     };
     let student = runs.first().and_then(|run| run.state.student.as_deref());
-    let machines = if first.practice { "practice machines" } else { "live machines" };
+    let machines = match (first.practice, course) {
+        (true, _) => "practice machines",
+        (false, Some(_)) => "the lab's own machines",
+        (false, None) => "live machines",
+    };
     let version = runs.last().map_or("", |run| run.started.quorate.as_str());
     for (name, value) in [
         student.map_or((checksums::BLANK_ROW, String::new()), |name| {
@@ -155,13 +162,27 @@ fn render_header(
     }
     if let Some(course) = course {
         out.push_str(&row([COURSE_ROW, &escape_markdown(&course.title)]));
-        out.push_str(&row([COURSE_VERSION_ROW, &course_version(course)]));
+        out.push_str(&row([COURSE_VERSION_ROW, &short_digest(&course.digest)]));
+        if let Some(criteria) = &course.criteria {
+            out.push_str(&row([CRITERIA_ROW, &short_digest(criteria)]));
+        }
+        if let Some(first) = runs.first().filter(|_| student.is_none()) {
+            out.push_str(&row([FINGERPRINT_ROW, &fingerprint(first)]));
+        }
     }
     out
 }
 
-fn course_version(course: &Syllabus) -> String {
-    course.digest.as_str().chars().take(COURSE_VERSION_DIGITS).collect()
+fn short_digest(digest: &Digest) -> String {
+    digest.as_str().chars().take(DIGEST_DIGITS).collect()
+}
+
+/// Tells labs apart by the timing of their first logins. A class can share its token and addresses,
+/// and two students can start in the same second.
+fn fingerprint(first: &Run) -> String {
+    let records = first.events.iter().take(FINGERPRINT_RECORDS);
+    let times: Vec<_> = records.flat_map(|record| record.ms.to_be_bytes()).collect();
+    short_digest(&Digest::of(&times))
 }
 
 fn format_start(started: &RunStarted) -> String {

@@ -55,9 +55,41 @@ fn the_built_in_course_keeps_the_rules_of_a_teachers_folder() {
 }
 
 #[test]
+fn the_criteria_change_with_requirements_and_checks_but_not_with_explanations() {
+    let criteria = |file, old, new| &parse_with(file, old, new).unwrap().syllabus.criteria;
+    let original = criteria("", "", "");
+
+    for (file, old, new) in [
+        ("course.toml", "'Ops'", "'Operations' # 2027"),
+        ("course.toml", "'10-key', 'stop'", "'stop', 'key'"),
+        (TUTORIAL, "Use put.", "Try put."),
+        (TUTORIAL, "'Key'", "'A key'"),
+        (FAULT, "Look.", "Look closely."),
+        ("predictions.toml", "All", "Really all"),
+        ("questions.md", "For me", "Notes"),
+    ] {
+        assert_eq!(criteria(file, old, new), original, "{new}");
+    }
+
+    for (file, old, new) in [
+        ("course.toml", "'start', ", ""),
+        ("course.toml", ", 'stop'", ""),
+        ("course.toml", "predictions = 1", ""),
+        ("course.toml", "questions = true", ""),
+        (TUTORIAL, "test ${address}", "true"),
+        (FAULT, "members = 2", "members = 1"),
+        (SETUP, "stop", "status"),
+        ("predictions.toml", "echo yes", "echo no"),
+        ("questions.md", "How?", "Who?"),
+    ] {
+        assert_ne!(criteria(file, old, new), original, "{old}");
+    }
+}
+
+#[test]
 fn a_course_has_what_its_files_say() {
     let course = parse_with("", "", "").unwrap();
-    let Syllabus { title, digest, questions, required } = &course.syllabus;
+    let Syllabus { title, digest, questions, required, .. } = &course.syllabus;
     assert_eq!((title.as_str(), course.exercise_names().as_str()), ("Ops", "stop, key"));
     let questions: Vec<_> =
         questions.iter().map(|question| (question.step, question.text.as_str())).collect();

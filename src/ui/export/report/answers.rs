@@ -6,12 +6,14 @@
 use std::{collections::BTreeSet, fmt::Write, ops::Range};
 
 use super::{
-    cells::cells,
+    cells::{cells, is_row},
     checksums::{self, is_blank_row, significant_text},
     commands,
 };
+use crate::{cluster::Digest, logic::record::syllabus::ReportQuestion};
 
 const HEADING: &str = "## Questions";
+const TITLE: &str = "# Report: ";
 const LABEL: &str = "Answer";
 /// Up to version 0.3, a line with this followed the last answer.
 const OLD_FOOTER: &str = "To add every command that ran:";
@@ -41,26 +43,64 @@ pub fn unanswered(report: &str, expected: Option<usize>) -> Option<Vec<usize>> {
     Some((1..=last).filter(|number| !answered.contains(number)).collect())
 }
 
-/// A question, and what the student has written below it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
-    /// `None` if the student has replaced the form. `text` then has all that is in its place.
-    pub question: Option<(usize, String)>,
-    pub text: String,
+/// All text of a report that the checksums do not cover.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Writing {
+    /// One for each question, even if it is blank.
+    pub(super) answers: Vec<Answer>,
+    /// The text that belongs to no question.
+    pub(super) other: String,
+    /// The appendix with the commands, in which a student's text cannot be told from quorate's.
+    pub(super) appendix: Option<Digest>,
 }
 
-/// The answers that a report has.
-pub fn list(report: &str, expected: Option<usize>) -> Vec<Answer> {
-    let form = Form::read(report, expected);
-    if form.is_replaced() {
-        return vec![Answer { question: None, text: form.body().collect::<Vec<_>>().join("\n") }];
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Answer {
+    pub(super) number: usize,
+    /// As the report has it, so it can include text of the student's.
+    pub(super) question: String,
+    pub(super) text: String,
+}
+
+impl Writing {
+    /// `asked` has the course's questions, if they are known. They show where a question ends, if
+    /// its answer is in the same paragraph.
+    pub(super) fn read(report: &str, expected: Option<usize>, asked: &[ReportQuestion]) -> Self {
+        let form = Form::read(report, expected);
+        let appendix = form.lines.get(form.extent.end..).filter(|lines| !lines.is_empty());
+        let appendix = appendix.map(|lines| Digest::of(lines.join("\n").as_bytes()));
+        let items = if form.is_replaced() { &[] } else { form.items.as_slice() };
+
+        let answer = |item: &Item| {
+            let known = asked.iter().map(|question| question.text.as_str());
+            let known = known.filter(|text| item.text.starts_with(*text));
+            let question = known.max_by_key(|text| text.len()).unwrap_or(&item.text);
+
+            let lines = item.text.strip_prefix(question).into_iter().chain(form.answer(item));
+            let lines: Vec<_> = lines.map(|line| after_label(line).unwrap_or(line).trim()).collect();
+            let text = lines.join("\n").trim().to_owned();
+            Answer { number: item.number, question: question.to_owned(), text }
+        };
+
+        let other = form.other_text(items.first().map_or(form.extent.end, |first| first.at));
+        Self { answers: items.iter().map(answer).collect(), other, appendix }
     }
-    let answer = |item: &Item| {
-        let lines: Vec<_> =
-            form.answer(item).map(|line| after_label(line).unwrap_or(line).trim()).collect();
-        Answer { question: Some((item.number, item.text.clone())), text: lines.join("\n") }
-    };
-    form.items.iter().filter(|item| form.is_answered(item)).map(answer).collect()
+
+    pub(super) fn has_answer(&self, number: usize) -> bool {
+        let mut answers = self.answers.iter().filter(|answer| answer.number == number);
+        answers.any(|answer| answer.text.contains(char::is_alphanumeric))
+    }
+
+    /// Whether `copy` has no text that this lacks.
+    pub(super) fn includes(&self, copy: &Self) -> bool {
+        let is_included = |copied: &Answer| {
+            let mut same = self.answers.iter().filter(|own| own.question == copied.question);
+            same.any(|own| copied.text.is_empty() || own.text == copied.text)
+        };
+        copy.answers.iter().all(is_included)
+            && (copy.other.is_empty() || copy.other == self.other)
+            && (copy.appendix.is_none() || copy.appendix == self.appendix)
+    }
 }
 
 /// Fills what is blank in `report` from an `earlier` one: the answers to the same questions, and
@@ -104,7 +144,7 @@ pub fn has_other_text(earlier: &str, report: &str) -> bool {
         name.filter(|line| cells(line).is_some_and(|row| row.concat() != checksums::BLANK_ROW));
     let below = old.lines.iter().skip(checksums::position(earlier).map_or(0, |line| line + 1));
     let is_lost =
-        |line: &&str| !kept.contains(line.trim()) && !line.trim_start().starts_with(OLD_FOOTER);
+        |line: &&str| !kept.contains(line.trim()) && !is_old_footer(line);
     is_edited || above.chain(name).chain(below).any(is_lost)
 }
 
@@ -116,6 +156,8 @@ struct Form<'a> {
 }
 
 struct Item {
+    /// The line on which the question begins.
+    at: usize,
     number: usize,
     text: String,
     /// Its letters and digits, which survive reformatting.
@@ -129,7 +171,9 @@ impl<'a> Form<'a> {
         let lines: Vec<_> = report.lines().collect();
         let heading = || lines.iter().position(|line| line.trim() == HEADING);
         let start = checksums::position(report).or_else(heading).unwrap_or(lines.len());
-        let is_appendix = |line: &&str| line.starts_with(commands::HEADING);
+        let is_appendix = |line: &&str| {
+            line.strip_prefix(commands::HEADING).is_some_and(|rest| rest.contains("quorate"))
+        };
         let end = start + lines.iter().skip(start).take_while(|line| !is_appendix(line)).count();
         let part = |range: Range<usize>| lines.get(range).unwrap_or_default();
         let numbered = (start..end).zip(part(start..end));
@@ -147,6 +191,7 @@ impl<'a> Form<'a> {
         let questions = select(candidates.collect(), expected);
         let ends = questions.iter().skip(1).map(|next| next.at).chain([end]);
         let items = questions.iter().zip(ends).map(|(question, end)| Item {
+            at: question.at,
             number: question.number,
             text: question.text.split_whitespace().collect::<Vec<_>>().join(" "),
             question: significant_text(&question.text).replace(['.', ':'], ""),
@@ -169,9 +214,22 @@ impl<'a> Form<'a> {
         !has_form && !has_question && self.body().any(|line| line.contains(char::is_alphanumeric))
     }
 
+    /// The text above the first table, and from the checksums up to line `end`, without quorate's own.
+    fn other_text(&self, end: usize) -> String {
+        let above = self.lines.iter().take(self.extent.start).take_while(|line| !is_row(line));
+        let below = self.lines.get(self.extent.start..end).unwrap_or_default();
+        let is_typed = |line: &&str| {
+            let is_title = line.strip_prefix(TITLE).is_some_and(|name| !name.trim().contains(' '));
+            !is_title && line.trim() != HEADING && !is_old_footer(line)
+        };
+
+        let lines: Vec<_> = above.chain(below).copied().filter(is_typed).collect();
+        checksums::remove_from(&lines.join("\n")).trim().to_owned()
+    }
+
     fn answer(&self, item: &Item) -> impl Iterator<Item = &'a str> {
         let lines = self.lines.get(item.answer.clone()).unwrap_or_default().iter().copied();
-        lines.filter(|line| !line.trim_start().starts_with(OLD_FOOTER))
+        lines.filter(|line| !is_old_footer(line))
     }
 
     fn is_answered(&self, item: &Item) -> bool {
@@ -211,6 +269,10 @@ fn select(candidates: Vec<Candidate>, expected: Option<usize>) -> Vec<Candidate>
         }
     }
     questions
+}
+
+fn is_old_footer(line: &str) -> bool {
+    line.trim_start().starts_with(OLD_FOOTER) && line.trim_end().ends_with("--commands`")
 }
 
 /// Splits `3. text`, `**3.** text` or `### 3) text`.

@@ -1,12 +1,14 @@
 //! Many verified reports side by side, for marking a class.
 
 mod answer_sheet;
+mod folders;
 mod spreadsheet;
 mod table;
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
 use serde::Serialize;
+use unicode_normalization::UnicodeNormalization;
 
 pub use self::{
     answer_sheet::answer_sheet,
@@ -14,13 +16,14 @@ pub use self::{
     table::{rows_of_table, table},
 };
 use super::{
-    answers::{self, Answer},
-    course_version,
+    answers::{self, Writing},
+    short_digest,
+    statement::StatedWork,
     totals::Totals,
     verify::{self, Verdict},
 };
 use crate::{
-    base::sanitize, cluster::ClusterId, event::RunStarted, logic::record::syllabus::Syllabus,
+    base::sanitize, cluster::ClusterId, event::RunStarted, logic::{record::syllabus::Syllabus, training::course::Course},
 };
 
 /// A damaged file can have lines of any length, and any number of faults.
@@ -29,22 +32,25 @@ const MAX_ITEMS: usize = 100;
 const MAX_PROBLEMS: usize = 5;
 /// How many reports a row lists for each relation. All pairs of a large class would not fit in memory.
 const MAX_LINKS: usize = 10;
+/// Versions of the built-in course from before reports had criteria. They require what it does now.
+const EARLIER_BUILT_IN: &[&str] = &["c2feefe4"];
 
 /// One file. `None` is unknown, and all text is sanitized. `--json` prints these fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Row {
+    /// The name in the report, unless it has none, or another student has handed it in.
     pub student: Option<String>,
     pub file: String,
     /// The file is a report, and every check that could be made has passed.
     pub verified: bool,
     /// It verifies, follows the teacher's course, and lacks nothing that is required.
     pub complete: Option<bool>,
-    /// It follows another course than the teacher's, or another version of it.
+    /// Its course is not known to have the teacher's requirements and checks.
     pub other_course: bool,
     /// Why it does not verify.
     pub problems: Vec<String>,
     pub not_checked: Vec<SkippedCheck>,
-    /// The first few of the other reports from its cluster.
+    /// The copies that share this row, and then the first few other reports from its cluster.
     pub same_cluster: Vec<SameCluster>,
     pub totals: Option<Totals>,
     /// The report's own words, if it has no totals.
@@ -58,14 +64,23 @@ pub struct Row {
     pub cluster_id: Option<ClusterId>,
     pub first_run: Option<String>,
     pub last_run: Option<String>,
+    /// The folder that has only this student's files; for Moodle, its name and ID.
+    pub folder: Option<String>,
+    pub name_in_report: Option<String>,
+    #[serde(skip)]
+    fingerprint: Option<String>,
+    /// How many other files share this row.
+    #[serde(skip)]
+    copies: usize,
     /// The token, and so the cluster's ID, is derived from the name that the report has or had.
     #[serde(skip)]
     has_own_token: bool,
     /// How many reports have each relation to this one, including those that are not listed.
     #[serde(skip)]
     related: BTreeMap<Relation, usize>,
+    /// `None` if the file is no report, and has no questions either.
     #[serde(skip)]
-    answers: Vec<Answer>,
+    writing: Option<Writing>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -90,39 +105,48 @@ pub enum Relation {
     /// The same name: a second upload, or a later version.
     Duplicate,
     OtherName,
+    /// The same name or none, in the folders of two students.
+    OtherFolder,
     /// One of the two reports has no name.
     Unnamed,
 }
 
 impl Row {
-    /// Verifies `report`. `demo` is the start of the recorded run.
-    pub fn verify(file: &str, report: &str, demo: &RunStarted) -> Self {
-        match verify::verify(report, demo) {
-            Ok(verdict) => Self::from_verdict(file, report, &verdict).judged_against(None),
-            Err(error) => Self::unreadable(file, &error.to_string()),
+    /// Verifies `report`. `demo` is the start of the recorded run. `course` is the teacher's copy,
+    /// since a student can edit their own.
+    pub fn verify(file: &str, report: &str, demo: &RunStarted, course: Option<&Syllabus>) -> Self {
+        let verdict = match verify::verify(report, demo) {
+            Ok(verdict) => verdict,
+            Err(error) => {
+                let writing = Some(Writing::read(report, None, &[]));
+                let writing = writing.filter(|writing| !writing.answers.is_empty());
+                return Self { writing, ..Self::unreadable(file, &error.to_string()) };
+            }
+        };
+        let mut row = Self::from_verdict(file, report, &verdict);
+
+        let syllabus = course.unwrap_or(&Course::built_in().syllabus);
+        let is_followed = follows(&verdict.stated_work, syllabus);
+        row.other_course = row.verified && course.is_some() && !is_followed;
+
+        let asked = if is_followed { syllabus.questions.as_slice() } else { &[] };
+        let writing = Writing::read(report, row.totals.map(|totals| totals.questions), asked);
+        if let Some(unanswered) = &mut row.unanswered {
+            unanswered.retain(|number| !writing.has_answer(*number));
         }
-    }
-
-    /// Compares the report's course with the teacher's. A student can edit their own copy.
-    #[must_use]
-    pub fn judged_against(mut self, course: Option<&Syllabus>) -> Self {
-        let is_other = |course| self.course_version != Some(course_version(course));
-        self.other_course = self.verified && course.is_some_and(is_other);
-        self.complete = self.judge_completeness();
-        self
-    }
-
-    /// Keeps the answers of `report`, for [`answer_sheet`].
-    #[must_use]
-    pub fn with_answers(self, report: &str) -> Self {
-        Self { answers: answers::list(report, self.totals.map(|totals| totals.questions)), ..self }
+        Self { writing: Some(writing), ..row }
     }
 
     fn judge_completeness(&self) -> Option<bool> {
         if !self.verified || self.other_course || !self.missing.as_ref()?.is_empty() {
             return Some(false);
         }
-        Some(!self.totals?.questions_required || self.unanswered.as_ref()?.is_empty())
+        if self.totals?.questions_required && !self.unanswered.as_ref()?.is_empty() {
+            return Some(false);
+        }
+
+        let is_up_to_the_teacher = self.other_name().is_some();
+        if is_up_to_the_teacher { None } else { Some(true) }
     }
 
     /// The row of a file that is no report.
@@ -140,9 +164,12 @@ impl Row {
         ];
         let text = |text: &Option<String>| text.as_deref().map(clean);
         let texts = |texts: &[String], limit| texts.iter().take(limit).map(|t| clean(t)).collect();
+        let name = text(&student).or_else(|| text(&stated.submitted_by));
         Self {
             has_own_token: student.is_some(),
-            student: text(&student.or_else(|| stated.submitted_by.clone())),
+            student: name.clone(),
+            name_in_report: name,
+            fingerprint: text(&stated.fingerprint),
             file: sanitize::line(file.as_bytes()),
             verified: verdict.has_passed(),
             problems: texts(&verdict.failures(), MAX_PROBLEMS),
@@ -161,27 +188,54 @@ impl Row {
     }
 
     /// Whether a teacher has to look into it: it does not verify, follows another course, or shares
-    /// a cluster with another name.
+    /// a cluster with another student.
     pub fn is_suspect(&self) -> bool {
         !self.verified
             || self.other_course
-            || self.same_cluster.iter().any(|other| other.relation == Relation::OtherName)
+            || self.same_cluster.iter().any(|other| matches!(other.relation, Relation::OtherName | Relation::OtherFolder))
     }
 
     fn name_key(&self) -> Option<String> {
-        self.student.as_deref().map(str::to_lowercase)
+        self.name_in_report.as_deref().map(str::to_lowercase)
     }
 
-    /// `other` has the same cluster ID. Everyone who keeps the default token and addresses gets the
-    /// same ID, so only the time of the first run tells their clusters apart.
-    fn relation_to(&self, other: &Self, names: (Option<&str>, Option<&str>)) -> Option<Relation> {
-        let is_same_start = self.first_run.is_some() && self.first_run == other.first_run;
-        let relation = match names {
-            (Some(name), Some(other)) if name == other => return Some(Relation::Duplicate),
-            (Some(_), Some(_)) => Relation::OtherName,
-            _ => Relation::Unnamed,
-        };
-        (is_same_start || self.has_own_token || other.has_own_token).then_some(relation)
+    /// The name in the report, if it is not that of the student who has handed it in.
+    fn other_name(&self) -> Option<&str> {
+        self.name_in_report.as_deref().filter(|_| self.name_in_report != self.student)
+    }
+
+    /// Everyone who keeps the default token and addresses gets the same ID, and so do namesakes.
+    /// Only the first run tells their clusters apart.
+    fn is_same_lab(&self, other: &Self) -> bool {
+        let fingerprints = self.fingerprint.as_ref().zip(other.fingerprint.as_ref());
+        self.cluster_id == other.cluster_id
+            && self.first_run == other.first_run
+            && fingerprints.is_none_or(|(own, others)| own == others)
+    }
+
+    /// `other` has the same cluster ID, and `names` has the name keys of both.
+    fn relation_to(&self, other: &Self, names: Option<(&str, &str)>) -> Option<Relation> {
+        let is_same_lab = self.first_run.is_some() && self.is_same_lab(other);
+        let is_same_cluster = is_same_lab || self.has_own_token || other.has_own_token;
+        let folders = self.folder.as_ref().zip(other.folder.as_ref());
+
+        match (names, folders) {
+            (Some((own, others)), _) if own != others => is_same_cluster.then_some(Relation::OtherName),
+            (_, Some((own, others))) if own != others => is_same_lab.then_some(Relation::OtherFolder),
+            (None, None) => is_same_cluster.then_some(Relation::Unnamed),
+            _ => Some(Relation::Duplicate),
+        }
+    }
+
+    /// A clause for each reason to look at the file, or at another one.
+    fn doubts(&self) -> Vec<String> {
+        let mut doubts = self.problems.clone();
+        if self.other_course {
+            doubts.push("not your course, or another version of it".to_owned());
+        }
+        doubts.extend(self.other_name().map(|name| format!("the name in the report is {name}")));
+        doubts.extend(Relation::ALL.into_iter().filter_map(|relation| self.describe(relation)));
+        doubts
     }
 
     /// A clause about the other reports from its cluster with this relation, if there are any.
@@ -190,19 +244,22 @@ impl Row {
         let others: Vec<_> =
             self.same_cluster.iter().filter(|other| other.relation == relation).collect();
         let describe = |other: &&SameCluster| match (&other.student, relation) {
-            (Some(name), Relation::OtherName | Relation::Unnamed) => {
+            (Some(name), Relation::OtherName | Relation::OtherFolder | Relation::Unnamed) => {
                 format!("{name} ({})", other.file)
             }
             _ => other.file.clone(),
         };
-        let mut names: Vec<_> = others.iter().take(MAX_NAMED).map(describe).collect();
+        // A copy has no row of its own, so this is the only place that names it.
+        let named = MAX_NAMED + if relation == Relation::Duplicate { self.copies } else { 0 };
+        let mut names: Vec<_> = others.iter().take(named).map(describe).collect();
         let total = self.related.get(&relation).copied().unwrap_or(others.len());
-        if total > MAX_NAMED {
-            names.push(format!("and {} more", total - MAX_NAMED));
+        if total > named {
+            names.push(format!("and {} more", total - named));
         }
         let lead = match relation {
             Relation::Duplicate => "same student and cluster as",
             Relation::OtherName => "same cluster, under another name, as",
+            Relation::OtherFolder => "same cluster, in another folder, as",
             Relation::Unnamed => "same cluster as",
         };
         (!names.is_empty()).then(|| format!("{lead} {}", names.join(", ")))
@@ -211,7 +268,7 @@ impl Row {
     fn link(&mut self, relation: Relation, student: Option<&str>, file: &str) {
         let total = self.related.entry(relation).or_default();
         *total += 1;
-        if *total <= MAX_LINKS {
+        if *total <= MAX_LINKS + self.copies {
             let (student, file) = (student.map(str::to_owned), file.to_owned());
             self.same_cluster.push(SameCluster { relation, student, file });
         }
@@ -227,60 +284,77 @@ impl Row {
 }
 
 impl Relation {
-    const ALL: [Self; 3] = [Self::OtherName, Self::Unnamed, Self::Duplicate];
+    const ALL: [Self; 4] = [Self::OtherName, Self::OtherFolder, Self::Unnamed, Self::Duplicate];
 }
 
 fn clean(text: &str) -> String {
-    sanitize::truncated_line(text, MAX_TEXT_CHARS)
+    sanitize::truncated_line(text, MAX_TEXT_CHARS).nfc().collect()
 }
 
-/// Makes one row for each student, sorted by name with the nameless ones last, and links those
-/// from the same cluster.
-pub fn compare(rows: impl Iterator<Item = Row>) -> Vec<Row> {
-    let mut rows = merge_copies(rows.collect());
-    rows.sort_by_cached_key(|row| (row.student.is_none(), row.name_key(), row.file.clone()));
-    let mut clusters: BTreeMap<String, Vec<(usize, Option<String>, Row)>> = BTreeMap::new();
-    for (index, row) in rows.iter().enumerate() {
-        if let Some(id) = row.cluster_id {
-            clusters.entry(id.to_string()).or_default().push((index, row.name_key(), row.clone()));
-        }
+/// Whether a report's course requires and checks the same as `course`.
+fn follows(stated: &StatedWork, course: &Syllabus) -> bool {
+    let Some(version) = stated.course_version.as_deref() else { return false };
+    let is_built_in = course.criteria == Course::built_in().syllabus.criteria;
+    version == short_digest(&course.digest)
+        || stated.criteria.is_some() && stated.criteria == course.criteria.as_ref().map(short_digest)
+        || is_built_in && EARLIER_BUILT_IN.contains(&version)
+}
+
+/// Judges the files of a class. Sorts them by student with the nameless ones last, and links those
+/// from the same cluster. Each file has a row, or is named in the row that has all its answers.
+pub fn compare(mut rows: Vec<Row>) -> Vec<Row> {
+    folders::assign(&mut rows);
+    for row in &mut rows {
+        row.complete = row.judge_completeness();
     }
-    for group in clusters.values() {
-        for (index, name, _) in group {
-            let Some(row) = rows.get_mut(*index) else { continue };
-            for (_, other_name, other) in group.iter().filter(|(other, ..)| other != index) {
-                if let Some(relation) =
-                    row.relation_to(other, (name.as_deref(), other_name.as_deref()))
-                {
-                    row.link(relation, other.student.as_deref(), &other.file);
-                }
+
+    let mut rows = merge_copies(rows);
+    rows.sort_by_cached_key(|row| {
+        (row.student.is_none(), row.student.as_deref().map(str::to_lowercase), row.file.clone())
+    });
+
+    let names: Vec<_> = rows.iter().map(Row::name_key).collect();
+    for (index, name) in names.iter().enumerate() {
+        for (other_index, other_name) in names.iter().enumerate() {
+            if let Ok([row, other]) = rows.get_disjoint_mut([index, other_index])
+                && row.cluster_id.is_some()
+                && row.cluster_id == other.cluster_id
+                && let Some(relation) = row.relation_to(other, name.as_deref().zip(other_name.as_deref()))
+            {
+                row.link(relation, other.student.as_deref(), &other.file);
             }
         }
     }
     rows
 }
 
-/// Of a student's verified reports from one cluster, keeps the one that has got furthest. It
-/// names the others.
+/// Of a student's reports from one lab, keeps the one that has got furthest, and those with
+/// other answers. They name the rest.
 fn merge_copies(mut rows: Vec<Row>) -> Vec<Row> {
-    let owner = |row: &Row| {
-        row.name_key().zip(row.cluster_id.map(|id| id.to_string())).filter(|_| row.verified)
-    };
     rows.sort_by_cached_key(|row| {
         let open_questions = row.unanswered.as_ref().map_or(usize::MAX, Vec::len);
-        (
-            owner(row),
-            Reverse((row.complete, row.last_run.clone())),
-            open_questions,
-            row.file.clone(),
-        )
+        (Reverse((row.complete, row.last_run.clone())), open_questions, row.file.clone())
     });
-    rows.dedup_by(|copy, kept| {
-        let is_copy = owner(copy).is_some() && owner(copy) == owner(kept);
-        if is_copy {
-            kept.link(Relation::Duplicate, copy.student.as_deref(), &copy.file);
+    let (owned, mut kept): (Vec<_>, Vec<_>) =
+        rows.into_iter().partition(|row| row.verified && row.student.is_some());
+
+    let mut groups: BTreeMap<_, Vec<Row>> = BTreeMap::new();
+    for row in owned {
+        let group = groups.entry((row.folder.clone(), row.name_key())).or_default();
+
+        let stands_for_it = |further: &&mut Row| {
+            let writings = further.writing.as_ref().zip(row.writing.as_ref());
+            further.is_same_lab(&row)
+                && writings.is_some_and(|(all, copy)| all.includes(copy))
+        };
+        if let Some(further) = group.iter_mut().find(stands_for_it) {
+            further.copies += 1;
+            further.link(Relation::Duplicate, row.student.as_deref(), &row.file);
+        } else {
+            group.push(row);
         }
-        is_copy
-    });
-    rows
+    }
+
+    kept.extend(groups.into_values().flatten());
+    kept
 }

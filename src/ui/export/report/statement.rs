@@ -11,6 +11,8 @@ use super::{
 pub(super) const SUMMARY_COLUMNS: [&str; 3] = ["done by hand", "predictions", "help used"];
 pub(super) const COURSE_ROW: &str = "course";
 pub(super) const COURSE_VERSION_ROW: &str = "course version";
+pub(super) const CRITERIA_ROW: &str = "course criteria";
+pub(super) const FINGERPRINT_ROW: &str = "lab fingerprint";
 
 /// The work that a report states. A field is `None` if the report lacks its row. The course,
 /// totals, missing requirements and summary are read only from sections that match their checksums.
@@ -22,6 +24,8 @@ pub struct StatedWork {
     pub last_run: Option<String>,
     pub course: Option<String>,
     pub course_version: Option<String>,
+    pub criteria: Option<String>,
+    pub fingerprint: Option<String>,
     pub totals: Option<Totals>,
     /// The requirements that are not met.
     pub missing: Option<Vec<String>>,
@@ -59,6 +63,8 @@ impl StatedWork {
             last_run: anywhere("last run"),
             course,
             course_version: values(COURSE_VERSION_ROW).next(),
+            criteria: values(CRITERIA_ROW).next(),
+            fingerprint: anywhere(FINGERPRINT_ROW),
             totals,
             missing: is_listed.then_some(missing),
             summary: summary.filter(|_| totals.is_none()),

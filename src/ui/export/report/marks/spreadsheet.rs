@@ -73,6 +73,9 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
         ("last_run", text(&row.last_run)),
         ("file", Some(as_text(&row.file))),
         ("complete", row.complete.map(yes_or_no)),
+        ("other_course", Some(yes_or_no(row.other_course))),
+        ("folder", text(&row.folder)),
+        ("name_in_report", text(&row.name_in_report)),
     ]
 }
 

@@ -113,10 +113,7 @@ fn cells(row: &Row) -> [String; 9] {
 fn remarks(row: &Row) -> Vec<String> {
     let labeled =
         |label: &str, text: String| (!text.is_empty()).then(|| format!("{label}: {text}"));
-    let mut remarks = row.problems.clone();
-    remarks
-        .extend(row.other_course.then(|| "not your course, or another version of it".to_owned()));
-    remarks.extend(Relation::ALL.into_iter().filter_map(|relation| row.describe(relation)));
+    let mut remarks = row.doubts();
     remarks.extend(row.missing.as_ref().and_then(|missing| labeled("missing", missing.join("; "))));
     remarks.extend(labeled("not checked", row.describe_unchecked().join(", and ")));
     remarks.extend(row.summary.clone());
@@ -124,12 +121,14 @@ fn remarks(row: &Row) -> Vec<String> {
 }
 
 fn conclusion(rows: &[Row]) -> String {
-    let verified = rows.iter().filter(|row| row.verified).count();
-    let mut out = format!("Verified: {verified} of {}.", count(rows.len(), "file"));
+    let copies: usize = rows.iter().map(|row| row.copies).sum();
+    let verified = rows.iter().filter(|row| row.verified).count() + copies;
+    let mut out = format!("Verified: {verified} of {}.", count(rows.len() + copies, "file"));
     let complete = rows.iter().filter(|row| row.complete == Some(true)).count();
     let _ = write!(out, " Complete: {complete}.");
     for (relation, label) in [
         (Relation::OtherName, "From a cluster with more than one name"),
+        (Relation::OtherFolder, "From a cluster in more than one folder"),
         (Relation::Duplicate, "From a student with more than one report"),
     ] {
         let has_relation =
