@@ -157,7 +157,9 @@ pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
             Unreadable::OtherFormat("a word processor's document")
         }
         [b'P', b'K', 3, 4, ..] | [0x1f, 0x8b, ..] | [b'7', b'z', 0xbc, ..] => Unreadable::Archive,
-        _ if ["tar", "xz", "bz2", "zst", "rar"].contains(&extension.as_str()) => Unreadable::Archive,
+        _ if ["tar", "xz", "bz2", "zst", "rar"].contains(&extension.as_str()) => {
+            Unreadable::Archive
+        }
         _ if size as u64 > limit => Unreadable::TooLarge,
         _ => {
             let text = sanitize::decode(&bytes);

@@ -37,7 +37,8 @@ impl Student {
         // Version 0.5 dropped accented letters, and hashed the name as the keyboard had encoded it.
         let name = self.name.to_lowercase();
         let spellings: [String; 3] = [name.nfc().collect(), name.nfd().collect(), name];
-        *token == self.token || spellings.iter().any(|name| token_text(name, name) == token.as_str())
+        *token == self.token
+            || spellings.iter().any(|name| token_text(name, name) == token.as_str())
     }
 }
 

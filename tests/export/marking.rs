@@ -197,7 +197,13 @@ fn a_students_text_is_only_text_in_a_spreadsheet_and_a_terminal() {
     ]);
     let names: Vec<_> = class.spreadsheet().iter().map(|row| row["student"].clone()).collect();
     assert_eq!(names, ["'007", "'=HYPERLINK(\"x\",\"y\")", "Kim", "Zed", ""]);
-    for args in [&["class"][..], &["class", "--csv"], &["class", "--answers"], &["class/d.md"], &["class/e.md"]] {
+    for args in [
+        &["class"][..],
+        &["class", "--csv"],
+        &["class", "--answers"],
+        &["class/d.md"],
+        &["class/e.md"],
+    ] {
         let (_, output) = class.verify(args);
         assert!(!output.contains(['\u{1b}', '\u{7}', '\u{202e}']), "{output:?}");
     }
@@ -271,7 +277,8 @@ fn a_teacher_can_reword_a_hint_but_not_change_a_check() {
     let file = course.join("exercises/15-status/exercise.toml");
     let original = read(&file);
 
-    for (old, new, expected) in [("It is under RAFT", "See RAFT", 0), ("|| exit 1", "|| exit 0", 1)] {
+    for (old, new, expected) in [("It is under RAFT", "See RAFT", 0), ("|| exit 1", "|| exit 0", 1)]
+    {
         assert!(original.contains(old), "{old}");
         fs::write(&file, original.replace(old, new)).expect("written");
         let (code, table) = class.verify(&["class", "--course", "mine"]);
@@ -288,7 +295,10 @@ fn composing_or_decomposing_accents_is_no_edit() {
             let rows = Class::new(&[("a.md", &text), ("b.md", &edited)]).rows();
             assert_eq!(rows["a.md"]["verified"], true);
             assert_eq!(rows["a.md"]["student"], "Zoë O'Neil");
-            assert_eq!(rows["b.md"]["problems"], json!(["the section \"Who did what\" was edited"]));
+            assert_eq!(
+                rows["b.md"]["problems"],
+                json!(["the section \"Who did what\" was edited"])
+            );
         }
     }
 }

@@ -10,7 +10,10 @@ use crate::{
         Ended, Hint, Step, TaskId,
         words::{list, number},
     },
-    logic::record::{change::{Difference, Subject}, exercise::ExerciseAction},
+    logic::record::{
+        change::{Difference, Subject},
+        exercise::ExerciseAction,
+    },
 };
 
 /// The steps of a setup that can be done by hand.
@@ -320,7 +323,10 @@ mod tests {
         let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
         assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with help two times");
         let undone = RunEvent::StepUndone { node: node(), step: Step::Configure };
-        assert_eq!(summary(view(start, [undone])), "2 of 5 steps on icc-etcd-1, with help two times");
+        assert_eq!(
+            summary(view(start, [undone])),
+            "2 of 5 steps on icc-etcd-1, with help two times"
+        );
         assert_eq!(summary(first.clone()), "4 of 5 steps on icc-etcd-1, with help two times");
     }
 }

@@ -48,7 +48,11 @@ const FORM_EDITS: &[(&str, &str)] = &[
 
 #[derive(Clone, Debug)]
 enum Upload {
-    Report { base: Index, edits: Vec<(&'static str, &'static str)>, typed: Vec<(Index, &'static str)> },
+    Report {
+        base: Index,
+        edits: Vec<(&'static str, &'static str)>,
+        typed: Vec<(Index, &'static str)>,
+    },
     Skipped(&'static str),
     Unreadable(&'static str),
     LinkToPrevious,
@@ -141,5 +145,8 @@ fn the_answer_sheet_says_what_it_cannot_show() {
     let sheet = class.stdout("--answers");
     let (_, files) = sheet.split_once("\n    class/b.md\n").expect("an entry");
     let (second, third) = files.split_once("\n    class/c.txt\n").expect("an entry");
-    assert!(second.contains("not shown: its appendix") && third.contains("open it yourself"), "{sheet}");
+    assert!(
+        second.contains("not shown: its appendix") && third.contains("open it yourself"),
+        "{sheet}"
+    );
 }

@@ -30,7 +30,9 @@ fn a_report_that_two_students_hand_in_is_flagged_and_each_keeps_their_answers() 
         let his = blank.replace("Answer:", "Answer: his");
         let flat = [ZOE, JOSE].map(|file| file.replace('/', ""));
 
-        for (zoe, jose) in [(ZOE, JOSE), (flat[0].as_str(), flat[1].as_str()), ("zoe/a.md", "jose/lab/a.md")] {
+        for (zoe, jose) in
+            [(ZOE, JOSE), (flat[0].as_str(), flat[1].as_str()), ("zoe/a.md", "jose/lab/a.md")]
+        {
             for copy in [&his, &hers] {
                 let (code, table) = Class::new(&[(zoe, &hers), (jose, copy)]).verify(&["class"]);
                 assert_eq!((code, table.matches("\n!  ").count()), (Some(1), 2), "{table}");

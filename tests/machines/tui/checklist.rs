@@ -40,7 +40,7 @@ fn confirmation(goal: &str) -> &'static str {
         "starts at boot" => "ls /etc/systemd/system/multi-user.target.wants/etcd.service",
         "running" => "grep -qsx etcd /proc/[0-9]*/comm",
         "has a leader" => "ctl endpoint status -w json | grep '\"leader\":[1-9]'",
-        "marked as joined" => {
+        "never starts empty" => {
             r#"grep -A1 '^# Rewritten after the join' /etc/default/etcd | grep "=.$(hostname)=https://$own:2380.$""#
         }
         "your test value" => "ctl get quorate/proof | grep by-hand",

@@ -77,7 +77,8 @@ impl Writing {
             let question = known.max_by_key(|text| text.len()).unwrap_or(&item.text);
 
             let lines = item.text.strip_prefix(question).into_iter().chain(form.answer(item));
-            let lines: Vec<_> = lines.map(|line| after_label(line).unwrap_or(line).trim()).collect();
+            let lines: Vec<_> =
+                lines.map(|line| after_label(line).unwrap_or(line).trim()).collect();
             let text = lines.join("\n").trim().to_owned();
             Answer { number: item.number, question: question.to_owned(), text }
         };
@@ -143,8 +144,7 @@ pub fn has_other_text(earlier: &str, report: &str) -> bool {
     let name =
         name.filter(|line| cells(line).is_some_and(|row| row.concat() != checksums::BLANK_ROW));
     let below = old.lines.iter().skip(checksums::position(earlier).map_or(0, |line| line + 1));
-    let is_lost =
-        |line: &&str| !kept.contains(line.trim()) && !is_old_footer(line);
+    let is_lost = |line: &&str| !kept.contains(line.trim()) && !is_old_footer(line);
     is_edited || above.chain(name).chain(below).any(is_lost)
 }
 

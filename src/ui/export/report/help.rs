@@ -4,10 +4,7 @@ use super::super::{
     markdown::{escape_markdown, row, table_header},
     run_record::RunRecord,
 };
-use crate::{
-    event::Hint,
-    logic::run_view::lab_work::Help,
-};
+use crate::{event::Hint, logic::run_view::lab_work::Help};
 
 /// Each use of help in a step, as a row's cells. The table of exercises has their help.
 pub(super) fn uses(records: &[RunRecord]) -> Vec<[String; 3]> {

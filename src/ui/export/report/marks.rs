@@ -23,7 +23,10 @@ use super::{
     verify::{self, Verdict},
 };
 use crate::{
-    base::sanitize, cluster::ClusterId, event::RunStarted, logic::{record::syllabus::Syllabus, training::course::Course},
+    base::sanitize,
+    cluster::ClusterId,
+    event::RunStarted,
+    logic::{record::syllabus::Syllabus, training::course::Course},
 };
 
 /// A damaged file can have lines of any length, and any number of faults.
@@ -192,7 +195,10 @@ impl Row {
     pub fn is_suspect(&self) -> bool {
         !self.verified
             || self.other_course
-            || self.same_cluster.iter().any(|other| matches!(other.relation, Relation::OtherName | Relation::OtherFolder))
+            || self
+                .same_cluster
+                .iter()
+                .any(|other| matches!(other.relation, Relation::OtherName | Relation::OtherFolder))
     }
 
     fn name_key(&self) -> Option<String> {
@@ -220,8 +226,12 @@ impl Row {
         let folders = self.folder.as_ref().zip(other.folder.as_ref());
 
         match (names, folders) {
-            (Some((own, others)), _) if own != others => is_same_cluster.then_some(Relation::OtherName),
-            (_, Some((own, others))) if own != others => is_same_lab.then_some(Relation::OtherFolder),
+            (Some((own, others)), _) if own != others => {
+                is_same_cluster.then_some(Relation::OtherName)
+            }
+            (_, Some((own, others))) if own != others => {
+                is_same_lab.then_some(Relation::OtherFolder)
+            }
             (None, None) => is_same_cluster.then_some(Relation::Unnamed),
             _ => Some(Relation::Duplicate),
         }
@@ -296,7 +306,8 @@ fn follows(stated: &StatedWork, course: &Syllabus) -> bool {
     let Some(version) = stated.course_version.as_deref() else { return false };
     let is_built_in = course.criteria == Course::built_in().syllabus.criteria;
     version == short_digest(&course.digest)
-        || stated.criteria.is_some() && stated.criteria == course.criteria.as_ref().map(short_digest)
+        || stated.criteria.is_some()
+            && stated.criteria == course.criteria.as_ref().map(short_digest)
         || is_built_in && EARLIER_BUILT_IN.contains(&version)
 }
 
@@ -319,7 +330,8 @@ pub fn compare(mut rows: Vec<Row>) -> Vec<Row> {
             if let Ok([row, other]) = rows.get_disjoint_mut([index, other_index])
                 && row.cluster_id.is_some()
                 && row.cluster_id == other.cluster_id
-                && let Some(relation) = row.relation_to(other, name.as_deref().zip(other_name.as_deref()))
+                && let Some(relation) =
+                    row.relation_to(other, name.as_deref().zip(other_name.as_deref()))
             {
                 row.link(relation, other.student.as_deref(), &other.file);
             }
@@ -344,8 +356,7 @@ fn merge_copies(mut rows: Vec<Row>) -> Vec<Row> {
 
         let stands_for_it = |further: &&mut Row| {
             let writings = further.writing.as_ref().zip(row.writing.as_ref());
-            further.is_same_lab(&row)
-                && writings.is_some_and(|(all, copy)| all.includes(copy))
+            further.is_same_lab(&row) && writings.is_some_and(|(all, copy)| all.includes(copy))
         };
         if let Some(further) = group.iter_mut().find(stands_for_it) {
             further.copies += 1;

@@ -64,9 +64,7 @@ impl Verdict {
         if let Some(first) = self.mismatches.first() {
             failures.push(format!("the IDs do not match the token: {first}"));
         }
-        if let Some(student) =
-            self.student.as_ref().filter(|student| !student.owns(&self.token))
-        {
+        if let Some(student) = self.student.as_ref().filter(|student| !student.owns(&self.token)) {
             failures.push(format!("the token {} is not that of {student}", self.token));
         }
         failures.extend(self.edits.iter().flatten().cloned());

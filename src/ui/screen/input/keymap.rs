@@ -150,7 +150,7 @@ pub const KEYS: &[KeyBinding] = &[
     letter('g', Command::Guided, "g", "step by step"),
     letter('m', Command::Bookmark, "m", "a bookmark in the recording"),
     letter('o', Command::RecordShell, "o", "record this shell for the replay, or stop"),
-    letter('b', Command::Bundle, "b", "save a support bundle"),
+    letter('b', Command::Bundle, "b", "save logs to one file"),
     letter('a', Command::Add, "a", "add one"),
     plain(KeyCode::Delete, Command::Remove, "Del", "remove one"),
     plain(KeyCode::F(2), Command::Focus, "F2", "switch between shell and checklist"),

@@ -78,7 +78,7 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
         total => format!("problem {} of {total}{}", page.problem + 1, theme.key_hint(" (←→)")),
     }));
     summary.extend(
-        cx.capabilities.save.then(|| theme.muted(theme.key_hint(" · b: save a support bundle"))),
+        cx.capabilities.save.then(|| theme.muted(theme.key_hint(" · b: save logs to one file"))),
     );
     let (title, emphasis) = if problem.is_some() {
         ("Problem", Emphasis::Failed)
