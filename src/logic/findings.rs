@@ -25,6 +25,7 @@ mod fix;
 pub mod journal;
 mod key;
 mod pattern;
+pub mod shell;
 
 pub use self::{
     catalog::{Explanation, Tag, explain, has_tag, ids, nearest},

@@ -1,11 +1,10 @@
 //! The page for doing a step by hand.
 
-use crossterm::event::KeyCode;
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use quorate::{
     cluster::MemberName,
     event::{Ended, Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
     logic::{
-        findings,
         record::{Detail, Entry, Record, guidance::ManualMode},
         run_view::by_hand::CommandsSeen,
         training::course::Course,
@@ -95,13 +94,8 @@ fn a_step_in_the_persons_own_hands() {
     );
     let shell = "root@icc-etcd-1:~# apt-get install etcd\r\nE: Package 'etcd' has no \
                  installation candidate\r\nroot@icc-etcd-1:~# ";
-    update(&mut model, Msg::Shell(shell.as_bytes().to_vec()));
-    let heard = found("no-candidate", "apt on icc-etcd-1 offers no package etcd.", "");
-    let error = "E: Package 'etcd' has no installation candidate";
-    let mistake = findings::scan_terminal(&node, &[error]).remove(0);
-    let effects = update(&mut model, Msg::ShellFinding(Box::new(mistake)));
+    let effects = update(&mut model, Msg::Shell(shell.as_bytes().to_vec()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Record(_))]));
-    tell(&mut model, RunEvent::Overheard { finding: heard });
     let typed = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"q"));
     let typed = update(&mut model, Msg::Key(KeyCode::Enter.into()));
@@ -110,6 +104,7 @@ fn a_step_in_the_persons_own_hands() {
     else {
         panic!("a line is looked after");
     };
+    print(&mut model, "\nroot@icc-etcd-1:~# ");
     hand_snapshot("by-hand", &mut model);
     let typed = update(&mut model, Msg::Key(KeyCode::F(3).into()));
     let shown = b"apt-get install -y etcd-server etcd-client";
@@ -207,6 +202,10 @@ fn receive(model: &mut Model, entry: impl Into<Entry>) -> Vec<Effect> {
     update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))))
 }
 
+fn print(model: &mut Model, output: &str) {
+    update(model, Msg::Shell(output.replace('\n', "\r\n").into_bytes()));
+}
+
 /// Presses a key, and returns its records to the screen, as the engine does.
 fn press(model: &mut Model, code: KeyCode) {
     for effect in update(model, Msg::Key(code.into())) {
@@ -219,16 +218,68 @@ fn press(model: &mut Model, code: KeyCode) {
 }
 
 #[test]
-fn every_wrong_line_shows_its_differing_part_and_the_file_to_edit() {
+fn the_first_wrong_line_is_shown_above_its_right_value() {
     let output = "/etc/default/etcd has wrong lines
 is:        ETCD_LISTEN_PEER_URLS=https://198.18.30.23:2380
 should be: ETCD_LISTEN_PEER_URLS=https://198.18.30.32:2380
 is:        ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.352380
 should be: ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.35:2380
+[line] ETCD_LISTEN_PEER_URLS 3
 [command] nano /etc/default/etcd
 [mistake]";
     let model = configuring(output, false);
+    super::save_pictures("by-hand-wrong-lines", &model);
     assert_snapshot!("by-hand-wrong-lines", draw(&model, 80, 24).backend());
+}
+
+#[test]
+fn a_wrong_list_of_five_members_is_shown_whole_at_80_columns() {
+    let members = (1..=5).map(|n| format!("icc-etcd-{n}=https://198.18.130.3{n}:2380"));
+    let right = members.collect::<Vec<_>>().join(",");
+    let wrong = right.replace("34:", "34");
+    let output = format!("is: ETCD_INITIAL_CLUSTER={wrong}\nshould be: ETCD_INITIAL_CLUSTER={right}\n[mistake]");
+
+    let screen = draw(&configuring(&output, false), 80, 24).backend().to_string();
+    let joined = screen.replace([' ', '│', '"', '\n'], "");
+    assert!(joined.contains(&format!("is{wrong}shouldbe{right}")), "{screen}");
+}
+
+#[test]
+fn a_correction_stays_while_it_is_typed_and_goes_when_it_has_run() {
+    let mut model = configuring("", false);
+    let correction = format!("Type:  INTERNAL_IP={}", model.run.nodes[0].plan.address);
+    for output in ["facter\n-bash: facter: command not found\n# ", "\n# ", "INTERNAL_IP=\\\n> "] {
+        print(&mut model, output);
+        assert!(ui_text(&model).contains(&correction), "{}", ui_text(&model));
+    }
+
+    print(&mut model, "1\n# ");
+    let screen = ui_text(&model);
+    assert!(screen.contains("Type:  mv") && !screen.contains("not installed"), "{screen}");
+}
+
+#[test]
+fn a_command_is_typed_without_function_keys_and_only_at_a_prompt() {
+    for (output, is_typed) in [("", true), ("sudo ls\n[sudo] password for jo: ", false)] {
+        let mut model = configuring("", false);
+        print(&mut model, output);
+        update(&mut model, Msg::Key(KeyEvent::new(KeyCode::Char('y'), KeyModifiers::CONTROL)));
+        press(&mut model, KeyCode::Char('c'));
+
+        assert_eq!(model.run.typed_commands.is_empty(), !is_typed);
+        assert_eq!(ui_text(&model).contains("asking for your password"), !is_typed);
+        assert!(model.shell_has_focus());
+    }
+}
+
+#[test]
+fn an_enlarged_shell_has_the_whole_width() {
+    let mut model = configuring("", false);
+    update(&mut model, Msg::Resized(120, 40));
+    for expected in [116, 76] {
+        press(&mut model, KeyCode::F(4));
+        assert_eq!(model.pages.by_hand.shell.screen().size().1, expected);
+    }
 }
 
 #[test]
@@ -258,7 +309,7 @@ fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
         .flat_map(|node| &mut node.tasks)
         .for_each(|t| t.running = false);
     update(&mut model, Msg::ShellEnded("has ended".to_owned()));
-    assert!(!ui_text(&model).contains("you are typing"));
+    assert!(ui_text(&model).contains("opens a new one"));
     let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
     receive(&mut model, RunEvent::StopAsked { at_once: false });

@@ -348,9 +348,12 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     assert!(lab.typed.starts_with("sed -i"), "{}", lab.typed);
     lab.passed = 1;
     lab.poll(&[4]);
+    lab.send(Msg::Shell(b"\r# ".to_vec()));
     lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("systemctl restart"), "{}", lab.typed);
     assert_snapshot!("exercise-shell", lab.text());
+    let wide = super::draw(&lab.model, 120, 40).backend().to_string();
+    assert!(wide.contains("What did it log last?") && !wide.contains("Not stuck"), "{wide}");
     lab.poll(&[]);
     lab.assert_shows(&["HEALTHY", "All done.", "Repaired by hand after 0:09"], &["✗"]);
     lab.press(&[F(2), Enter]);

@@ -128,6 +128,7 @@ const FILES: &[&str] = &[
     include_str!("../../../assets/findings/tls.toml"),
     include_str!("../../../assets/findings/release.toml"),
     include_str!("../../../assets/findings/machine.toml"),
+    include_str!("../../../assets/findings/shell.toml"),
     include_str!("../../../assets/findings/seen.toml"),
     include_str!("../../../assets/findings/firewall.toml"),
     include_str!("../../../assets/findings/existing.toml"),

@@ -51,6 +51,13 @@ pub fn manual_task() -> Task {
         .with_command(format!("etcdctl put {KEY} by-hand"))
 }
 
+/// Replaces the probe of [`manual_task`] for a user who has listed the members instead. A member
+/// can list them without a quorum, so it also has to answer a read.
+pub fn after_member_list(task: Task) -> Task {
+    let probe = Script::builder().line(format!(". {PROFILE}")).line(format!("etcdctl get {KEY} >/dev/null"));
+    Task { title: "Read through this member".to_owned(), probe: probe.build(), ..task }
+}
+
 /// A request to etcd's JSON gateway: path and body.
 pub type ApiRequest = (String, String);
 

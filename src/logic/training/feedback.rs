@@ -9,6 +9,8 @@ const MISTAKE: &str = "[mistake]";
 const COMMAND: &str = "[command] ";
 /// Precedes a warning about a solution that works, but is bad practice.
 const RISK: &str = "[risk] ";
+/// Precedes the key of a setting, and the number of its line in the file.
+const LINE: &str = "[line] ";
 /// The prefixes with which the shell function `compare_settings` prints a wrong setting.
 const ACTUAL: &str = "is: ";
 const EXPECTED: &str = "should be: ";
@@ -32,7 +34,7 @@ pub struct Feedback<'a>(pub &'a [String]);
 impl<'a> Feedback<'a> {
     /// The output without the tagged lines.
     pub fn lines(self) -> impl Iterator<Item = &'a str> {
-        let is_tagged = |line: &str| [MISTAKE, COMMAND, RISK].iter().any(|t| line.starts_with(t));
+        let is_tagged = |line: &str| [MISTAKE, COMMAND, RISK, LINE].iter().any(|t| line.starts_with(t));
         self.0.iter().map(String::as_str).filter(move |line| !is_tagged(line))
     }
 
@@ -44,6 +46,19 @@ impl<'a> Feedback<'a> {
     /// The sentences of a warning, from a probe that has passed.
     pub fn risk(self) -> impl Iterator<Item = &'a str> {
         self.0.iter().filter_map(|line| line.strip_prefix(RISK))
+    }
+
+    /// Whether the task was done wrong, rather than not yet. Outside a lab, the probe of the
+    /// settings has no tags.
+    pub fn is_wrong(self) -> bool {
+        self.0.iter().any(|line| line == MISTAKE)
+            || self.wrong_settings().iter().any(|setting| setting.actual.is_some())
+    }
+
+    /// Where the file sets `key`.
+    pub fn line_number(self, key: &str) -> Option<usize> {
+        let mut places = self.0.iter().filter_map(|line| line.strip_prefix(LINE)?.split_once(' '));
+        places.rfind(|(known, _)| *known == key)?.1.parse().ok()
     }
 
     /// One reason for each mistake. Empty if the task is merely not done yet.

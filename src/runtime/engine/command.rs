@@ -38,6 +38,8 @@ pub enum RunCommand {
         /// Wait briefly, so that the typed command can finish.
         delayed: bool,
     },
+    /// The user has listed all members in this node's shell, which is one way to do Verify.
+    MembersListed(MemberName),
     /// Stop checking manual steps.
     Unwatch,
     /// Record that a hint was shown.

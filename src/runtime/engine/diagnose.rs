@@ -2,4 +2,3 @@
 
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod failures;
-pub mod shell;

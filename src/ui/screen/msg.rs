@@ -11,7 +11,7 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::Step,
-    logic::{findings::Diagnosis, record::Record},
+    logic::record::Record,
     runtime::{
         history::{chapters::Chapter, timeline::Timeline},
         ssh::prompt::{PresentedHostKey, Prompt, Reply},
@@ -58,8 +58,6 @@ pub enum Msg {
     HostKey(PresentedHostKey),
     /// Output of the shell on a node.
     Shell(Vec<u8>),
-    /// The shell's output shows a known mistake.
-    ShellFinding(Box<Diagnosis>),
     /// The shell has ended, with the reason as a clause.
     ShellEnded(String),
     /// The window's new size, in columns and rows.

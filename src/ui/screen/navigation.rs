@@ -25,6 +25,8 @@ pub enum Destination {
         /// The step done by hand.
         step: Option<Step>,
     },
+    /// Where the user followed the run before it failed. Only guided mode continues a guided run.
+    ResumedRun,
     /// A shell on the selected node.
     Shell,
     /// The Edit page, with the form for this kind of change.

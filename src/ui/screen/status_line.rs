@@ -2,7 +2,7 @@
 
 use super::{
     Context, Dialog, DialogKind, Model, Overlay, PageId,
-    input::keymap::{Command, key_of},
+    input::keymap::{Command, KEYS},
     live, replay,
     widgets::text,
 };
@@ -85,18 +85,19 @@ pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
     if (command, model.page) == (Some(Command::Pause), PageId::Guided) && model.overlay.is_none() {
         return "Guided pauses after each step anyway.".to_owned();
     }
-    match command.and_then(key_of) {
-        Some(key) => {
+    // A command with two keys does not tell which one was pressed.
+    let mut keys = KEYS.iter().filter(|key| Some(key.command) == command);
+    match (keys.next(), keys.next()) {
+        (Some(key), None) => {
             format!("{} does nothing here. Press ? for help.", key.name)
         }
-        None => "That key does nothing here. Press ? for help.".to_owned(),
+        _ => "That key does nothing here. Press ? for help.".to_owned(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ui::screen::input::keymap::KEYS;
 
     #[test]
     fn why_a_key_does_nothing_fits_at_80_columns() {

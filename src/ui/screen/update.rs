@@ -16,7 +16,7 @@ use super::{
     PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     applications, backups, dialog, firewalls,
-    input::keymap::{Command, command_for},
+    input::keymap::{Command, command_for, is_kept_from_shell},
     live, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
 };
@@ -129,7 +129,6 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             pages.by_hand.on_output(&bytes);
             return pages.by_hand.on_prompt(cx);
         }
-        Msg::ShellFinding(finding) => return pages.by_hand.on_finding(cx, &finding),
         Msg::ShellEnded(result) => pages.by_hand.on_ended(result),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
@@ -225,7 +224,7 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return Vec::new();
     }
     model.notice = None;
-    if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2..=4)) {
+    if model.shell_has_focus() && !is_kept_from_shell(key) {
         if key.code == KeyCode::Enter && model.pages.by_hand.continues_with_enter(&model.cx) {
             return model.pages.by_hand.leave(&mut model.cx);
         }

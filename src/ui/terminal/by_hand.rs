@@ -1,24 +1,18 @@
-//! A shell on a node, in its own SSH session with the run's login. Its output is searched for
-//! mistakes that leave no other trace.
+//! A shell on a node, in its own SSH session with the run's login.
 
 use std::{
-    collections::BTreeMap,
     io,
     sync::{Arc, mpsc::SyncSender},
-    time::{Duration, Instant},
 };
 
 use crate::{
     cluster::{Cluster, MemberName},
     runtime::{
-        engine::{connector::ssh::SshConnector, diagnose::shell::ShellDiagnosis},
+        engine::connector::ssh::SshConnector,
         ssh::shell::{ShellEnd, ShellEvent, ShellHandle, ShellInput, Size, handle},
     },
     ui::screen::Msg,
 };
-
-/// The same diagnosis is not repeated within this time.
-const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 
 #[derive(Clone)]
 pub struct ShellOpener {
@@ -40,21 +34,10 @@ impl OpenShell {
         let member = opener.cluster.member(node).ok_or(io::ErrorKind::NotFound)?.clone();
         let connector = Arc::clone(&opener.connector);
         let size = Size { cols, rows };
-        let (mut diagnosis, mut last_seen) = (ShellDiagnosis::new(node.clone()), BTreeMap::new());
         let sender = messages.clone();
         let emit = move |event| match event {
             ShellEvent::Opened => true,
-            ShellEvent::Output(bytes) => {
-                let findings = diagnosis.feed(&bytes);
-                let fresh = findings.into_iter().filter(|f| {
-                    let last = last_seen.insert(f.id().to_owned(), Instant::now());
-                    last.is_none_or(|seen_at| seen_at.elapsed() > DEDUP_WINDOW)
-                });
-                // Show the output first, then the explanation.
-                let all = std::iter::once(Msg::Shell(bytes))
-                    .chain(fresh.map(|found| Msg::ShellFinding(Box::new(found))));
-                all.into_iter().all(|msg| sender.send(msg).is_ok())
-            }
+            ShellEvent::Output(bytes) => sender.send(Msg::Shell(bytes)).is_ok(),
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
         };
         let open = move |cancel: &_| connector.shell(&member, size, cancel);

@@ -9,7 +9,7 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::{checklist::follow_checklist, guided::inspector};
+use super::{checklist::{follow_checklist, is_over, type_next_command}, guided::inspector};
 use crate::{
     shared::session::{Session, TIMEOUT},
     support::{
@@ -22,7 +22,7 @@ use crate::{
 pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
-const F4: &str = "\x1bOS";
+pub(super) const F4: &str = "\x1bOS";
 const UP: &str = "\x1b[A";
 pub(super) const DOWN: &str = "\x1b[B";
 
@@ -115,7 +115,7 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
     open_shell(&mut session);
-    session.wait_longer("✗ key copied, private", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
     use_hints_and_undo(&mut session);
     // Input at a password prompt must not be logged.
     session.press("stty -echo; echo go''on; read secret; stty echo\r");
@@ -152,7 +152,7 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     assert!(session.text().contains("✓ by you"), "{}", session.text());
     session.press("\r");
     open_shell(&mut session);
-    assert_eq!(do_step(lab, &mut session), ["your test value"]);
+    assert_eq!(do_step(lab, &mut session), ["the cluster answers you"]);
     finish_run(session);
     let log = read_run_log(state.path());
     let node = "icc-etcd-1";
@@ -175,32 +175,24 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
 
 /// Presses F3 and Enter until the checklist is done, or etcd waits for the other members.
 fn complete_with_f3(session: &mut Session) {
-    let is_finished = |screen: &str| {
-        screen.contains("All done.")
-            || screen.contains("✓ starts at boot") && screen.contains("Not stuck")
-    };
-    let is_at_prompt = |screen: &str| {
-        let prompt = screen.lines().rfind(|line| line.contains("root@icc-etcd-1:"));
-        prompt.is_some_and(|line| line.trim_end_matches([' ', '█', '│']).ends_with('#'))
-    };
-    let mut attempted = None;
-    loop {
-        session.wait_until("the next check passes", STEP_TIMEOUT_FACTOR, |screen| {
-            is_finished(screen)
-                || screen.contains("F3 type next command")
-                    && first_failing_check(screen).is_some_and(|check| Some(check) != attempted)
-                    && is_at_prompt(screen)
-        });
-        if is_finished(&session.text()) {
-            return;
-        }
-        attempted = first_failing_check(&session.text());
-        session.press(&format!("{F3}\r"));
+    while !is_over(&session.text()) {
+        type_next_command(session);
     }
 }
 
-fn first_failing_check(screen: &str) -> Option<String> {
-    screen.lines().find_map(|line| Some(line.strip_prefix("│ ✗ ")?.chars().take(24).collect()))
+/// Runs the command that F3 types. A tick can come before the prompt, and until then F3 is refused.
+pub(super) fn run_with_f3(session: &mut Session) {
+    let deadline = Instant::now() + TIMEOUT * STEP_TIMEOUT_FACTOR;
+    let has_typed = "Not typed: the line is not empty";
+    while !session.text().contains(has_typed) && !session.text().contains("All done.") {
+        assert!(Instant::now() < deadline, "F3 types nothing on\n{}", session.text());
+        session.press(F3);
+        session.read(Duration::from_millis(200));
+    }
+    if session.text().contains(has_typed) {
+        session.press("\r");
+        session.wait_until_gone(has_typed);
+    }
 }
 
 /// A whole lab: the setup by hand, then the faults, then the report.
@@ -248,10 +240,10 @@ fn use_hints_and_undo(session: &mut Session) {
     session.press("u");
     session.wait_for("Undo this step?");
     session.press(&format!("{DOWN}\r"));
-    // During the undo, the key's row already shows this message, left over from the first check.
+    // During the undo, the key's row is already open again.
     // The checklist is then empty until the next check, and `v` is ignored. So wait for that check.
     session.wait_until("the first check after the undo", STEP_TIMEOUT_FACTOR, |screen| {
-        screen.contains("kubernetes-key.pem does not exist")
+        screen.contains("· key copied, private")
             && screen.contains("done on icc-etcd-1. Checked every 2 s.")
     });
     session.press("v");
@@ -298,7 +290,7 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (60, 16));
     open_shell(&mut session);
-    session.wait_longer("✗ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("Type:  mkdir", STEP_TIMEOUT_FACTOR);
     assert!(row(&session, "Type:  mkdir -p /etc/etcd") < row(&session, "root@icc-etcd-1:~#"));
     session.press("mkdir -p /etc/etcd; cp *.pem /etc/etcd/\r");
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);

@@ -1,13 +1,11 @@
 //! Types only what the checklist shows, and confirms each of its ticks without quorate.
 
-use super::by_hand::{F3, STEP_TIMEOUT_FACTOR};
+use super::by_hand::{STEP_TIMEOUT_FACTOR, run_with_f3};
 use crate::shared::session::Session;
 
 /// Runs a script on a node without quorate's checks, and returns whether it succeeded.
 pub(crate) type Inspect<'a> = &'a dyn Fn(&str, &str) -> bool;
 
-/// The width of the goal in a row of the checklist, in cells.
-const GOAL_WIDTH: usize = 24;
 /// Defines `ctl`, which is etcdctl without quorate's profile, and `$own`, the node's address.
 pub(crate) const ETCDCTL: &str = r#"own=$(ip -4 -o address show scope global | sed 's/.* inet //; s,/.*,,')
 ctl() {
@@ -43,7 +41,7 @@ fn confirmation(goal: &str) -> &'static str {
         "never starts empty" => {
             r#"grep -A1 '^# Rewritten after the join' /etc/default/etcd | grep "=.$(hostname)=https://$own:2380.$""#
         }
-        "your test value" => "ctl get quorate/proof | grep by-hand",
+        "the cluster answers you" => "ctl get quorate/proof | grep by-hand",
         "old entry removed" => "ctl member list >/run/list && ! grep icc-etcd-3 /run/list",
         "in the member list" => "ctl member list | grep 'unstarted.*true$'",
         "has a vote" => "ctl member list | grep 'icc-etcd-3.*false$'",
@@ -58,9 +56,9 @@ fn confirmation(goal: &str) -> &'static str {
     }
 }
 
-/// The text of each row inside the panels.
+/// The text of each row inside the panels, without the sidebar.
 fn rows(screen: &str) -> impl Iterator<Item = &str> {
-    screen.lines().filter_map(|line| Some(line.strip_prefix("│ ")?.trim_end_matches([' ', '│'])))
+    screen.lines().filter_map(|line| Some(line.strip_prefix("│ ")?.split('│').next()?.trim_end()))
 }
 
 /// The lines that the screen tells the user to type.
@@ -78,17 +76,24 @@ pub(crate) fn shown_command(screen: &str) -> Option<Vec<String>> {
 
 /// The goals in the checklist that have this symbol.
 fn goals(screen: &str, symbol: &str) -> Vec<String> {
-    let goal = |row: &str| row.chars().take(GOAL_WIDTH).collect::<String>().trim().to_owned();
-    let goals = rows(screen).filter_map(|row| row.strip_prefix(symbol)).map(goal);
-    // The finished rows can share one line, which counts them.
-    goals.filter(|goal| !goal.starts_with(char::is_numeric)).collect()
+    let goal = |row: &str| row.split("   ").next().unwrap_or_default().to_owned();
+    rows(screen).filter_map(|row| row.strip_prefix(symbol)).map(goal).collect()
 }
 
-fn is_at_prompt(screen: &str) -> bool {
+/// The goals that are untouched or wrong, in their order.
+fn open_goals(screen: &str) -> Vec<String> {
+    goals(&screen.replace("│ ✗ ", "│ · "), "· ")
+}
+
+pub(super) fn is_at_prompt(screen: &str) -> bool {
     let last = rows(screen).filter(|row| !row.is_empty()).last();
-    last.is_some_and(|row| {
-        row.starts_with("root@") && row.trim_end_matches([' ', '█']).ends_with('#')
-    })
+    last.is_some_and(|row| row.contains('@') && row.trim_end_matches([' ', '█']).ends_with(['#', '$']))
+}
+
+/// Whether the checklist is done, or etcd waits for members that have not started.
+pub(super) fn is_over(screen: &str) -> bool {
+    let is_alone = screen.contains("✓ starts at boot") && screen.contains("Not stuck");
+    is_alone || screen.contains("All done.")
 }
 
 /// etcd refuses a change of its members until they have been connected for a while.
@@ -105,10 +110,6 @@ pub(crate) fn follow_checklist(
     node: &str,
     inspect: Inspect<'_>,
 ) -> Vec<String> {
-    let is_over = |screen: &str| {
-        let is_alone = screen.contains("✓ starts at boot") && screen.contains("Not stuck");
-        is_alone || screen.contains("All done.")
-    };
     let is_true = |goal: &str| inspect(node, &format!("{ETCDCTL}{}\n", confirmation(goal)));
     let confirm = |goal: &str, screen: &str| {
         assert!(is_true(goal), "{goal:?} is not true on {node}:\n{screen}");
@@ -138,9 +139,9 @@ pub(crate) fn follow_checklist(
         session
             .wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| has_passed(now) || is_too_early(now));
         let now = session.text();
-        let goal = goals(&screen, "✗ ").into_iter().next();
+        let goal = open_goals(&screen).into_iter().next();
         if let Some(goal) =
-            goal.filter(|goal| has_passed(&now) && !goals(&now, "✗ ").contains(goal))
+            goal.filter(|goal| has_passed(&now) && !open_goals(&now).contains(goal))
         {
             confirm(&goal, &now);
             reached.push(goal);
@@ -151,11 +152,11 @@ pub(crate) fn follow_checklist(
 /// Presses F3 and Enter at the next prompt, unless the checklist is done by then.
 pub(super) fn type_next_command(session: &mut Session) {
     session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
-        screen.contains("All done.") || shown_command(screen).is_some() && is_at_prompt(screen)
+        is_over(screen) || shown_command(screen).is_some() && is_at_prompt(screen)
     });
     let screen = session.text();
     let Some(command) = shown_command(&screen) else { return };
-    session.press(&format!("{F3}\r"));
+    run_with_f3(session);
     session.wait_until("the echo", 1, |now| now != screen);
     session.wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| {
         shown_command(now).as_ref() != Some(&command) || is_too_early(now)

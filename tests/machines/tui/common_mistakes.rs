@@ -101,7 +101,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     let mut session = start_guided(lab, state.path(), (80, 24));
     run_step(&mut session, "Install");
     open_shell(&mut session);
-    session.wait_longer("✗ etcd is installed", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("Type:  ", STEP_TIMEOUT_FACTOR);
     let (hold, release) = ("systemctl mask etcd", "systemctl unmask etcd");
     session.press(&format!("apt-get update; {hold}\r"));
     session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
@@ -109,7 +109,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     let no_package = Mistake {
         command: &lab_commands(Step::Install),
         exits: true,
-        undo: &[(release, "✗ etcd stays off for now"), (hold, "✓ etcd stays off for now")],
+        undo: &[(release, "· etcd stays off for now"), (hold, "✓ etcd stays off for now")],
         explanation: "has no package etcd",
     };
     assert_diagnosed(lab, &mut session, &no_package);
@@ -117,27 +117,19 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     run_step(&mut session, "Configure");
 
     open_shell(&mut session);
-    session.wait_longer("✗ etcd can read its key", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
     let template = Mistake {
         command: &lab_commands(Step::Configure),
         exits: true,
-        undo: &[("clear; rm -f /etc/default/etcd", "✗ settings as planned")],
+        undo: &[("clear; rm -f /etc/default/etcd", "· settings as planned")],
         explanation: "was copied as it was",
     };
     assert_diagnosed(lab, &mut session, &template);
-    session.wait_for("Write ETCD_LISTEN_PEER_URLS=");
-    let key = "/etc/etcd/kubernetes-key.pem";
-    let right = format!("chgrp etcd {key}; chmod 0640 {key}");
-    let closed = Mistake {
-        command: &format!("chown root:root {key}; chmod 0600 {key}"),
-        exits: true,
-        undo: &[(&right, "✓ etcd can read its key")],
-        explanation: &format!("{key} cannot be read"),
-    };
-    assert_diagnosed(lab, &mut session, &closed);
+    session.wait_for("should be  https://");
     // Configure the node correctly, so that only the start is wrong.
     session.press("clear; rm /etc/default/etcd\r");
     session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
+    session.wait_until_gone("facter is not installed");
     do_step(lab, &mut session);
     run_step(&mut session, "Start");
 
@@ -147,7 +139,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
         // Use one line, because sudo would pass type-ahead to its command.
         command: &lab_commands(Step::Start).replace('\r', "; "),
         exits: false,
-        undo: &[("systemctl stop etcd", "✗ running")],
+        undo: &[("systemctl stop etcd", "· running")],
         explanation: "Not stuck: waiting for the others",
     };
     assert_diagnosed(lab, &mut session, &alone);
@@ -157,7 +149,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
         command: &lab_commands(Step::Verify),
         exits: true,
         undo: &[
-            ("systemctl disable etcd", "✗ starts at boot"),
+            ("systemctl disable etcd", "· starts at boot"),
             ("systemctl enable etcd", "✓ starts at boot"),
         ],
         explanation: "does not know --ca-file",

@@ -22,7 +22,7 @@ const MISTAKES: [(&str, &str, &str, &str); 5] = [
     (
         "Configure",
         "sed 's/__NAME__/icc-etcd-1/; s/__IP__/10.9.8.7/; s/__STATE__/new/' etcd.default >/etc/default/etcd",
-        "10.9.8.7 should be",
+        "is         https://10.9.8.7:2380",
         "sed -i s/10.9.8.7/$(hostname -I | cut -d' ' -f1)/ /etc/default/etcd",
     ),
     (

@@ -6,7 +6,7 @@ use quorate::logic::training::course::Course;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    by_hand::{F3, STEP_TIMEOUT_FACTOR, open_shell},
+    by_hand::{STEP_TIMEOUT_FACTOR, open_shell, run_with_f3},
     exercises::{RIGHT, shell_node},
     guided::open,
 };
@@ -166,7 +166,7 @@ pub(crate) fn disposable_machines_host_a_course_until_they_are_other_machines(la
     });
     for done in 0..4 {
         session.wait_longer(&format!("{done} of 4 done"), STEP_TIMEOUT_FACTOR);
-        session.press(&format!("{F3}\r"));
+        run_with_f3(&mut session);
     }
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     session.close();

@@ -8,7 +8,7 @@ use quorate::logic::training::{
     exercise::{Exercise, Repair},
 };
 
-use super::by_hand::{DOWN, F2, F3, STEP_TIMEOUT_FACTOR};
+use super::by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, run_with_f3};
 use crate::{
     shared::session::Session,
     support::lab::{Lab, program},
@@ -116,7 +116,7 @@ fn do_tutorial(session: &mut Session, open: &dyn Fn() -> Session, exercise: &Exe
             assert_eq!(shell_node(session), node);
         }
         session.wait_longer(&format!("▸ {}", step.goal), STEP_TIMEOUT_FACTOR);
-        session.press(&format!("{F3}\r"));
+        run_with_f3(session);
         let next = if index + 1 < total { format!("step {} of", index + 2) } else { "done".into() };
         session.wait_longer(&format!("{} · {next}", exercise.title), STEP_TIMEOUT_FACTOR);
     }
@@ -163,7 +163,7 @@ pub(super) fn repair_by_hand(session: &mut Session, fault: &Exercise) {
             screen.contains(&open) || may_be_done && screen.contains(&done)
         });
         if !session.text().contains(&done) {
-            session.press(&format!("{F3}\r"));
+            run_with_f3(session);
         }
         session.wait_longer(&done, STEP_TIMEOUT_FACTOR);
     }
@@ -207,7 +207,7 @@ pub(crate) fn a_tutorial_that_is_given_up_leaves_the_cluster_as_it_was(lab: &Lab
     let node = shell_node(&mut session);
     for step in &tutorial.steps[..3] {
         session.wait_longer(&format!("▸ {}", step.goal), STEP_TIMEOUT_FACTOR);
-        session.press(&format!("{F3}\r"));
+        run_with_f3(&mut session);
     }
     session.wait_longer("step 4 of", STEP_TIMEOUT_FACTOR);
     session.wait_longer(" DEGRADED ", STEP_TIMEOUT_FACTOR);

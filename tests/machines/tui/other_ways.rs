@@ -65,7 +65,7 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                     "Type:  nano /root/etcd.default",
                 ),
                 ("cp etcd.default /etc/default/etcd", "Type:  nano /etc/default/etcd"),
-                ("", "ETCD_LISTEN_PEER_URLS: 10.9.8.7 should be @1"),
+                ("", "should be  https://@1:2380"),
                 ("sed -i s/10.9.8.7/@1/ /etc/default/etcd", "✓ settings as planned"),
                 (
                     "echo export ETCDCTL_CACERT=/etc/etcd/ca.pem ETCDCTL_CERT=/etc/etcd/kubernetes.pem >/etc/profile.d/etcdctl.sh",
@@ -213,7 +213,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let attempts = [
         ("etcdctl put /quorate/proof x", "with a slash in front"),
         (own_flags, DONE),
-        ("etcdctl del quorate/proof", "✗ your test value"),
+        ("etcdctl del quorate/proof", "· the cluster answers you"),
         ("date | etcdctl put quorate/proof", DONE),
     ];
     by_hand(&mut session, &addresses, "Do it by hand", &attempts);
@@ -282,7 +282,7 @@ pub(crate) fn a_rejoin_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let (wrong, right) = (list.replace("a=", "b="), list);
     let attempts = [
         ("", "etcd.default has __IP__"),
-        (&*format!("{wrong} >>/etc/default/etcd"), "/etc/default/etcd has wrong lines"),
+        (&*format!("{wrong} >>/etc/default/etcd"), "✗ settings as planned"),
         (&format!("{right} >>/etc/default/etcd"), DONE),
     ];
     by_hand(&mut session, &addresses, on_third, &attempts);

@@ -6,7 +6,7 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        F3, STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
+        run_with_f3, STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
         start_guided, start_step,
     },
     checklist::{ETCDCTL, follow_checklist},
@@ -61,8 +61,7 @@ fn copy_certificates_with_f3(session: &mut Session) {
     open_shell(session);
     for done in 0..4 {
         session.wait_longer(&format!("{done} of 4 done"), STEP_TIMEOUT_FACTOR);
-        session.press(F3);
-        session.press("\r");
+        run_with_f3(session);
     }
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     leave_shell(session);

@@ -2,7 +2,7 @@
 
 use std::{fs, os::unix::fs::symlink};
 
-use super::by_hand::F3;
+use super::by_hand::run_with_f3;
 use crate::support::{
     image::{self, Content},
     lab::Lab,
@@ -78,7 +78,8 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
         if done == 2 {
             reader.draw("lab-by-hand.svg", "2 of 4 done");
         }
-        reader.answer(&format!("{done} of 4 done"), &format!("{F3}\r"));
+        reader.wait_for(&format!("{done} of 4 done"));
+        run_with_f3(&mut reader.session);
     }
     reader.answer("All done", "\r");
     reader.choose(DOWN, "Run all remaining steps");

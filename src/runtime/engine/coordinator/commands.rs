@@ -50,6 +50,10 @@ impl Coordinator {
                 // Continuous typing must not postpone the next check.
                 self.next_check = self.next_check.map(|scheduled| scheduled.min(due));
             }
+            RunCommand::MembersListed(node) => {
+                let events = self.run.accept_member_list(node);
+                self.emit_all(events);
+            }
             RunCommand::Unwatch => self.run.end_manual_steps(),
             RunCommand::Undo { node, step } => {
                 if self.run.begin_undo(&self.config, &node, step) {

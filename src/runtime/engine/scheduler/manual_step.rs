@@ -18,6 +18,7 @@ use crate::{
         reconcile,
         record::{Detail, Entry, guidance::ManualMode},
         script::Task,
+        steps::verify,
         training::manual,
     },
     runtime::engine::{config::RunConfig, job::Job},
@@ -93,11 +94,23 @@ impl RunProgress {
         events
     }
 
+    /// Checks Verify again, now that the user has listed the members on `node`.
+    pub fn accept_member_list(&mut self, node: MemberName) -> Vec<Entry> {
+        let Some(progress) = self.nodes.get_mut(&node) else { return Vec::new() };
+        let Some(ManualStep { step: Step::Verify, mode, .. }) = progress.manual_step else {
+            return Vec::new();
+        };
+
+        progress.has_listed_members = true;
+        self.watch_manual_step(&[node], Step::Verify, mode)
+    }
+
     /// Builds the tasks of the step that is watched.
     pub fn plan_manual_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
         let Some(progress) = self.nodes.get(node) else { return Vec::new() };
         let Some(ManualStep { step, mode, .. }) = progress.manual_step else { return Vec::new() };
         let is_open = progress.open_manual_step().is_some();
+        let has_listed_members = progress.has_listed_members;
         // A step that has ended is only checked.
         let mode = if is_open { mode } else { ManualMode::Watch };
         let tasks = self.build_tasks(config, node, |context| match mode {
@@ -107,7 +120,10 @@ impl RunProgress {
             }
             _ => manual::tasks(step, context, mode == ManualMode::Assist),
         });
-        let Some(tasks) = tasks else { return Vec::new() };
+        let Some(mut tasks) = tasks else { return Vec::new() };
+        if step == Step::Verify && has_listed_members {
+            tasks = tasks.into_iter().map(verify::after_member_list).collect();
+        }
         let command = |task: &Task| Some((task.id.name.clone(), task.command.clone()?));
         let checklist =
             Detail::Checklist { commands: tasks.iter().filter_map(command).collect(), mode };

@@ -119,6 +119,8 @@ pub struct NodeProgress {
     pub manual_step: Option<ManualStep>,
     /// The user has verified the cluster manually. quorate still runs its own checks.
     pub verified_manually: bool,
+    /// The user has listed the members, so Verify by hand needs no test value.
+    pub has_listed_members: bool,
     /// The earliest step being undone, and the queue of tasks to undo.
     pub undo: Option<(Step, VecDeque<Task>)>,
     pub peer_copies: PeerCopies,
@@ -210,6 +212,7 @@ impl NodeProgress {
             is_manual: false,
             manual_step: None,
             verified_manually: false,
+            has_listed_members: false,
             undo: None,
             peer_copies: PeerCopies::default(),
             verified: false,

@@ -120,6 +120,9 @@ const fn ctrl(
 }
 
 /// All keys. There are no `[ ] { } \ | ~ @`, because many keyboards need `AltGr` for them.
+///
+/// Each function key is followed by a second key, because terminals such as VS Code's keep some to
+/// themselves. A shell loses only Ctrl-Y: bash pastes with it, and nano has Page Up for the same.
 pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::Enter, Command::Enter, "Enter", "do what is selected"),
     plain(KeyCode::Esc, Command::Back, "Esc", "back; nothing is lost"),
@@ -154,9 +157,13 @@ pub const KEYS: &[KeyBinding] = &[
     letter('a', Command::Add, "a", "add one"),
     plain(KeyCode::Delete, Command::Remove, "Del", "remove one"),
     plain(KeyCode::F(2), Command::Focus, "F2", "switch between shell and checklist"),
+    ctrl('y', Command::Focus, "Ctrl-Y", "switch between shell and checklist"),
     plain(KeyCode::F(3), Command::TypeCommand, "F3", "type the command for the next check"),
+    letter('c', Command::TypeCommand, "c", "type the command for the next check"),
     plain(KeyCode::F(4), Command::Enlarge, "F4", "enlarge the shell, or shrink it again"),
+    letter('e', Command::Enlarge, "e", "enlarge the shell, or shrink it again"),
     plain(KeyCode::F(5), Command::Mouse, "F5", "mouse off, to select text; or on again"),
+    ctrl('o', Command::Mouse, "Ctrl-O", "mouse off, to select text; or on again"),
     letter('1', Command::Member(1), "1", "switch the first member on or off"),
     letter('2', Command::Member(2), "2", "switch the second member on or off"),
     letter('3', Command::Member(3), "3", "switch the third member on or off"),
@@ -188,6 +195,13 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
     KEYS.iter().find(|k| k.code == code && k.mods == mods).map(|k| k.command)
 }
 
+/// Whether `key` is quorate's even while the user types in a shell.
+pub fn is_kept_from_shell(key: &KeyEvent) -> bool {
+    let pressed = KeyEvent::new(key.code, key.modifiers);
+    matches!(command_for(&pressed, true), Some(Command::Focus | Command::TypeCommand | Command::Enlarge))
+}
+
+/// The first key of `command`.
 pub fn key_of(command: Command) -> Option<&'static KeyBinding> {
     KEYS.iter().find(|k| k.command == command)
 }
@@ -203,11 +217,23 @@ mod tests {
         let mut seen = HashSet::new();
         for key in KEYS {
             assert!(seen.insert((key.code, key.mods)), "{} is there twice", key.name);
-            assert_eq!(
-                key_of(key.command).map(|k| k.name),
-                Some(key.name),
-                "two keys, one meaning"
-            );
+        }
+    }
+
+    #[test]
+    fn every_command_has_exactly_one_key_that_is_no_function_key() {
+        for key in KEYS {
+            let same = KEYS.iter().filter(|other| other.command == key.command);
+            let ordinary = same.filter(|other| !matches!(other.code, KeyCode::F(_)));
+            assert_eq!(ordinary.count(), 1, "{}", key.name);
+        }
+    }
+
+    #[test]
+    fn a_shell_gets_every_letter_and_every_control_key_but_one() {
+        for ch in 'a'..='z' {
+            assert!(!is_kept_from_shell(&KeyEvent::new(KeyCode::Char(ch), NONE)), "{ch}");
+            assert_eq!(is_kept_from_shell(&KeyEvent::new(KeyCode::Char(ch), CTRL)), ch == 'y');
         }
     }
 

@@ -1,34 +1,34 @@
 //! Doing a step by hand: the command to type, a checklist and a shell on one screen.
 //!
-//! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
+//! The engine probes the node. This page holds the terminal emulator, and reads the shell's output.
 
+mod advice;
+mod checklist;
+mod emulator;
 mod help;
 mod keys;
+mod last_command;
 mod recording;
 mod repair;
 mod tutorial;
 pub(crate) mod view;
+mod wrong_setting;
 
-use std::fmt;
-
-pub use self::keys::{encode_key, encode_paste};
+pub use self::{emulator::Emulator, keys::{encode_key, encode_paste}};
 use ratatui::{buffer::Buffer, layout::Rect};
 
+use self::emulator::InputState;
 use super::PageId;
 use crate::{
     cluster::MemberName,
     event::{
-        By, Finding, Hint, RunEvent, Step, TaskOutcome,
+        By, Finding, Hint, RunEvent, Step, StepOutcome, TaskOutcome,
         state::{Link, NodeState, TaskState, WatchState},
         words::number,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Tag, placeholder},
-        record::{
-            Detail, Entry, Record,
-            guidance::Part,
-            mistake::{Mistake, Work},
-        },
+        findings::{FindingId, placeholder, shell::ShellMistake},
+        record::{Detail, Entry, guidance::Part},
         run_view::guidance::Checklist,
         training::{checklist::checklist_item, exercise::Repair, feedback::Feedback},
     },
@@ -36,10 +36,11 @@ use crate::{
         Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         live::{RepairShell, exercise::help as exercise_help, repair_shell},
+        problems::{Problem, problems},
         widgets::{
             layout::{Extras, Parts, split_top},
             lesson,
-            panel::Panel,
+            panel::{FRAME_COLUMNS, Panel},
             row_writer::RowWriter,
             step_panels::{manual_watch, start_waits},
             theme::Theme,
@@ -51,7 +52,8 @@ use crate::{
 const BODY_ROWS: u16 = 19;
 /// Rows above the shell at 80×24: command, checklist, problems, and the shell's title line.
 const LESSON_ROWS: u16 = 9;
-
+/// The same in Verify, whose shell needs room for the member table.
+const VERIFY_LESSON_ROWS: u16 = 5;
 /// Rows above an enlarged shell: the next task, and the shell's title line.
 const MIN_LESSON_ROWS: u16 = 2;
 
@@ -79,36 +81,13 @@ pub struct ByHand {
     /// The replay shows an exercise that the current course lacks, so only the shell is drawn.
     pub lacks_checklist: bool,
     pub is_enlarged: bool,
-    /// The shell has printed its first prompt.
-    has_prompted: bool,
-    /// The shell's current line is not empty.
-    has_typed: bool,
+    /// Whether the last prompt was root's; `None` before the first.
+    has_root_prompt: Option<bool>,
     /// The mistake found in the output of the last command.
-    shell_mistake: Option<Finding>,
+    shell_mistake: Option<ShellMistake>,
     /// Set while the shell's screen is recorded in the run log.
     pub recording: Option<recording::Recording>,
     pub shell: Emulator,
-}
-
-/// A terminal emulator: the only place where escape sequences from a node take effect.
-pub struct Emulator(vt100::Parser);
-
-impl Emulator {
-    pub fn screen(&self) -> &vt100::Screen {
-        self.0.screen()
-    }
-}
-
-impl Default for Emulator {
-    fn default() -> Self {
-        Self(vt100::Parser::new(10, 77, 0))
-    }
-}
-
-impl fmt::Debug for Emulator {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Emulator(…)")
-    }
 }
 
 impl ByHand {
@@ -117,15 +96,22 @@ impl ByHand {
         match cx.window.1.saturating_sub(5) {
             body if self.is_enlarged => MIN_LESSON_ROWS.min(body / 2),
             body @ ..BODY_ROWS => body / 2,
+            _ if self.step == Some(Step::Verify) => VERIFY_LESSON_ROWS,
             body => LESSON_ROWS + (body - BODY_ROWS) / 3,
         }
     }
 
+    /// Whether the two panels share an edge, which gives the shell one more row.
+    fn joins_panels(&self, cx: &Context) -> bool {
+        self.is_enlarged || self.step.is_none() || cx.window.1.saturating_sub(5) < BODY_ROWS
+    }
+
     /// The shell's size in rows and columns. At least 2×2, because emulators cannot handle less.
     fn shell_size(&self, cx: &Context) -> (u16, u16) {
-        let extras = Extras { sidebar: true, ..Extras::default() };
+        let extras = Extras { sidebar: !self.fills_window(cx), ..Extras::default() };
         let body = Parts::new(Rect::new(0, 0, cx.window.0, cx.window.1), extras).body;
-        let shell = Panel::inner(split_top(body, self.lesson_rows(cx)).1);
+        let above = self.lesson_rows(cx) + u16::from(!self.joins_panels(cx));
+        let shell = Panel::inner(split_top(body, above).1);
         (shell.height.max(2), shell.width.max(2))
     }
 
@@ -162,9 +148,9 @@ impl ByHand {
     /// Starts a new shell below the same checklist.
     fn reopen_shell(&mut self, cx: &Context) -> Vec<Effect> {
         let (rows, columns) = self.shell_size(cx);
-        self.shell = Emulator(vt100::Parser::new(rows, columns, 0));
+        self.shell = Emulator::new(rows, columns);
         (self.ended, self.in_shell) = (None, true);
-        (self.has_output, self.has_prompted, self.has_typed) = (false, false, false);
+        (self.has_output, self.has_root_prompt) = (false, None);
         let node = self.node.clone();
         node.map(|node| Effect::OpenShell { node, rows, columns }).into_iter().collect()
     }
@@ -181,61 +167,23 @@ impl ByHand {
             return Vec::new();
         }
         let (rows, columns) = self.shell_size(cx);
-        self.shell.0.screen_mut().set_size(rows, columns);
+        self.shell.resize(rows, columns);
         vec![Effect::ResizeShell { rows, columns }]
     }
 
     /// Shows output from the shell.
     pub(crate) fn on_output(&mut self, bytes: &[u8]) {
         self.has_output = true;
-        self.shell.0.process(bytes);
+        self.shell.on_output(bytes);
     }
 
     pub(crate) fn on_ended(&mut self, reason: String) {
         (self.ended, self.in_shell) = (Some(reason), false);
     }
 
-    fn is_at_prompt(&self) -> bool {
-        let screen = self.shell.screen();
-        let (row, column) = screen.cursor_position();
-        let line = screen.contents_between(row, 0, row, column);
-        !screen.alternate_screen() && line.trim_end().ends_with('#')
-    }
-
     /// Once the checklist is done, Enter on an empty line leaves its shell.
     pub(crate) fn continues_with_enter(&self, cx: &Context) -> bool {
-        !self.has_typed && self.is_at_prompt() && self.done(cx)
-    }
-
-    /// Records a mistake found in the shell's output: through the engine, or locally after the run.
-    pub(crate) fn on_finding(&mut self, cx: &mut Context, found: &Diagnosis) -> Vec<Effect> {
-        let found = &found.clone().for_cluster(&cx.cluster_arg());
-        let entry = Entry::overheard(found);
-        self.shell_mistake = if found.has_tag(Tag::Symptom) { None } else { Some(found.finding()) };
-        if !cx.running() {
-            cx.run.apply(&Record::new(cx.run.ms, entry));
-            return Vec::new();
-        }
-        let work = self.node.clone().zip(self.step).filter(|_| self.shell_mistake.is_some());
-        let mistake = work.map(|(node, step)| {
-            let work = Work::Step { step, task: None };
-            Mistake { node, work, reason: found.local_headline() }.into()
-        });
-        vec![Effect::Send(RunCommand::Record([entry].into_iter().chain(mistake).collect()))]
-    }
-
-    /// Called after shell output. At the first prompt of a repair shell, points etcdctl to a member
-    /// that is up, if the node's own member does not answer.
-    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
-        if self.has_prompted || !self.is_at_prompt() {
-            return Vec::new();
-        }
-        self.has_prompted = true;
-        let command = repair_shell::redirect_etcdctl(cx);
-        command
-            .map(|command| Effect::ShellInput((command + "\r").into_bytes()))
-            .into_iter()
-            .collect()
+        self.shell.prompt().is_some() && self.done(cx)
     }
 
     /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
@@ -269,9 +217,7 @@ impl ByHand {
         if bytes.is_empty() {
             return Vec::new();
         }
-        // Enter and Ctrl-C both begin a new line.
-        self.has_typed = !matches!(bytes.last(), Some(b'\r' | 0x03));
-        self.shell_mistake.take_if(|_| bytes.contains(&b'\r'));
+        self.shell.on_input(&bytes);
         let submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
         let recheck = submitted.then_some(Effect::Send(RunCommand::Recheck { delayed: true }));
         std::iter::once(Effect::ShellInput(bytes)).chain(recheck).collect()
@@ -314,13 +260,16 @@ impl ByHand {
         !is_lost && !is_past && self.checklist(cx).is_some_and(|checklist| checklist.is_checked)
     }
 
-    /// The command for the first open task, if one line is enough.
-    pub fn next_command<'a>(&self, cx: &'a Context) -> Option<&'a str> {
+    /// The correction of the last command, or else the first open task's, if one line is enough.
+    fn next_command(&self, cx: &Context) -> Option<String> {
         if !self.has_current_results(cx) {
             return None;
         }
-        let task = self.open_task(cx)?;
-        Feedback(&task.says).command().or(self.checklist(cx)?.command(&task.plan.id.name))
+        self.correction(cx).or_else(|| {
+            let task = self.open_task(cx)?;
+            let usual = self.checklist(cx)?.command(&task.plan.id.name);
+            Feedback(&task.says).command().or(usual).map(str::to_owned)
+        })
     }
 
     /// The script of the first open task. `None` if quorate does that task itself, or if the script
@@ -376,6 +325,16 @@ impl ByHand {
         }
     }
 
+    fn describe_cut_table(&self, cx: &Context) -> String {
+        let table = usize::from(self.shell.screen().size().1) + self.shell.cut_columns();
+        let needed = table + usize::from(FRAME_COLUMNS);
+        if needed <= usize::from(cx.window.0) {
+            "The table is cut. Enlarge the shell, and list the members again.".to_owned()
+        } else {
+            format!("The table is cut: it needs {needed} columns. Without `-w table`, you see it all.")
+        }
+    }
+
     /// How long the start of this member has been waiting for the others, such as `14 s`.
     pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         let mistakes =
@@ -384,15 +343,22 @@ impl ByHand {
         waiting.value(placeholder::duration)
     }
 
-    /// The problems found, the latest from the shell's output first.
-    pub fn problems<'a>(&'a self, cx: &'a Context) -> Vec<&'a Finding> {
+    /// The problems that the checks have found. A replay has those of the shell first.
+    fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
         let findings = findings.iter().filter(|f| f.id != FindingId::StartWaits);
-        // A newly finished task clears the node's shell findings. The last command's error is still
-        // on the screen, so keep showing that mistake.
-        let last = self.shell_mistake.iter().filter(|last| !node.overheard.contains(last));
-        last.chain(node.overheard.iter().rev().take(2)).chain(findings).collect()
+        let recorded = if self.is_replay { node.overheard.last() } else { None };
+        recorded.into_iter().chain(findings).collect()
+    }
+
+    /// Why quorate's own attempt at this step has failed: on this node, or else on another.
+    fn failure(&self, cx: &Context) -> Option<Problem> {
+        let step = self.step?;
+        if !cx.run.nodes.iter().any(|node| node.outcome(step) == Some(StepOutcome::Failed)) {
+            return None;
+        }
+        problems(cx).into_iter().min_by_key(|problem| problem.node != self.node)
     }
 
     /// The members still to be started, if this one is waiting for them.
@@ -426,19 +392,28 @@ impl ByHand {
     /// The commands for the first open task.
     fn command(&self, cx: &Context) -> Option<String> {
         let line =
-            repair_shell::next_command(cx).or_else(|| self.next_command(cx).map(str::to_owned));
+            repair_shell::next_command(cx).or_else(|| self.next_command(cx));
         line.or_else(|| self.next_script(cx))
     }
 
     /// Types the commands, for the user to read and to run with Enter.
-    fn type_command(&mut self, cx: &Context) -> Vec<Effect> {
+    fn type_command(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.in_shell = true;
         let Some(command) = self.command(cx) else { return Vec::new() };
-        self.has_typed = true;
-        let task = self.open_task(cx).map(|task| task.plan.id.clone());
-        let record = self.node.clone().map(|node| record(Detail::CommandTyped { node, task }));
+        if let Some(reason) = reason_not_to_type(self.shell.input_state()) {
+            cx.notice = Some(format!("Not typed: {reason}"));
+            return Vec::new();
+        }
+
         // Readline garbles a paste that is taller than the terminal, so a script goes line by line.
-        std::iter::once(Effect::ShellInput(encode_paste(&command, false))).chain(record).collect()
+        let bytes = encode_paste(&command, false);
+        self.shell.on_input(&bytes);
+
+        let task = self.open_task(cx).map(|task| task.plan.id.clone());
+        let mut effects = vec![Effect::ShellInput(bytes)];
+        effects.extend(self.node.clone().map(|node| record(Detail::CommandTyped { node, task })));
+        effects.extend(exercise_help::on_command_typed(cx));
+        effects
     }
 
     /// Stops the run; the screen closes once the run has ended. Asks first, except on practice
@@ -491,11 +466,11 @@ impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let type_command = (self.has_output
             && self.ended.is_none()
-            && !self.done(cx)
+            && (!self.done(cx) || self.correction(cx).is_some())
             && self.command(cx).is_some())
         .then(|| {
             let help = self.next_hint(cx).filter(|_| self.hides_command(cx));
-            KeyHint::new(&[Command::TypeCommand], help.map_or("type next command", help::label))
+            KeyHint::new(&[Command::TypeCommand], help.map_or("type it for me", help::label))
         });
         let resize =
             KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
@@ -561,13 +536,7 @@ impl Page for ByHand {
                 return self.resize(cx);
             }
             Command::RecordShell => return self.toggle_recording(),
-            Command::TypeCommand => {
-                return self
-                    .type_command(cx)
-                    .into_iter()
-                    .chain(exercise_help::on_command_typed(cx))
-                    .collect();
-            }
+            Command::TypeCommand => return self.type_command(cx),
             Command::Enter if !self.unstarted_peers(cx).is_empty() => {
                 let nodes = self.unstarted_peers(cx);
                 return vec![Effect::Send(RunCommand::RunUntil { nodes, step: Step::Start })];
@@ -604,6 +573,9 @@ impl Page for ByHand {
         if let Some(reason) = &self.ended {
             return format!("The shell on {name} {reason}. Press Enter to go back.");
         }
+        if self.shell.cut_columns() > 0 {
+            return self.describe_cut_table(cx);
+        }
         if cx.live.shell.is_some() {
             return repair::status_line(cx, &name);
         }
@@ -617,6 +589,9 @@ impl Page for ByHand {
                 self.node(cx).zip(self.step).is_some_and(|(n, step)| n.by_hand.contains(&step));
             let by_user = if by_user { " by you" } else { "" };
             return format!("Done on {name}{by_user}. {}", self.continue_hint());
+        }
+        if self.return_to == PageId::Cluster && cx.run.went && self.failure(cx).is_some() {
+            return "Correct the cause here. To try again, press F2, then Enter.".to_owned();
         }
         let Some(watch) = self.watch_state(cx) else {
             let title = self.step.map_or("", Step::title);
@@ -641,6 +616,10 @@ impl Page for ByHand {
         view::draw(self, cx, theme, parts, buf);
     }
 
+    fn fills_window(&self, _: &Context) -> bool {
+        self.is_enlarged || self.step == Some(Step::Verify)
+    }
+
     fn commands_step(&self, _: &Context) -> Option<Step> {
         self.step
     }
@@ -657,14 +636,25 @@ impl Page for ByHand {
         if cx.lesson.is_none() && theme.has_keys {
             view::draw_sidebar(self, cx, theme, writer);
         }
-        lesson::draw(cx, self.lesson(cx), theme, writer, false);
+        match self.lesson(cx) {
+            Some(step) => lesson::draw(cx, Some(step), theme, writer, false),
+            None => repair::draw_sidebar(theme, writer),
+        }
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
-        if repair_shell::tutorial(cx).is_some() {
-            return None;
-        }
-        self.step.or_else(|| cx.step()).or(Some(Step::Verify))
+        // The lessons of a setup would mislead in a repair. A guided repair has its own.
+        self.step.or_else(|| repair_shell::guided_repair(cx).map(|_| Step::Members))
+    }
+}
+
+fn reason_not_to_type(state: InputState) -> Option<&'static str> {
+    match state {
+        InputState::EmptyPrompt => None,
+        InputState::Typing => Some("the line is not empty. Ctrl-C clears it."),
+        InputState::Password => Some("the shell is asking for your password."),
+        InputState::FullScreen => Some("leave this program first. Ctrl-X leaves nano, Ctrl-C watch, q less."),
+        InputState::Running => Some("a command is still running. Wait, or end it with Ctrl-C."),
     }
 }
 

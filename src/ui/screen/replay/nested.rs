@@ -62,8 +62,7 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
             | JobResult::Exercise(_),
         )
         | Msg::Shell(_)
-        | Msg::ShellEnded(_)
-        | Msg::ShellFinding(_) => {
+        | Msg::ShellEnded(_) => {
             let now = model.now;
             match &mut model.parent {
                 Some(parent) => {

@@ -24,9 +24,9 @@ const DOUBLE_CLICK: Duration = Duration::from_millis(400);
 pub(super) fn toggle(model: &mut Model) {
     model.mouse.is_off = !model.mouse.is_off;
     let notice = if model.mouse.is_off {
-        "The mouse now selects text. F5 turns clicks on again."
+        "The mouse now selects text. F5 or Ctrl-O turns clicks on again."
     } else {
-        "The mouse now clicks and scrolls. F5 turns that off."
+        "The mouse now clicks and scrolls. F5 or Ctrl-O turns that off."
     };
     model.notice = Some(notice.to_owned());
 }
@@ -71,7 +71,7 @@ fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
     }
     if to.y != start.y || to.x.abs_diff(start.x) > 1 {
         model.mouse.held_at = None;
-        model.notice = Some("To select text, hold Shift, or press F5 first.".to_owned());
+        model.notice = Some("To select text, hold Shift, or press F5 or Ctrl-O first.".to_owned());
     }
     Vec::new()
 }

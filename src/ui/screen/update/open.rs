@@ -19,6 +19,13 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             PageId::Exercises
         }
         Destination::Page(id) => id,
+        Destination::ResumedRun => match &cx.run.looked {
+            Some(view) if view.guided => {
+                let step = Some(view.step);
+                return open(model, Destination::BackTo { page: PageId::Guided, step });
+            }
+            _ => PageId::Run,
+        },
         Destination::Next => return wizard::go_forward(cx),
         Destination::Previous => return wizard::go_back(cx),
         Destination::ByHand { node, step } => return model.pages.by_hand.open(cx, node, step),

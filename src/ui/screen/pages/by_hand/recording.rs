@@ -73,7 +73,7 @@ impl ByHand {
     /// scroll out.
     pub(crate) fn show_recorded(&mut self, cx: &Context, rows: &[String]) {
         let (height, width) = self.shell_size(cx);
-        self.shell = Emulator(vt100::Parser::new(height, width, 0));
+        self.shell = Emulator::new(height, width);
         self.on_output(rows.join("\r\n").as_bytes());
     }
 }

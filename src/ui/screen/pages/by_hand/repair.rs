@@ -2,12 +2,15 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{ByHand, view::GOAL_WIDTH};
+use super::ByHand;
 use crate::ui::screen::{
     Context,
     live::{self, exercise::help, repair_shell},
     widgets::{row_writer::RowWriter, text, theme::Theme},
 };
+
+/// Width of a checklist item, in cells.
+const GOAL_WIDTH: usize = 24;
 
 pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let checklist = repair_shell::checklist(cx);
@@ -33,7 +36,7 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
         let symbol = match check.passed {
             Some(true) => theme.ok(),
             Some(false) => theme.error(),
-            None => "·".into(),
+            None => theme.muted("·"),
         };
         let row = format!(" {} {}", text::pad_to_width(check.goal, GOAL_WIDTH), check.problem);
         writer.line(Line::from(vec![symbol, row.into()]));
@@ -49,6 +52,19 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
         ));
     } else {
         writer.lines(advice);
+    }
+}
+
+/// Where to look for a fault's cause, without giving it away.
+pub(super) fn draw_sidebar(theme: &Theme, writer: &mut RowWriter<'_>) {
+    for (question, command) in [
+        ("Is etcd running?", "systemctl status etcd"),
+        ("What did it log last?", "journalctl -u etcd -n 20"),
+        ("What are its settings?", "cat /etc/default/etcd"),
+    ] {
+        writer.paragraph(question);
+        writer.line(Span::styled(command, theme.strong));
+        writer.blank();
     }
 }
 

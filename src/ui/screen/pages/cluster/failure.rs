@@ -215,7 +215,7 @@ impl FailurePanel {
     fn apply_remedy(&mut self, node: MemberName, remedy: Remedy) -> Vec<Effect> {
         *self = Self::default();
         vec![
-            Effect::Open(Destination::Page(PageId::Run)),
+            Effect::Open(Destination::ResumedRun),
             Effect::Send(RunCommand::Remedy { node, remedy }),
         ]
     }
@@ -346,7 +346,7 @@ fn retry(cx: &mut Context) -> Vec<Effect> {
         return vec![Effect::Exit(Exit::Rerun)];
     }
     let retries = failed.into_iter().map(|node| Effect::Send(RunCommand::Retry(node)));
-    std::iter::once(Effect::Open(Destination::Page(PageId::Run))).chain(retries).collect()
+    std::iter::once(Effect::Open(Destination::ResumedRun)).chain(retries).collect()
 }
 
 /// Shows the support bundle's path, or the error.

@@ -1,0 +1,117 @@
+//! The lines below a step's checklist: a failure, a mistake, a hint, or else the lesson's note.
+
+use ratatui::{
+    style::Style,
+    text::{Line, Span},
+};
+
+use super::{ByHand, checklist::first_mistake};
+use crate::{
+    event::{Finding, Hint, words::number},
+    logic::{
+        findings::Wording,
+        training::{checklist::checklist_item, feedback::Feedback, lesson::Block},
+    },
+    ui::screen::{
+        Context,
+        widgets::{text, theme::Theme},
+    },
+};
+
+/// Maximum height of a step's note, in lines.
+pub(super) const NOTE_LINES: usize = 2;
+const INDENT: &str = "  ";
+
+pub(super) fn lines(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    note: &[Block<'_>],
+    width: usize,
+) -> Vec<Line<'static>> {
+    let paragraph = |text: &str, style: Style| marked(" ".into(), text, style, width);
+    let warning = |text: String| marked(theme.warning(), &text, theme.plain, width);
+    let mut lines = last_command(page, cx).map(&warning).unwrap_or_default();
+
+    if page.done(cx) {
+        // Skip the first sentence of each risk: the task's row in the checklist shows it.
+        let risks = page.tasks(cx).into_iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
+        lines.extend(risks.flat_map(|risk| paragraph(risk, theme.warn)));
+        let done = format!("All done. {}", theme.key_hint(page.continue_hint()));
+        lines.extend(paragraph(&done, theme.strong));
+    }
+    if !lines.is_empty() {
+        return lines;
+    }
+
+    let open = page.open_task(cx).filter(|_| page.has_current_results(cx));
+    if matches!(page.hint, Some(Hint::Hint | Hint::Line))
+        && let Some(item) = open.and_then(|task| checklist_item(&task.plan.id))
+    {
+        return paragraph(&format!("Hint: {}", item.hint), theme.warn);
+    }
+    if let Some(failure) = page.failure(cx) {
+        let detail = failure.evidence.last().unwrap_or(&failure.cause);
+        let mut lines = marked(theme.error(), &failure.message, theme.strong, width);
+        lines.extend(paragraph(&text::fit(detail, width * NOTE_LINES), theme.plain));
+        return lines;
+    }
+    if page.hint == Some(Hint::Done) && cx.running() {
+        return paragraph("quorate is doing it. Watch the checklist.", theme.busy);
+    }
+
+    // One mistake at a time: the checklist explains its own.
+    if first_mistake(page, cx).is_some() {
+        return Vec::new();
+    }
+    if let Some(finding) = page.problems(cx).first() {
+        return warning(with_remedy(page, cx, cx.run.local_headline(finding), finding));
+    }
+    if !page.unstarted_peers(cx).is_empty() {
+        return paragraph(&waiting_start(cx, theme), theme.plain);
+    }
+
+    let note = note.iter().find_map(|block| match block {
+        Block::Text(note) => Some(note.replace('\n', " ")),
+        Block::Code(_) => None,
+    });
+    let cells = width.saturating_sub(INDENT.len()) * NOTE_LINES;
+    paragraph(&text::fit(&note.unwrap_or_default(), cells), theme.plain)
+}
+
+/// What was wrong with the last command, and why.
+fn last_command(page: &ByHand, cx: &Context) -> Option<String> {
+    let found = page.shell_diagnosis(cx)?;
+    let finding = found.finding();
+    let message = match found.wording {
+        // The line may come from an old log. Its general cause is too long for this place.
+        Wording::LogLine if page.done(cx) => return None,
+        Wording::LogLine => found.local_headline(),
+        Wording::Report | Wording::Correction => {
+            format!("{} {}", found.local_headline(), finding.cause)
+        }
+    };
+    Some(with_remedy(page, cx, message, &finding))
+}
+
+/// The remedy can be the hidden command.
+fn with_remedy(page: &ByHand, cx: &Context, message: String, finding: &Finding) -> String {
+    if page.hides_command(cx) { message } else { format!("{message} {}", finding.remedy) }
+}
+
+fn waiting_start(cx: &Context, theme: &Theme) -> String {
+    let quorum = number(cx.run.quorum());
+    let keys = theme.key_hint("Press F2, then Enter, to start the others.");
+    format!("`systemctl start` waits until {quorum} members are up; after Ctrl-C, etcd still does. {keys}")
+}
+
+/// A paragraph with `symbol` in front of its first row.
+fn marked(symbol: Span<'static>, text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
+    let mut symbol = Some(symbol);
+    let rows = text::wrap(text, width.saturating_sub(INDENT.len()), "", "").into_iter();
+    rows.map(|row| {
+        let lead = symbol.take().unwrap_or_else(|| " ".into());
+        Line::from(vec![lead, " ".into(), Span::styled(row, style)])
+    })
+    .collect()
+}

@@ -1,0 +1,123 @@
+//! Judges each command once the prompt is back, and builds the correction of a mistake.
+
+use super::ByHand;
+use crate::{
+    event::{Step, state::Link},
+    logic::{
+        findings::{
+            Diagnosis, Tag,
+            shell::{Correction, ShellContext},
+        },
+        record::{
+            Entry,
+            mistake::{Mistake, Work},
+        },
+        script::{
+            layout::{CA, CERT, KEY},
+            task_name,
+        },
+    },
+    ui::screen::{Context, Effect, RunCommand, live::repair_shell},
+};
+
+impl ByHand {
+    /// Called after shell output.
+    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+        let Some(prompt) = self.shell.prompt() else { return Vec::new() };
+        let lines = self.shell.take_lines(&prompt);
+        let is_first = self.has_root_prompt.replace(prompt.ends_with('#')).is_none();
+
+        if is_first && let Some(command) = repair_shell::redirect_etcdctl(cx) {
+            return self.send_input(cx, (command + "\r").into_bytes());
+        }
+        if lines.is_empty() {
+            return Vec::new();
+        }
+        self.judge(cx, &lines.iter().map(String::as_str).collect::<Vec<_>>())
+    }
+
+    fn judge(&mut self, cx: &Context, lines: &[&str]) -> Vec<Effect> {
+        let Some(node) = self.node(cx) else { return Vec::new() };
+        let shell = ShellContext {
+            node: &node.plan,
+            members: cx.run.nodes.iter().map(|node| &node.plan).collect(),
+            is_root: self.user(cx) == "root",
+            is_lab: cx.is_lab(),
+            lacks_package_lists: self.is_open(cx, task_name::LISTS),
+        };
+
+        let awaits_proof =
+            self.step == Some(Step::Verify) && self.watch_state(cx).is_some() && !self.done(cx);
+        if awaits_proof && shell.lists_all_members(lines) {
+            self.shell_mistake = None;
+            return vec![Effect::Send(RunCommand::MembersListed(node.plan.name.clone()))];
+        }
+
+        self.shell_mistake = shell.find_mistake(lines);
+        match self.shell_diagnosis(cx) {
+            Some(found) if cx.running() => vec![self.record_mistake(&found)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn record_mistake(&self, found: &Diagnosis) -> Effect {
+        let mut entries = vec![Entry::overheard(found)];
+        if let Some((node, step)) = self.node.clone().zip(self.step)
+            && !found.has_tag(Tag::Symptom)
+        {
+            let work = Work::Step { step, task: None };
+            entries.push(Mistake { node, work, reason: found.local_headline() }.into());
+        }
+        Effect::Send(RunCommand::Record(entries))
+    }
+
+    pub(super) fn shell_diagnosis(&self, cx: &Context) -> Option<Diagnosis> {
+        Some(self.shell_mistake.as_ref()?.diagnosis.clone().for_cluster(&cx.cluster_arg()))
+    }
+
+    /// Who the shell runs as. That changes with `sudo -i`.
+    pub(super) fn user<'a>(&self, cx: &'a Context) -> &'a str {
+        let opens_as_root = !cx.is_lab() || self.step.is_none();
+        match self.node(cx).map(|node| &node.link) {
+            Some(Link::Up { user, .. }) if !self.has_root_prompt.unwrap_or(opens_as_root) => user,
+            _ => "root",
+        }
+    }
+
+    /// The command that corrects the last one, if it belongs to this step.
+    pub(super) fn correction(&self, cx: &Context) -> Option<String> {
+        let address = self.node(cx)?.plan.address;
+        let sudo = if self.user(cx) == "root" { "" } else { "sudo " };
+
+        match self.shell_mistake.as_ref()?.correction? {
+            Correction::Install => self.install_command(cx),
+            Correction::UpdateAndInstall => {
+                Some(format!("{sudo}apt-get update && {}", self.install_command(cx)?))
+            }
+            Correction::SetAddress => Some(format!("INTERNAL_IP={address}")),
+            Correction::ListMembers if cx.is_lab() && self.step == Some(Step::Verify) => {
+                let files = format!("--cacert={CA} --cert={CERT} --key={KEY}");
+                let endpoint = address.client_url();
+                Some(format!("{sudo}etcdctl {files} --endpoints={endpoint} -w table member list"))
+            }
+            Correction::ListMembers => None,
+        }
+    }
+
+    /// The checklist's open commands up to the installation, so that it causes no new mistake.
+    fn install_command(&self, cx: &Context) -> Option<String> {
+        let checklist = self.checklist(cx)?;
+        let mut commands = Vec::new();
+        for task in self.tasks(cx).into_iter().filter(|task| !task.holds) {
+            commands.extend(checklist.command(&task.plan.id.name));
+            if task.plan.id.name == task_name::PACKAGES {
+                return Some(commands.join(" && "));
+            }
+        }
+        None
+    }
+
+    fn is_open(&self, cx: &Context, name: &str) -> bool {
+        self.tasks(cx).iter().any(|task| task.plan.id.name == name && !task.holds)
+    }
+}
