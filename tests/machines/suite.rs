@@ -229,6 +229,7 @@ fn tui() -> Vec<Test> {
         other_ways::a_promotion_accepts_another_way_and_names_a_wrong_one => cluster(3),
         other_ways::a_restore_accepts_other_ways_and_names_a_wrong_one => cluster(3),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained => bare(5).timed(),
+        common_mistakes::a_user_with_sudo_types_each_correction_as_it_is_shown => bare(3),
         dashboard::a_release_builds_dashboard_is_cheap => cluster(5).benchmark(),
         dashboard::the_dashboard_follows_the_journal_and_offers_only_real_repairs => cluster(5).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),

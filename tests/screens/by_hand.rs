@@ -237,7 +237,9 @@ fn a_wrong_list_of_five_members_is_shown_whole_at_80_columns() {
     let members = (1..=5).map(|n| format!("icc-etcd-{n}=https://198.18.130.3{n}:2380"));
     let right = members.collect::<Vec<_>>().join(",");
     let wrong = right.replace("34:", "34");
-    let output = format!("is: ETCD_INITIAL_CLUSTER={wrong}\nshould be: ETCD_INITIAL_CLUSTER={right}\n[mistake]");
+    let output = format!(
+        "is: ETCD_INITIAL_CLUSTER={wrong}\nshould be: ETCD_INITIAL_CLUSTER={right}\n[mistake]"
+    );
 
     let screen = draw(&configuring(&output, false), 80, 24).backend().to_string();
     let joined = screen.replace([' ', '│', '"', '\n'], "");

@@ -18,7 +18,16 @@ const REFUSALS: [&str; 4] = [
 ];
 /// The programs of a setup whose refusal sudo overcomes. systemctl does not name itself.
 const REFUSING_PROGRAMS: [&str; 11] = [
-    "cat:", "chgrp:", "chmod:", "chown:", "cp:", "install:", "mkdir:", "mv:", "rm:", "sed:",
+    "cat:",
+    "chgrp:",
+    "chmod:",
+    "chown:",
+    "cp:",
+    "install:",
+    "mkdir:",
+    "mv:",
+    "rm:",
+    "sed:",
     "Failed to ",
 ];
 /// How gRPC reports that etcd has hung up on a client without TLS.
@@ -153,7 +162,9 @@ impl ShellContext<'_> {
         // The second wording is that of Ubuntu's command-not-found.
         if line.contains("facter: command not found") || line.contains("'facter' not found") {
             let values = values!(address = self.node.address);
-            return Some(self.mistake(Key::FACTER_MISSING, values).corrected_by(Correction::SetAddress));
+            return Some(
+                self.mistake(Key::FACTER_MISSING, values).corrected_by(Correction::SetAddress),
+            );
         }
 
         if self.is_root || !REFUSALS.iter().any(|refusal| line.contains(refusal)) {

@@ -54,7 +54,9 @@ pub fn manual_task() -> Task {
 /// Replaces the probe of [`manual_task`] for a user who has listed the members instead. A member
 /// can list them without a quorum, so it also has to answer a read.
 pub fn after_member_list(task: Task) -> Task {
-    let probe = Script::builder().line(format!(". {PROFILE}")).line(format!("etcdctl get {KEY} >/dev/null"));
+    let probe = Script::builder()
+        .line(format!(". {PROFILE}"))
+        .line(format!("etcdctl get {KEY} >/dev/null"));
     Task { title: "Read through this member".to_owned(), probe: probe.build(), ..task }
 }
 

@@ -34,7 +34,8 @@ pub struct Feedback<'a>(pub &'a [String]);
 impl<'a> Feedback<'a> {
     /// The output without the tagged lines.
     pub fn lines(self) -> impl Iterator<Item = &'a str> {
-        let is_tagged = |line: &str| [MISTAKE, COMMAND, RISK, LINE].iter().any(|t| line.starts_with(t));
+        let is_tagged =
+            |line: &str| [MISTAKE, COMMAND, RISK, LINE].iter().any(|t| line.starts_with(t));
         self.0.iter().map(String::as_str).filter(move |line| !is_tagged(line))
     }
 

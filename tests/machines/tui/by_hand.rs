@@ -9,7 +9,10 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::{checklist::{follow_checklist, is_over, type_next_command}, guided::inspector};
+use super::{
+    checklist::{follow_checklist, is_over, type_next_command},
+    guided::inspector,
+};
 use crate::{
     shared::session::{Session, TIMEOUT},
     support::{
@@ -22,7 +25,7 @@ use crate::{
 pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
-pub(super) const F4: &str = "\x1bOS";
+const F4: &str = "\x1bOS";
 const UP: &str = "\x1b[A";
 pub(super) const DOWN: &str = "\x1b[B";
 

@@ -87,7 +87,9 @@ fn open_goals(screen: &str) -> Vec<String> {
 
 pub(super) fn is_at_prompt(screen: &str) -> bool {
     let last = rows(screen).filter(|row| !row.is_empty()).last();
-    last.is_some_and(|row| row.contains('@') && row.trim_end_matches([' ', '█']).ends_with(['#', '$']))
+    last.is_some_and(|row| {
+        row.contains('@') && row.trim_end_matches([' ', '█']).ends_with(['#', '$'])
+    })
 }
 
 /// Whether the checklist is done, or etcd waits for members that have not started.
@@ -140,8 +142,7 @@ pub(crate) fn follow_checklist(
             .wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| has_passed(now) || is_too_early(now));
         let now = session.text();
         let goal = open_goals(&screen).into_iter().next();
-        if let Some(goal) =
-            goal.filter(|goal| has_passed(&now) && !open_goals(&now).contains(goal))
+        if let Some(goal) = goal.filter(|goal| has_passed(&now) && !open_goals(&now).contains(goal))
         {
             confirm(&goal, &now);
             reached.push(goal);

@@ -1,7 +1,10 @@
 //! Types the lab's original commands on a practice machine. quorate must explain each mistake in
 //! them.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{
+    fs,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 use quorate::{
     event::Step,
@@ -9,14 +12,20 @@ use quorate::{
 };
 use tempfile::TempDir;
 
-use super::by_hand::{
-    F2, STEP_TIMEOUT_FACTOR, do_step, finish_run, open_next_step, open_shell, run_step,
-    start_guided,
+use super::{
+    by_hand::{
+        F2, F3, STEP_TIMEOUT_FACTOR, answer_if_asked, do_step, finish_run, open_next_step,
+        open_shell, run_step, select, start_guided,
+    },
+    checklist::{is_at_prompt, shown_command},
 };
 use crate::{
     shared::session::Session,
     speed,
-    support::lab::{Lab, wait_until},
+    support::{
+        lab::{Lab, wait_until},
+        run::read_run_log,
+    },
 };
 
 /// The time limit from the end of a command to the explanation of its mistake.
@@ -163,4 +172,151 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     open_next_step(&mut session, "Verify");
     super::by_hand::start_step(&mut session);
     finish_run(session);
+}
+
+const CTRL_Y: &str = "\x19";
+/// sudo asks this user for a password only before `uptime`.
+const ADD_STUDENT: &str = "useradd -m -s /bin/bash -p '*' stud
+cp -r /root/.ssh /root/*.pem /home/stud; chown -R stud: /home/stud
+echo 'stud ALL=(ALL) NOPASSWD: ALL, PASSWD: /usr/bin/uptime' >/etc/sudoers.d/stud
+";
+/// Fetches the package lists, and then renames a package on the mirror, as an update does.
+const OUTDATE_LISTS: &str = r#"apt-get update -q
+for list in /var/lib/apt/lists/*Packages; do [ ! -L "$list" ] || sed -i '' "$list"; done
+touch -d yesterday /var/lib/apt/lists/*Packages*
+cd /srv/quorate/repo
+for file in etcd-server*.deb; do mv "$file" "new-$file"; done
+sed -i 's,\./etcd-server,./new-etcd-server,' Packages
+"#;
+
+pub(crate) fn a_user_with_sudo_types_each_correction_as_it_is_shown(lab: &Lab) {
+    lab.run_on_all(ADD_STUDENT);
+    let mut file: toml::Table =
+        fs::read_to_string(lab.file()).expect("a file").parse().expect("TOML");
+    file["ssh"].as_table_mut().expect("a table").insert("user".to_owned(), "stud".into());
+    fs::write(lab.file(), file.to_string()).expect("written");
+    let mut session = start_guided(lab, lab.state(), (120, 40));
+
+    open_own_shell(&mut session);
+    assert_f3_waits_for_the_prompt(&mut session);
+    fail_and_retry_certificates(lab, &mut session);
+    run_step(&mut session, "Install");
+
+    open_own_shell(&mut session);
+    enter(&mut session, "apt-get install etcd", "apt needs root");
+    enter(&mut session, "sudo apt-get install etcd", "apt has no package lists yet");
+    lab.run_on("icc-etcd-1", OUTDATE_LISTS);
+    session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
+    enter(&mut session, "sudo apt-get install etcd", "apt has no package etcd");
+    correct(&mut session, "apt has no package etcd");
+    correct(&mut session, "package lists are out of date");
+    session.wait_longer("Type:  sudo systemctl unmask", STEP_TIMEOUT_FACTOR);
+    enter(&mut session, &format!("{CTRL_Y}c"), "All done.");
+    session.press(&format!("{CTRL_Y}\r"));
+    run_step(&mut session, "Configure");
+
+    open_own_shell(&mut session);
+    enter(&mut session, "INTERNAL_IP=$(facter networking.ip)", "Type:  INTERNAL_IP=");
+    correct(&mut session, "facter is not installed");
+    enter(&mut session, "echo at $INTERNAL_IP", &format!("at {}", lab.address("icc-etcd-1")));
+    session.press(&format!("{CTRL_Y}\r"));
+    run_step(&mut session, "Start");
+
+    open_own_shell(&mut session);
+    let start = lab_commands(Step::Start).replace('\r', "; ");
+    enter(&mut session, &start, "waits until two members are up");
+    session.press(&format!("{CTRL_Y}\r"));
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    open_next_step(&mut session, "Verify");
+
+    open_own_shell(&mut session);
+    list_members(lab, &mut session);
+    enter(&mut session, "", "Your cluster is up.");
+    session.press("q");
+    session.wait_for_exit();
+    let is_credit =
+        |line: &str| line.contains(r#""step":"verify""#) && line.contains(r#""by":"person""#);
+    assert!(read_run_log(lab.state()).lines().any(is_credit));
+}
+
+fn open_own_shell(session: &mut Session) {
+    select(session, "Do it by hand");
+    answer_if_asked(session);
+    session.press("\r");
+    session.wait_until("a command, and the user's prompt", STEP_TIMEOUT_FACTOR, |screen| {
+        shown_command(screen).is_some() && screen.contains("stud@icc-etcd-1:~$")
+    });
+}
+
+/// Runs `line` at the next prompt, and waits for `answer`.
+#[track_caller]
+fn enter(session: &mut Session, line: &str, answer: &str) {
+    session.wait_until("a prompt", STEP_TIMEOUT_FACTOR, is_at_prompt);
+    session.press(&format!("{line}\r"));
+    session.wait_longer(answer, STEP_TIMEOUT_FACTOR);
+}
+
+/// Types the command that is shown with `complaint`, which has to go away.
+#[track_caller]
+fn correct(session: &mut Session, complaint: &str) {
+    session.wait_for(complaint);
+    let lines = shown_command(&session.text()).expect("a correction");
+    session.press(&(lines.join("\r") + "\r"));
+    session.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| !screen.contains(complaint));
+}
+
+fn assert_f3_waits_for_the_prompt(session: &mut Session) {
+    for (program, output, reason, exit) in [
+        ("nano", "GNU nano", "leave this program first", "\x18"),
+        ("watch true", "Every 2", "leave this program first", "\x03"),
+        ("sudo uptime", "[sudo] password", "asking for your password", "\x03"),
+        ("tail -f /etc/shells", "/bin/bash", "still running", "\x03"),
+    ] {
+        enter(session, program, output);
+        session.press(F3);
+        session.wait_for(reason);
+        session.press(exit);
+        session.wait_until_gone(reason);
+    }
+}
+
+/// A file in the directory's place stops quorate, too.
+fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
+    enter(session, "cp ca.pem /etc/etcd", "That command needs root");
+    enter(session, "sudo cp -v ca.pem /etc/etcd", "-> '/etc/etcd'");
+    session.wait_until_gone("needs root");
+    session.press(&format!("{CTRL_Y}hh"));
+    session.wait_longer("Correct the cause here", STEP_TIMEOUT_FACTOR);
+    let screen = session.text();
+    assert!(screen.contains("File exists") && !screen.contains("is doing it"), "{screen}");
+
+    lab.run_on("icc-etcd-1", "rm /etc/etcd\n");
+    session.press("\r");
+    session.wait_for("Try again");
+    session.press("r");
+    session.wait_longer("Run it on the other two", STEP_TIMEOUT_FACTOR);
+}
+
+/// The handout's last command, with one mistake less each time.
+fn list_members(lab: &Lab, session: &mut Session) {
+    // The handout's endpoint is a real machine. This one is a member's address with a closed port.
+    let handout = lab_commands(Step::Verify);
+    let endpoint = handout.split_whitespace().find(|word| word.starts_with("--endpoints"));
+    let outsider = format!("--endpoints={}:2399", lab.address("icc-etcd-3"));
+    let mut command = handout.replace(endpoint.expect("an endpoint"), &outsider);
+
+    enter(session, "etcdctl member list", "without its certificates");
+    enter(session, &command, "does not know --ca-file");
+    command = command.replace("--ca-file", "--cacert").replace("-file", "");
+    enter(session, &command, "cannot find etcd.pem. Here it is kubernetes.pem.");
+    command = command.replace("etcd/etcd", "etcd/kubernetes");
+    enter(session, &command.replace("sudo ", ""), "etcdctl cannot read the private key");
+    enter(session, &command, "is not a member");
+
+    correct(session, "is not a member");
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    let screen = session.text();
+    let is_whole = |row: &&str| row.contains("| started |") && row.contains(" false |");
+    assert_eq!(screen.lines().filter(is_whole).count(), 3, "{screen}");
 }

@@ -6,8 +6,8 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        run_with_f3, STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
-        start_guided, start_step,
+        STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
+        run_with_f3, start_guided, start_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{

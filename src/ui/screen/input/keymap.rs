@@ -198,7 +198,10 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
 /// Whether `key` is quorate's even while the user types in a shell.
 pub fn is_kept_from_shell(key: &KeyEvent) -> bool {
     let pressed = KeyEvent::new(key.code, key.modifiers);
-    matches!(command_for(&pressed, true), Some(Command::Focus | Command::TypeCommand | Command::Enlarge))
+    matches!(
+        command_for(&pressed, true),
+        Some(Command::Focus | Command::TypeCommand | Command::Enlarge)
+    )
 }
 
 /// The first key of `command`.

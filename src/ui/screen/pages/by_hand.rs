@@ -14,7 +14,10 @@ mod tutorial;
 pub(crate) mod view;
 mod wrong_setting;
 
-pub use self::{emulator::Emulator, keys::{encode_key, encode_paste}};
+pub use self::{
+    emulator::Emulator,
+    keys::{encode_key, encode_paste},
+};
 use ratatui::{buffer::Buffer, layout::Rect};
 
 use self::emulator::InputState;
@@ -331,7 +334,9 @@ impl ByHand {
         if needed <= usize::from(cx.window.0) {
             "The table is cut. Enlarge the shell, and list the members again.".to_owned()
         } else {
-            format!("The table is cut: it needs {needed} columns. Without `-w table`, you see it all.")
+            format!(
+                "The table is cut: it needs {needed} columns. Without `-w table`, you see it all."
+            )
         }
     }
 
@@ -391,8 +396,7 @@ impl ByHand {
 
     /// The commands for the first open task.
     fn command(&self, cx: &Context) -> Option<String> {
-        let line =
-            repair_shell::next_command(cx).or_else(|| self.next_command(cx));
+        let line = repair_shell::next_command(cx).or_else(|| self.next_command(cx));
         line.or_else(|| self.next_script(cx))
     }
 
@@ -653,7 +657,9 @@ fn reason_not_to_type(state: InputState) -> Option<&'static str> {
         InputState::EmptyPrompt => None,
         InputState::Typing => Some("the line is not empty. Ctrl-C clears it."),
         InputState::Password => Some("the shell is asking for your password."),
-        InputState::FullScreen => Some("leave this program first. Ctrl-X leaves nano, Ctrl-C watch, q less."),
+        InputState::FullScreen => {
+            Some("leave this program first. Ctrl-X leaves nano, Ctrl-C watch, q less.")
+        }
         InputState::Running => Some("a command is still running. Wait, or end it with Ctrl-C."),
     }
 }

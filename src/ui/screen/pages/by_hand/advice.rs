@@ -102,7 +102,9 @@ fn with_remedy(page: &ByHand, cx: &Context, message: String, finding: &Finding) 
 fn waiting_start(cx: &Context, theme: &Theme) -> String {
     let quorum = number(cx.run.quorum());
     let keys = theme.key_hint("Press F2, then Enter, to start the others.");
-    format!("`systemctl start` waits until {quorum} members are up; after Ctrl-C, etcd still does. {keys}")
+    format!(
+        "`systemctl start` waits until {quorum} members are up; after Ctrl-C, etcd still does. {keys}"
+    )
 }
 
 /// A paragraph with `symbol` in front of its first row.

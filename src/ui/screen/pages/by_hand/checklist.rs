@@ -73,11 +73,21 @@ fn goal(task: &TaskState) -> &str {
     checklist_item(&task.plan.id).map_or(task.plan.title.as_str(), |item| item.goal)
 }
 
-fn row(symbol: Span<'static>, task: &TaskState, style: Style, remark: Span<'static>) -> Line<'static> {
+fn row(
+    symbol: Span<'static>,
+    task: &TaskState,
+    style: Style,
+    remark: Span<'static>,
+) -> Line<'static> {
     Line::from(vec![symbol, Span::styled(format!(" {}", goal(task)), style), GAP.into(), remark])
 }
 
-pub(super) fn task_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
+pub(super) fn task_row(
+    page: &ByHand,
+    cx: &Context,
+    task: &TaskState,
+    theme: &Theme,
+) -> Line<'static> {
     let feedback = Feedback(&task.says);
     let message = feedback.lines().next().unwrap_or_default();
     let is_next = page.open_task(cx).is_some_and(|open| open.plan.id == task.plan.id);
@@ -119,7 +129,8 @@ pub(super) fn task_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Th
 
 fn describe_quorum(page: &ByHand, cx: &Context) -> String {
     let is_waiting = page.start_wait_time(cx).is_some();
-    let is_up = |node: &NodeState| node.up() || is_waiting && Some(&node.plan.name) == page.node.as_ref();
+    let is_up =
+        |node: &NodeState| node.up() || is_waiting && Some(&node.plan.name) == page.node.as_ref();
 
     let nodes = &cx.run.nodes;
     let up = nodes.iter().filter(|node| is_up(node)).count();
@@ -145,7 +156,8 @@ fn explain(
         lines.extend(wrong_setting::lines(first, theme, width));
 
         let diagnoses = page.node.as_ref().map(|node| cx.run.mistakes(node)).unwrap_or_default();
-        if let Some(found) = diagnoses.iter().find(|d| d.value(placeholder::key) == Some(first.key)) {
+        if let Some(found) = diagnoses.iter().find(|d| d.value(placeholder::key) == Some(first.key))
+        {
             lines.extend(wrap(&found.finding().cause).map(|row| Line::from(theme.muted(row))));
         }
         return lines;

@@ -202,7 +202,8 @@ pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &
     let is_explained = checklist::first_mistake(page, cx).is_some();
     let problems = if is_explained { Vec::new() } else { page.problems(cx) };
     // A repair's checklist has no room for the last command's mistake.
-    let last = page.shell_diagnosis(cx).filter(|_| page.step.is_none()).map(|found| found.finding());
+    let last =
+        page.shell_diagnosis(cx).filter(|_| page.step.is_none()).map(|found| found.finding());
     let mut paragraph = |text: &str, style: Style| {
         for line in text::wrap(text, available, "", "") {
             writer.line(Line::from(Span::styled(line, style)));

@@ -63,14 +63,20 @@ fn tokens(value: &str) -> Vec<&str> {
 }
 
 /// A long value continues below itself, and breaks between tokens if it can.
-fn labeled_rows(label: &str, value: &[Span<'_>], theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn labeled_rows(
+    label: &str,
+    value: &[Span<'_>],
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let begin = |label: &str| Line::from(theme.muted(format!("{INDENT}{label:<LABEL_WIDTH$}")));
     let cells = width.saturating_sub(INDENT.len() + LABEL_WIDTH);
 
     let mut rows = Vec::new();
     let mut row = begin(label);
     for span in value {
-        for piece in tokens(&span.content).into_iter().flat_map(|word| text::wrap_code(word, cells)) {
+        for piece in tokens(&span.content).into_iter().flat_map(|word| text::wrap_code(word, cells))
+        {
             if row.width() + text::width(&piece) > width {
                 rows.push(std::mem::replace(&mut row, begin("")));
             }
