@@ -57,11 +57,15 @@ pub fn certificates_script(process: &Process) -> Option<Script> {
 /// Asks for a user's roles. The gateway's certificate is enough for that: every user may ask for
 /// their own.
 pub fn roles_script(facts: &Facts, name: &str) -> Script {
-    let ask = format!("process_ctl -w json user get -- {} 2>&1", quote(name));
     // Without a quorum, this command retries for minutes, whatever its own timeout.
     let script = process_ctl(facts).var("ctl_timeout", 5);
     // A password would make etcd ignore the certificate.
-    script.line("unset etcd_login").line(ask).build()
+    script
+        .line("unset etcd_login")
+        .var("name", name)
+        .include_if(facts.has_root_user(), include_str!("gateway_user_unlisted.sh"))
+        .line(r#"process_ctl -w json user get -- "$name" 2>&1"#)
+        .build()
 }
 
 /// The commands that delete these users, so that the gateway's clients lose their roles.
@@ -75,7 +79,7 @@ impl GatewayUser {
     pub fn parse(name: String, output: &str) -> Self {
         let last = output.lines().last().unwrap_or("etcdctl printed nothing");
         let roles = match serde_json::from_str::<UserResponse>(last) {
-            _ if output.contains(NOT_FOUND) => Ok(Vec::new()),
+            _ if output.contains(NOT_FOUND) || last == "unlisted" => Ok(Vec::new()),
             Ok(UserResponse { roles }) if last.starts_with(r#"{"header""#) => {
                 Ok(roles.iter().map(|role| sanitize::line(role.as_bytes())).collect())
             }

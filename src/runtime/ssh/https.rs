@@ -12,6 +12,7 @@ use std::{
 
 use openssl::{
     error::ErrorStack,
+    nid::Nid,
     pkey::PKey,
     ssl::{ErrorCode, Ssl, SslContext, SslMethod, SslMode, SslStream, SslVerifyMode, SslVersion},
     x509::{X509, X509VerifyResult, store::X509StoreBuilder, verify::X509VerifyFlags},
@@ -317,7 +318,17 @@ impl<W: ByteStream> Connection<W> {
     /// # Errors
     /// If the request cannot be sent. The connection is then unusable.
     pub fn write_request(&mut self, request: &Request) -> Result<(), HttpsError> {
-        self.write_with_headers(request, "Accept: */*\r\n")
+        // `Accept` keeps etcd's gateway from acting as its own user, but makes etcd log a warning.
+        // With authentication on, the gateway refuses a certificate with a common name anyway.
+        let headers = if self.presents_common_name() { "" } else { "Accept: */*\r\n" };
+        self.write_with_headers(request, headers)
+    }
+
+    fn presents_common_name(&self) -> bool {
+        let Transport::Tls(stream) = self.stream.get_ref() else { return false };
+        let certificate = stream.ssl().certificate();
+        certificate
+            .is_some_and(|own| own.subject_name().entries_by_nid(Nid::COMMONNAME).count() > 0)
     }
 
     /// Like [`Self::send`]. Without an `Accept` header, etcd's gateway makes the request as its own user.
