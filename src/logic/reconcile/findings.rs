@@ -87,6 +87,7 @@ pub fn findings(
             finding.map(|finding| if is_warning(finding.id()) { finding.look() } else { finding }),
         );
     }
+    advise_backup_of_deleted_data(&mut findings, members);
     // A copy has the ID of another member, so the entry of its own node would look unlisted.
     if duplicate_member(cluster, existing).is_some() {
         return findings;
@@ -212,6 +213,24 @@ fn incompatible_version(
     let key = if is_downgrade { Key::OTHER_VERSION_DOWNGRADE } else { Key::OTHER_VERSION };
     let series = format!("{}.{}", wanted.major, wanted.minor);
     found(key, None, values!(has = has, wanted = wanted, series = series, remedy = remedy))
+}
+
+/// Members can join again only while a quorum keeps its data. Otherwise, one finding replaces theirs.
+fn advise_backup_of_deleted_data(findings: &mut Vec<Diagnosis>, members: &[KnownMember]) {
+    let deleted = findings.iter().filter(|finding| finding.is(Key::DELETED_DATA));
+    let deleted: Vec<_> = deleted.cloned().collect();
+    let is_without_data = |f: &Diagnosis| f.is(Key::DELETED_DATA) || f.is(Key::LOST_DATA);
+    let without_data = findings.iter().filter(|finding| is_without_data(finding)).count();
+    let voters = members.iter().filter(|member| !member.learner).count();
+    let Some(first) = deleted.first() else { return };
+    if voters.saturating_sub(without_data) >= quorum(voters) {
+        return;
+    }
+
+    let nodes: Vec<_> = deleted.iter().filter_map(|finding| finding.node.as_ref()).collect();
+    let merged = found(Key::DELETED_DATA_QUORUM, None, values!(nodes = list(&nodes)));
+    findings.retain(|finding| !is_without_data(finding));
+    findings.insert(0, Diagnosis { severity: first.severity, ..merged });
 }
 
 fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosis> {

@@ -43,7 +43,9 @@ pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
 
 /// Writes a snapshot to standard output.
 pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
-    let save = if facts.running.is_some() {
+    let save = if facts.runs_on_deleted_data() {
+        include_str!("stream_deleted.sh")
+    } else if facts.running.is_some() {
         include_str!("stream.sh")
     } else {
         "copy_database \"$file\"; cat \"$file\"\n"
@@ -58,8 +60,11 @@ pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
 }
 
 fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &str) -> Script {
-    Script::builder()
-        .include(shell::for_process(cluster, facts, ""))
+    let mut script = Script::builder().include(shell::for_process(cluster, facts, ""));
+    if let Some(process) = facts.process.as_ref().filter(|_| facts.runs_on_deleted_data()) {
+        script = script.var("pid", process.pid).include(include_str!("deleted_database.sh"));
+    }
+    script
         .var("dir", shell::backup_dir(etcd))
         .include(include_str!("scratch_file.sh"))
         .include(commands)
