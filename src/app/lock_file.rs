@@ -45,7 +45,12 @@ pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
     let is_plain = members.iter().flat_map(|m| &m.peer_urls).any(|url| url.starts_with("http:"));
     let lacks_certificates =
         (lock.lacks_certificates || is_plain) && !loaded.cluster.tls.ca.exists();
-    Listing { cluster: Some(lock.cluster), members, lacks_certificates }
+    Listing {
+        cluster: Some(lock.cluster),
+        members,
+        client_listeners: lock.client_listeners,
+        lacks_certificates,
+    }
 }
 
 /// Whether one of these members' nodes was changed after the last run from this folder.
@@ -67,6 +72,7 @@ impl LockFile for StoredLock {
             members: lock.members.into_iter().map(KnownMember::from).collect(),
             index: lock.index,
             accepts_old_ca: lock.accepts_old_ca,
+            client_listeners: lock.client_listeners,
             file: file.map(|(serial, digest)| FileVersion { serial, digest }),
         })
     }
@@ -80,6 +86,7 @@ impl LockFile for StoredLock {
             (lock.serial, lock.digest) =
                 known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
             lock.accepts_old_ca = known.accepts_old_ca;
+            lock.client_listeners = known.client_listeners;
             lock.index = content.as_ref().and_then(|old| old.index);
             lock
         });

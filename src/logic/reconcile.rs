@@ -26,7 +26,7 @@ mod tasks;
 mod tls_move;
 mod unfinished;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
 pub use self::{
     advice::Advice,
@@ -67,9 +67,24 @@ pub struct KnownCluster {
     pub file: Option<FileVersion>,
     /// Whether a move to a new CA was unfinished at that run.
     pub accepts_old_ca: bool,
+    /// The imported members that have to be asked at another address than their own.
+    pub client_listeners: BTreeMap<MemberName, IpAddr>,
 }
 
 impl KnownCluster {
+    /// [`Self::client_listeners`] without the members that have been taken over, and so listen at
+    /// their own address too.
+    fn remaining_listeners(
+        &self,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+    ) -> BTreeMap<MemberName, IpAddr> {
+        let is_taken_over =
+            |node: &SurveyedNode| node.facts.was_set_up() && !node.facts.is_foreign();
+        let mut listeners = self.client_listeners.clone();
+        listeners.retain(|name, _| !surveys.get(name).is_some_and(is_taken_over));
+        listeners
+    }
+
     /// Whether a member had no TLS, for its peers or for its clients.
     pub fn lacks_tls(&self) -> bool {
         let is_plain =
@@ -180,6 +195,10 @@ impl Assessment {
             members: etcd.members.clone(),
             index: Some(etcd.index),
             file: seen,
+            client_listeners: inputs
+                .known
+                .map(|known| known.remaining_listeners(all))
+                .unwrap_or_default(),
             accepts_old_ca: inputs.applications.iter().any(|known| known.kept_ca.is_some())
                 || all
                     .values()

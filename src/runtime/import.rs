@@ -11,7 +11,7 @@ mod server_certificate;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, net::IpAddr};
 
 pub use self::{
     discover::{Entry, discover},
@@ -36,8 +36,9 @@ pub struct Discovery {
     pub jump: Option<String>,
     /// The names that only the members' server certificates have.
     extra_names: Vec<ExtraName>,
-    /// Those that quorate has set. A takeover keeps the client URLs of anyone else's members.
     client_addresses: BTreeMap<MemberName, Address>,
+    /// The members that have to be asked at another address than their own.
+    client_listeners: BTreeMap<MemberName, IpAddr>,
     /// The member list. Without a quorum, it comes from the members' settings and data.
     pub running: RunningEtcd,
     /// Why quorate cannot take the cluster over, as a clause.

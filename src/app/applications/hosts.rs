@@ -9,6 +9,7 @@ use crate::{
         side_ports::metrics_port,
         survey::endpoint::{Endpoint, Port},
     },
+    runtime::engine::vault::Listing,
 };
 
 /// Each member with a `host:port`.
@@ -16,7 +17,7 @@ pub(super) type Hosts = Vec<(MemberName, String)>;
 
 /// The client ports. For a member without TLS, that is the one it has after the move to TLS.
 pub(super) fn for_clients(loaded: &LoadedCluster) -> Hosts {
-    let listed = lock_file::listing(loaded).members;
+    let Listing { members: listed, client_listeners, .. } = lock_file::listing(loaded);
     let host = |member: &Member| {
         let endpoint = Some(Endpoint::listed(member, Port::Client, &listed)).filter(|e| e.has_tls);
         let Endpoint { address, name, .. } =
@@ -24,9 +25,10 @@ pub(super) fn for_clients(loaded: &LoadedCluster) -> Hosts {
         // A loopback URL leads to the member only on its own node.
         let is_named =
             !address.ip().is_loopback() && !loaded.client_addresses.contains_key(&member.name);
-        let host = match name.filter(|_| is_named) {
-            Some(name) => format!("{name}:{}", address.port()),
-            None => at_port(loaded, member, address.port()),
+        let host = match (name.filter(|_| is_named), client_listeners.get(&member.name)) {
+            (Some(name), _) => format!("{name}:{}", address.port()),
+            (None, Some(listener)) => SocketAddr::new(*listener, address.port()).to_string(),
+            (None, None) => at_port(loaded, member, address.port()),
         };
         (member.name.clone(), host)
     };

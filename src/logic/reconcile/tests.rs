@@ -588,6 +588,7 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
             index: None,
             file: None,
             accepts_old_ca: false,
+            client_listeners: [].into(),
         });
         let digest = Digest::of(b"file");
         let inputs = Inputs { request: &request, known: known.as_ref(), ..world.inputs(&digest) };

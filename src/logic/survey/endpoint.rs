@@ -86,6 +86,15 @@ impl Endpoint {
         let name = is_name.then(|| url.host.to_owned());
         Self { has_tls: url.has_tls, address: SocketAddr::new(ip, url.port), name }
     }
+
+    /// Moves the endpoint to the address at which an imported member listens, if it has another one.
+    #[must_use]
+    pub fn at_listener(mut self, listener: Option<&IpAddr>) -> Self {
+        if let Some(ip) = listener.filter(|_| !self.address.ip().is_loopback()) {
+            self.address.set_ip(*ip);
+        }
+        self
+    }
 }
 
 /// Finds the member's entry in etcd's member list, by address or else by name. Names are compared

@@ -6,6 +6,7 @@ pub(super) mod old_ca;
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     io,
+    net::IpAddr,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, OnceLock, PoisonError},
 };
@@ -47,6 +48,8 @@ pub struct Vault {
 pub struct Listing {
     pub cluster: Option<ClusterId>,
     pub members: Vec<KnownMember>,
+    /// The imported members that have to be asked at another address than their own.
+    pub client_listeners: BTreeMap<MemberName, IpAddr>,
     /// The files in `[tls]` do not exist yet, and the cluster works without them.
     pub lacks_certificates: bool,
 }
@@ -161,6 +164,14 @@ impl Vault {
     /// The member list in `cluster.lock`.
     pub fn listed_members(&self) -> &[KnownMember] {
         self.members_with_tls.get().unwrap_or(&self.listing.members)
+    }
+
+    /// See [`Listing::client_listeners`]. A move to TLS takes all members over.
+    pub fn client_listeners(&self) -> BTreeMap<MemberName, IpAddr> {
+        if self.members_with_tls.get().is_some() {
+            return BTreeMap::new();
+        }
+        self.listing.client_listeners.clone()
     }
 
     /// The cluster's ID in `cluster.lock`.

@@ -4,8 +4,10 @@
 //! when the cluster file lists different machines.
 
 use std::{
+    collections::BTreeMap,
     fs,
     io::{self, ErrorKind, Read},
+    net::IpAddr,
     path::{Path, PathBuf},
 };
 
@@ -13,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     base::{atomic_file, sanitize},
-    cluster::{Address, ClusterId, MemberId},
+    cluster::{Address, ClusterId, MemberId, MemberName},
     event::observation::KnownMember,
 };
 
@@ -39,6 +41,10 @@ pub struct ClusterLock {
     /// The members accept a CA that the folder's own CA files do not have.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accepts_old_ca: bool,
+    /// The imported members that have to be asked at another address than their own, until they are
+    /// taken over.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub client_listeners: BTreeMap<MemberName, IpAddr>,
     pub members: Vec<LockedMember>,
 }
 
@@ -53,6 +59,7 @@ impl ClusterLock {
             digest: None,
             lacks_certificates: false,
             accepts_old_ca: false,
+            client_listeners: BTreeMap::new(),
             members,
         }
     }

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     cluster::{
-        Cluster, ClusterName, Etcd, Login, MemberName, TlsPaths,
+        Address, Cluster, ClusterName, Etcd, Login, MemberName, TlsPaths,
         file::{self, flag_name},
     },
     event::observation::KnownMember,
@@ -89,12 +89,8 @@ pub(super) fn describe(
         running,
         jump,
         extra_names: Vec::new(),
-        client_addresses: surveyed
-            .iter()
-            .filter_map(|(node, survey)| {
-                Some((node.member.name.clone(), client_address::on_node(&survey.facts)?))
-            })
-            .collect(),
+        client_addresses: by_member(&surveyed, client_address::to_import),
+        client_listeners: by_member(&surveyed, client_address::foreign_listener),
         applied: all_facts()
             .filter_map(|facts| facts.applied.clone())
             .max_by_key(|file| file.serial),
@@ -109,6 +105,16 @@ pub(super) fn describe(
     found.etcd.backup = schedule.map(crate::logic::steps::backup::schedule::policy_of);
     found.add_certificates(&nodes, &surveyed)?;
     Ok(found)
+}
+
+fn by_member<T>(
+    surveyed: &[(&Node, &NodeSurvey)],
+    read: fn(Address, &Facts) -> Option<T>,
+) -> BTreeMap<MemberName, T> {
+    let values = surveyed.iter().filter_map(|(node, survey)| {
+        Some((node.member.name.clone(), read(node.member.address, &survey.facts)?))
+    });
+    values.collect()
 }
 
 fn setting<'a>(facts: &'a Facts, variable: &str) -> Option<&'a str> {

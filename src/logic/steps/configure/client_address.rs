@@ -4,7 +4,7 @@
 //! the member list. It keeps listening on the member's address, which quorate and the node scripts
 //! use.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use super::env_file;
 use crate::{
@@ -23,6 +23,46 @@ pub fn on_node(facts: &Facts) -> Option<Address> {
     let url = env_file::value(facts, ADVERTISE)?;
     let peer_address = env_file::address(facts)?;
     Address::in_url(url).filter(|address| *address != peer_address && address.client_url() == url)
+}
+
+/// The client address of a member at `address`, whoever has set it up. Someone else's member has
+/// one if it advertises a single other address of its machine, on the standard port. A takeover
+/// keeps any other client URLs as they are.
+pub fn to_import(address: Address, facts: &Facts) -> Option<Address> {
+    if facts.was_set_up() && !facts.is_foreign() {
+        return on_node(facts);
+    }
+
+    let is_local = |url: &&str| Url::parse(url).is_some_and(Url::is_loopback);
+    let urls: Vec<_> =
+        facts.process.as_ref()?.urls(ADVERTISE).filter(|url| !is_local(url)).collect();
+    let [url] = urls[..] else { return None };
+
+    // An address that several members advertise is a virtual IP, which may leave this machine.
+    let members = facts.running.iter().flat_map(|etcd| &etcd.members);
+    if members.filter(|member| member.client_urls.iter().any(|other| other == url)).count() > 1 {
+        return None;
+    }
+
+    let url = Url::parse(url).filter(|url| url.port == CLIENT_PORT)?;
+    let advertised: Address = url.host.parse().ok()?;
+    (advertised != address && facts.addresses.contains(&advertised.ip())).then_some(advertised)
+}
+
+/// Where someone else's member serves clients, if its own `address` may not work for that: it does
+/// not listen there, or its certificate may have only the client address.
+pub fn foreign_listener(address: Address, facts: &Facts) -> Option<IpAddr> {
+    if facts.was_set_up() && !facts.is_foreign() {
+        return None;
+    }
+
+    let urls = facts.process.as_ref()?.urls(LISTEN).filter_map(Url::parse);
+    let listeners: Vec<_> = urls.filter_map(Url::ip).filter(|ip| !ip.is_loopback()).collect();
+    if listeners.contains(&address.ip()) {
+        return None;
+    }
+    let first = || listeners.iter().copied().find(|ip| facts.addresses.contains(ip));
+    to_import(address, facts).map(Address::ip).or_else(first)
 }
 
 /// Adds the client address to the value of a setting.
@@ -44,7 +84,10 @@ mod tests {
     use super::*;
     use crate::{
         cluster::file::tests::lab,
-        logic::steps::{NodeContext, NodeFiles, NodeInputs, configure::kept},
+        logic::{
+            steps::{NodeContext, NodeFiles, NodeInputs, configure::kept},
+            survey::process::Process,
+        },
     };
 
     const OWN: &str = "https://141.22.30.32:2379";
@@ -79,6 +122,39 @@ mod tests {
             assert_eq!(on_node(&facts), client_address);
         }
         [LISTEN, ADVERTISE].map(|key| env_file::value(&facts, key).unwrap().to_owned())
+    }
+
+    #[test]
+    fn someone_elses_member_is_asked_where_it_listens() {
+        const OTHER: &str = "https://192.0.2.7:2379";
+        const EVERYWHERE: &str = "https://0.0.0.0:2379";
+        let address = lab().members[0].address;
+        let other: Address = "192.0.2.7".parse().unwrap();
+        let both = format!("{OWN},{OTHER}");
+        for (listens, advertises, has_client_address, is_asked_there) in [
+            (OWN, OWN, false, false),
+            (OTHER, OTHER, true, true),
+            (EVERYWHERE, OTHER, true, true),
+            (both.as_str(), OTHER, true, false),
+            (both.as_str(), both.as_str(), false, false),
+            (OTHER, "https://a.test:2379", false, true),
+            ("http://192.0.2.7:4001", "http://192.0.2.7:4001", false, true),
+            // A load balancer's address.
+            (EVERYWHERE, "https://192.0.2.99:2379", false, false),
+        ] {
+            let settings = [(LISTEN, listens), (ADVERTISE, advertises)];
+            let settings = settings.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+            let facts = Facts {
+                addresses: vec![address.ip(), other.ip()],
+                process: Some(Process { settings, ..Process::default() }),
+                ..Facts::default()
+            };
+
+            let found = (to_import(address, &facts), foreign_listener(address, &facts));
+            let expected =
+                (has_client_address.then_some(other), is_asked_there.then_some(other.ip()));
+            assert_eq!(found, expected, "{listens} {advertises}");
+        }
     }
 
     #[test]

@@ -273,6 +273,11 @@ impl Coordinator {
                     cluster: seen.cluster,
                     members: seen.knows.clone(),
                     index: assessment.known.as_ref().and_then(|known| known.index),
+                    client_listeners: assessment
+                        .known
+                        .as_ref()
+                        .map(|known| known.client_listeners.clone())
+                        .unwrap_or_default(),
                     accepts_old_ca: assessment
                         .known
                         .as_ref()

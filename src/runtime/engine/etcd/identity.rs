@@ -1,6 +1,6 @@
 //! The certificates that quorate presents to etcd, and the endpoints at which it does.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 use openssl::error::ErrorStack;
 
@@ -41,6 +41,7 @@ pub struct TlsIdentity {
     old_ca: bool,
     has_root_user: bool,
     listed: Vec<KnownMember>,
+    listeners: BTreeMap<MemberName, IpAddr>,
 }
 
 impl TlsIdentity {
@@ -51,9 +52,17 @@ impl TlsIdentity {
     /// If the certificate is missing, or OpenSSL rejects it or its key.
     pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, IdentityError> {
         let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
+        let listeners = vault.client_listeners();
         let has_root_user = vault.root_user().is_some();
         if vault.lacks_certificates() {
-            return Ok(Self { member: None, client: None, old_ca, has_root_user, listed });
+            return Ok(Self {
+                member: None,
+                client: None,
+                old_ca,
+                has_root_user,
+                listed,
+                listeners,
+            });
         }
         let owner = [member].into_iter().chain(vault.node_files().keys());
         let (owner, (files, key)) = owner
@@ -64,7 +73,7 @@ impl TlsIdentity {
         let client_for = |cert, key| vault.tls_client(&ca, cert, key);
         let client = vault.client(owner).map(|(client, key)| client_for(&client.cert, key));
         let member = Some(client_for(&files.cert, key)?);
-        Ok(Self { member, client: client.transpose()?, old_ca, has_root_user, listed })
+        Ok(Self { member, client: client.transpose()?, old_ca, has_root_user, listed, listeners })
     }
 
     /// Whether there is a separate client certificate.
@@ -92,7 +101,8 @@ impl TlsIdentity {
     }
 
     pub fn endpoint(&self, member: &Member, port: Port) -> Endpoint {
-        Endpoint::listed(member, port, &self.listed)
+        let listener = self.listeners.get(&member.name).filter(|_| port == Port::Client);
+        Endpoint::listed(member, port, &self.listed).at_listener(listener)
     }
 
     /// Whether another node than the member's own can connect with this identity.

@@ -116,7 +116,8 @@ impl StatusReader {
     ) -> Result<Answer, RequestError> {
         let Endpoint { address, name, .. } =
             Endpoint::listed(member, Port::Client, self.vault.listed_members());
-        let ip = self.vault.spec().client_address(member).ip();
+        let listener = self.vault.client_listeners().remove(&member.name);
+        let ip = listener.unwrap_or_else(|| self.vault.spec().client_address(member).ip());
         let answer = |version, authentication| Answer {
             member: member.name.clone(),
             version,

@@ -81,7 +81,8 @@ impl StatusReader {
             self.detours().remove(&member.address);
         }
         // On this computer, a loopback address would lead to some other etcd.
-        if self.client_address(member).ip() != member.address.ip() {
+        let ip = self.client_address(member).ip();
+        if ip.is_loopback() && ip != member.address.ip() {
             let answer = self.take_node(member).and_then(|node| self.query_over_ssh(node, member));
             return member_status(member, answer, Reach::Direct);
         }
@@ -172,7 +173,8 @@ impl StatusReader {
     }
 
     fn client_address(&self, member: &Member) -> SocketAddr {
-        Endpoint::listed(member, Port::Client, self.vault.listed_members()).address
+        let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
+        endpoint.at_listener(self.vault.client_listeners().get(&member.name)).address
     }
 }
 
