@@ -423,14 +423,16 @@ impl Status {
             return "No writes: the members have no leader. They may not reach each other."
                 .to_owned();
         }
+        if voters == 1 {
+            return "No writes: the only member is down.".to_owned();
+        }
         let (only, are) = match responding {
             0 => ("none".to_owned(), "is"),
             1 => ("only one".to_owned(), "is"),
             _ => (format!("only {}", number(responding)), "are"),
         };
-        let need = if needed == 1 { "is" } else { "are" };
         format!(
-            "No writes: {only} of {} members {are} up, and {} {need} needed.",
+            "No writes: {only} of {} members {are} up, and {} are needed.",
             number(voters),
             number(needed)
         )

@@ -138,6 +138,9 @@ impl fmt::Display for Difference {
         match &self.subject {
             Subject::Setting { flag } => write!(f, "{flag} {old} → {new}"),
             Subject::EtcdVersion if self.old.is_none() => write!(f, "installs etcd {new}"),
+            Subject::EtcdVersion if old == new => {
+                write!(f, "etcd {new}: package → upstream release")
+            }
             Subject::EtcdVersion => write!(f, "etcd {old} → {new}"),
             Subject::KeptSettings { flags } => write!(f, "keeps {}", flags.join(", ")),
             Subject::Ca => write!(f, "CA {old} → {new}"),
