@@ -242,6 +242,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     let NodeContext { cluster, member, facts, inputs, .. } = *node;
     let etcd = &inputs.etcd;
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
+    scripts.add("readiness", [survey::readiness::script(cluster, member, facts)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
     scripts.add("query", [local_etcd::query_local(facts), survey::process::script()]);
     let settings = [("ETCD_CERT_FILE".to_owned(), "/etc/etcd/a b.pem".to_owned())].into();

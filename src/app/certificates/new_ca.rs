@@ -6,17 +6,30 @@ use super::renewal::{DAY_SECS, Renewal, RenewalError};
 use crate::{
     app::cluster_file::LoadedCluster,
     pki::{
-        Authority, BadAuthority,
+        Authority, BadAuthority, files,
         inspect::SOON,
         missing::{OldCertificates, Wanted},
     },
+    runtime::history::cluster_lock,
 };
 
-/// Whether a CA of quorate's own has expired, so that only a new one can renew anything.
+/// Whether a CA of quorate's own has expired or is postdated, so that only a new one can renew anything.
 pub(crate) fn is_needed(loaded: &LoadedCluster) -> bool {
     let now = jiff::Timestamp::now().as_second();
     let cas = [&loaded.cluster.tls.ca].into_iter().chain(&loaded.etcd.client_ca);
-    cas.into_iter().any(|ca| has_expired(ca, now))
+    cas.into_iter().any(|ca| has_expired(ca, now)) || is_postdated(loaded, now)
+}
+
+/// Whether the members' CA is not valid yet. If a cluster was set up with it, this computer's clock
+/// is wrong instead.
+fn is_postdated(loaded: &LoadedCluster, now_unix: i64) -> bool {
+    if loaded.practice || cluster_lock::lock_path(&loaded.file).exists() {
+        return false;
+    }
+    let tls = &loaded.cluster.tls;
+    let bundle = loaded.cluster.members.first().and_then(|m| files::read_bundle(tls, m).ok());
+    bundle.and_then(|bundle| bundle.ca_begins()).is_some_and(|begins| begins > now_unix)
+        && Authority::read(&tls.ca, now_unix).is_ok()
 }
 
 /// Issues all certificates again, with their old names. The members get a new CA if
@@ -34,6 +47,7 @@ pub(crate) fn issue(
     let is_due = |path: &Path| {
         replaces_members_ca && (path == ca || Authority::read(path, now).is_ok())
             || has_expired(path, now + i64::from(SOON) * DAY_SECS)
+            || path == ca && is_postdated(loaded, now)
     };
     let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
     old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));
@@ -59,6 +73,25 @@ mod tests {
         app::{certificates::are_usable, cluster_file},
         pki::{Pairs, issue_for},
     };
+
+    #[test]
+    fn a_postdated_ca_is_replaced_unless_a_cluster_has_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = include_str!("../../../assets/cluster.toml");
+        let loaded = cluster_file::parse(&dir.path().join("cluster.toml"), text).unwrap();
+        let tomorrow = jiff::Timestamp::now().as_second() + DAY_SECS;
+        let set = issue_for(&loaded.cluster, Pairs::Shared, tomorrow, 365).unwrap();
+        set.write_set(dir.path()).unwrap();
+
+        let lock = cluster_lock::lock_path(&loaded.file);
+        fs::write(&lock, "").unwrap();
+        assert!(!is_needed(&loaded));
+
+        fs::remove_file(lock).unwrap();
+        assert!(is_needed(&loaded));
+        issue(&loaded, 365, false).unwrap().write().unwrap();
+        assert!(are_usable(&loaded.cluster.tls, &loaded.cluster.members[0]));
+    }
 
     #[test]
     fn an_expired_ca_is_replaced_with_all_its_certificates_and_the_old_files_stay() {

@@ -1,15 +1,11 @@
 //! The state of etcd's process, paths and connections on one node, collected after a failure.
 
-mod path_problem;
 mod properties;
 mod redact;
 
 use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
-pub use self::{
-    path_problem::{PathProblem, ProblemKind},
-    properties::{FIREWALL, Properties, Scope},
-};
+pub use self::properties::{FIREWALL, Properties, Scope};
 use crate::{
     cluster::{Cluster, Member},
     logic::{
@@ -18,6 +14,7 @@ use crate::{
         survey::{
             CONNECT,
             inspect::FATAL,
+            path_problem::{self, PathProblem},
             route::{self, Route},
             wal::HAS_NO_DATA,
         },
@@ -94,6 +91,7 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
         .include(FATAL)
         .include(CONNECT)
         .include(route::FUNCTION)
+        .include(path_problem::FUNCTIONS)
         .include(HAS_NO_DATA)
         .include(include_str!("evidence/unit.sh"))
         .include(include_str!("evidence/process.sh"))

@@ -33,6 +33,7 @@ pub const FILE: &str = "file";
 /// Writes the drop-in for etcd's unit.
 pub const AFTER_BOOT: &str = "after-boot";
 pub const UNIT_ASIDE: &str = "unit-aside";
+pub const REMNANTS_ASIDE: &str = "remnants-aside";
 
 // Install, from an upstream release.
 pub const PACKAGE_AWAY: &str = "package-away";

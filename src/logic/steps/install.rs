@@ -4,6 +4,7 @@ pub mod apt;
 pub mod apt_cache;
 pub mod drop_in;
 pub mod peer_copy;
+mod remnants;
 pub mod tarball;
 
 use std::time::Duration;
@@ -20,6 +21,7 @@ use crate::{
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
     tasks.extend(node.inputs.peer_copies.iter().filter_map(peer_copy::copy_file));
+    tasks.extend(remnants::task(node));
     // The unit of a running member is replaced only during its guarded restart.
     let is_serving = node.is_member() && node.facts.running.is_some();
     if obstacles::has_conflicting_unit(node) && !is_serving {

@@ -1,7 +1,10 @@
 //! Step 1: checks that each node can become a member, before anything is changed.
 
 pub mod cross_node;
+pub mod network;
 pub mod obstacles;
+pub(crate) mod paths;
+pub(crate) mod remnants;
 mod restrictions;
 
 use std::collections::BTreeSet;
@@ -55,7 +58,13 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     ];
     let obstacles = obstacles::findings(node).into_iter().chain(restrictions::findings(node));
     let checks = checks.into_iter().flatten().chain(obstacles).chain(check_ports(node));
-    checks.chain(firewall::findings::of_node(node)).collect()
+    let mut found: Vec<_> = checks.chain(firewall::findings::of_node(node)).collect();
+
+    if !node.is_member() {
+        found.extend(paths::findings(node));
+        found.extend(remnants::findings(node));
+    }
+    found
 }
 
 fn node_finding<V>(node: &NodeContext<'_>, key: Key<V>, values: Values<V>) -> Diagnosis {
@@ -326,7 +335,18 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
 pub fn conflicting_paths(node: &NodeContext<'_>) -> Vec<String> {
     let data = node.foreign_data().map(|_| node.cluster.data_dir.display().to_string());
     let unit = obstacles::has_conflicting_unit(node).then(|| layout::LOCAL_UNIT_PATH.to_owned());
-    data.into_iter().chain(unit).chain(conflicting_files(node)).collect()
+    let mut paths: Vec<_> = data.into_iter().chain(unit).chain(conflicting_files(node)).collect();
+    if node.inputs.may_move_aside || needs_consent(node) {
+        paths.extend_from_slice(remnants::broken_programs(node));
+    }
+    paths
+}
+
+/// Whether the node has something that only `--move-aside` gets out of the way.
+fn needs_consent(node: &NodeContext<'_>) -> bool {
+    obstacles::check_unit(node).is_some()
+        || foreign_data(node).is_some()
+        || !conflicting_files(node).is_empty()
 }
 
 /// Returns the expected digests of the files that are replaced as a whole. The env file is compared
@@ -381,7 +401,7 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
     let settings =
         settings_differ(node.member, node.inputs) && !env_file::lost_its_data(node) && !is_own();
     let settings = settings.then_some(layout::ENV_FILE);
-    paths.chain(settings).map(str::to_owned).collect()
+    paths.chain(settings).map(str::to_owned).chain(remnants::conflicting_drop_ins(node)).collect()
 }
 
 /// Summarizes the survey for display. A pinned upstream release counts as the offered version.
@@ -419,5 +439,7 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     }
 }
 
+#[cfg(test)]
+mod counterparts;
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,6 @@
 //! Node configuration that can prevent etcd from being installed or started.
 
-use super::restrictions::Restrictions;
+use super::{readiness::Readiness, restrictions::Restrictions};
 
 /// The obstacles that the survey found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,6 +18,8 @@ pub struct Obstacles {
     /// A read-only path at or above the data directory.
     pub read_only: Option<String>,
     pub restrictions: Restrictions,
+    /// Probed only on a node that is not a member yet.
+    pub readiness: Readiness,
     /// The node has no apt, so etcd has to be an upstream release.
     pub lacks_apt: bool,
     /// The node was not booted with systemd.

@@ -26,6 +26,11 @@ impl Route {
         self.line.split(' ').skip_while(|word| *word != name).nth(1)
     }
 
+    /// The address from which new connections leave.
+    pub fn source(&self) -> Option<&str> {
+        self.field("src")
+    }
+
     /// Why the route may keep a connection from opening, worded to follow the node's name in a
     /// sentence.
     pub fn describe_misrouting(&self, peer: &str) -> Option<String> {
@@ -41,7 +46,7 @@ impl Route {
 
     /// Why a peer may reject an open connection: etcd checks its source against the certificate.
     pub fn other_source(&self, address: IpAddr, peer: &str) -> Option<String> {
-        let source = self.field("src").filter(|source| source.parse() != Ok(address))?;
+        let source = self.source().filter(|source| source.parse() != Ok(address))?;
         Some(format!("sends traffic for {peer} from {source}, not from {address}"))
     }
 }

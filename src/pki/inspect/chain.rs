@@ -30,12 +30,26 @@ impl Bundle {
             self.roots.iter().find(|r| describe::same(r.subject_name(), top.issuer_name()));
         if let Some(root) = same_name_root {
             let signed = root.public_key().is_ok_and(|key| top.verify(&key).unwrap_or(false));
-            return if signed && refusal.contains("path length") {
+            // Without key identifiers, OpenSSL takes such a certificate for a self-signed one.
+            return if signed && top != root && describe::self_issued(top) {
+                fail(
+                    format!(
+                        "has the same subject as its CA, {issuer}, so clients that use OpenSSL \
+                         take it for self-signed"
+                    ),
+                    "Issue it again with another common name (CN) than the CA's.".to_owned(),
+                )
+            } else if signed && refusal.contains("path length") {
                 fail(
                     format!("signed through more intermediate CAs than {issuer} allows: {refusal}"),
                     format!(
                         "Have {issuer} sign it directly, or use a CA with a larger path length."
                     ),
+                )
+            } else if signed && !refusal.contains("CA") && !refusal.contains("key usage") {
+                fail(
+                    format!("signed by {issuer}, but OpenSSL refuses it: {refusal}"),
+                    "Give that reason to whoever issued it, and ask for a new one.".to_owned(),
                 )
             } else if signed {
                 fail(
@@ -140,6 +154,17 @@ impl Bundle {
         cas.filter_map(end_unix).min()
     }
 
+    /// When the whole chain becomes valid, in Unix seconds.
+    pub(crate) fn begins(&self) -> Option<i64> {
+        self.full_chain().into_iter().filter_map(|cert| to_unix(cert.not_before())).max()
+    }
+
+    /// When all CAs in the chain become valid, in Unix seconds.
+    pub(crate) fn ca_begins(&self) -> Option<i64> {
+        let cas = self.full_chain().into_iter().filter(|cert| **cert != self.leaf);
+        cas.filter_map(|cert| to_unix(cert.not_before())).max()
+    }
+
     pub(super) fn check_dates(&self, now_unix: i64, soon_days: i32) -> CheckResult {
         let chain = self.full_chain();
         let Ok(clock) = Asn1Time::from_unix(now_unix) else {
@@ -150,11 +175,14 @@ impl Bundle {
             );
         };
         let now: &Asn1TimeRef = &clock;
-        if let Some(cert) = chain.iter().find(|cert| *cert.not_before() > *now) {
+        if let Some(cert) = chain.iter().rfind(|cert| *cert.not_before() > *now) {
+            let action = if **cert == self.leaf { "issue it again" } else { "replace the CA" };
             return CheckResult::problem(
                 Verdict::Wrong,
                 format!("is valid only from {}; the node's clock says {now}", cert.not_before()),
-                "The clock is probably slow. On that node: timedatectl set-ntp true",
+                format!(
+                    "If that clock is right, {action}. Otherwise, on that node: timedatectl set-ntp true"
+                ),
             )
             .about(describe::subject(cert))
             .brief("not yet");
@@ -169,24 +197,29 @@ impl Bundle {
         let action = if is_ca { "Replace the CA" } else { "Issue it again" };
         let left = days_until(now, end);
         let brief = format!("{left} d");
+        let days = if left == 1 { "day" } else { "days" };
         if *end < *now {
             let message = format!("expired at {end}; the node's clock says {now}");
             let remedy =
                 format!("{action}. If the clock is fast, on that node: timedatectl set-ntp true");
             CheckResult::problem(Verdict::Wrong, message, remedy).about(name).brief("expired")
         } else if left < soon_days {
-            let message = format!("expires in {left} days, at {end}");
+            let message = format!("expires in {left} {days}, at {end}");
             CheckResult::problem(Verdict::Look, message, format!("{action} before then."))
                 .about(name)
                 .brief(brief)
         } else {
-            CheckResult::ok(format!("valid for {left} days, until {end}")).brief(brief)
+            CheckResult::ok(format!("valid for {left} {days}, until {end}")).brief(brief)
         }
     }
 }
 
 fn end_unix(cert: &X509) -> Option<i64> {
-    let since = Asn1Time::from_unix(0).ok()?.diff(cert.not_after()).ok()?;
+    to_unix(cert.not_after())
+}
+
+fn to_unix(time: &Asn1TimeRef) -> Option<i64> {
+    let since = Asn1Time::from_unix(0).ok()?.diff(time).ok()?;
     Some(i64::from(since.days) * 86_400 + i64::from(since.secs))
 }
 

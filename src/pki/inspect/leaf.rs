@@ -26,6 +26,11 @@ pub(super) fn misplaced(position: usize) -> CheckResult {
 }
 
 impl Bundle {
+    /// The names and addresses that the certificate is valid for.
+    pub(crate) fn names(&self) -> describe::Names {
+        describe::names(&self.leaf)
+    }
+
     /// If the key's certificate is not the first in its file: its position, and the corrected bundle.
     pub(super) fn with_leaf_first(&self) -> Option<(usize, Self)> {
         let key = self.key.as_ref()?;

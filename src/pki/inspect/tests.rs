@@ -183,6 +183,17 @@ fn assert_problems(what: &str, rows: &[Requirement], want: &[(Check, Verdict)], 
 }
 
 #[test]
+fn a_certificate_with_the_subject_of_its_ca_is_told_to_change_its_name() {
+    let ca = root("etcd").build();
+    let leaf = CertSpec { name: "etcd", ..valid_leaf(&ca) }.build();
+    let rows = inspect_pem(&ca.pem(), &leaf.pem(), &leaf.key());
+    assert_problems("equal", &rows, &[(Check::Chain, Wrong)], "the same subject as its CA, etcd");
+
+    let renamed = valid_leaf(&ca).build();
+    assert_problems("renamed", &inspect_pem(&ca.pem(), &renamed.pem(), &renamed.key()), &[], "");
+}
+
+#[test]
 fn issued_certificates_pass_all_eight_checks() {
     let authority = Authority::new("Lab CA", NOW, 3650).unwrap();
     let subject = Subject {

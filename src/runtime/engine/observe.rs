@@ -30,7 +30,10 @@ use crate::{
             NodeContext, NodeFiles, SurveyedNode,
             install::tarball::{self, CAN_INSTALL_CA_BUNDLE, CANNOT_DOWNLOAD, RelayedArchive},
         },
-        survey::{self, Facts, ParseFactsError},
+        survey::{
+            self, Facts, ParseFactsError,
+            readiness::{self, Readiness},
+        },
         training::manual,
     },
     runtime::ssh::{Cancel, Host, HostError, ScriptOutput},
@@ -97,6 +100,23 @@ pub(super) fn survey_after(
         SurveyedNode::new(facts, etcd)
     });
     Ok((answers.pop(), surveyed))
+}
+
+/// Probes a node that may become a member. `known` is the cluster in `cluster.lock`.
+pub(super) fn probe_readiness(
+    host: &mut dyn Host,
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    known: Option<&KnownCluster>,
+) -> Result<Readiness, HostError> {
+    let is_member = facts.owner().is_some_and(|(_, id)| {
+        facts.was_set_up() || known.is_some_and(|known| known.cluster == id)
+    });
+    if is_member {
+        return Ok(Readiness::default());
+    }
+    Ok(Readiness::parse(&run_one(host, &readiness::script(cluster, member, facts))?))
 }
 
 /// Checks whether a node can download the etcd release, if it needs to. If not, this computer tries.
@@ -167,7 +187,9 @@ pub fn survey_all(
         let host = connection.host.as_mut();
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
             .run(host, &mut surveyed, &mut None)
-            .and_then(|()| {
+            .and_then(|()| probe_readiness(host, cluster, member, &surveyed.facts, known))
+            .and_then(|readiness| {
+                surveyed.facts.obstacles.readiness = readiness;
                 check_release_download(host, cluster, member, &mut surveyed, &Cancel::default())
             })
             .map_err(|error| match error {

@@ -54,6 +54,7 @@ use crate::{
             self, NodeContext, install::tarball::RelayedArchive, start,
             verify::measurement::Measurement,
         },
+        survey::{Facts, readiness::Readiness},
         training::feedback::Feedback,
     },
     runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
@@ -85,6 +86,8 @@ pub struct Worker {
     interruptions: interruptions::Interruptions,
     /// When the current job started, excluding the time spent connecting.
     job_started_at: Instant,
+    /// The last result, unless it had an obstacle, which may be gone by the next survey.
+    readiness: Option<Readiness>,
     tried_release: bool,
     relayed_archive: Option<RelayedArchive>,
     last_probe: manual_step::LastProbe,
@@ -123,6 +126,7 @@ impl Worker {
             disconnects: 0,
             interruptions: interruptions::Interruptions::default(),
             job_started_at: Instant::now(),
+            readiness: None,
             tried_release: false,
             relayed_archive: None,
             last_probe: manual_step::LastProbe::default(),
@@ -319,6 +323,9 @@ impl Worker {
                 examination.hash_data(host.as_mut(), &mut surveyed.facts, revision);
             }
         }
+        if matches!(self.config.intent, Intent::Up | Intent::Check) {
+            surveyed.facts.obstacles.readiness = self.probe_readiness(&surveyed.facts)?;
+        }
         // Test the download only before the first change. Later, the install step reports failures.
         if self.config.intent == Intent::Up && !self.tried_release {
             let host = self.host.as_mut().ok_or_else(not_connected)?;
@@ -359,6 +366,22 @@ impl Worker {
             self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
         }
         Ok(JobResult::Surveyed(Box::new(surveyed)))
+    }
+
+    fn probe_readiness(&mut self, facts: &Facts) -> Result<Readiness, HostError> {
+        if let Some(readiness) = &self.readiness {
+            return Ok(readiness.clone());
+        }
+
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let known = self.config.known_cluster();
+        let cluster = &self.config.cluster;
+        let readiness =
+            observe::probe_readiness(host.as_mut(), cluster, &self.member, facts, known.as_ref())?;
+        if !readiness.has_obstacle() {
+            self.readiness = Some(readiness.clone());
+        }
+        Ok(readiness)
     }
 
     fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {

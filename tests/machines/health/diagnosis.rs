@@ -259,12 +259,17 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     cluster.refuses(&["up"]).assert_prints("a firewall rejects them");
     drop(prohibited);
 
-    // Preflight does not look at this folder, so the task's error leads to it.
     lab.run_on(N3, "mkdir /etc/etcd; mount -t tmpfs -o ro tmpfs /etc/etcd\n");
-    let up = cluster.run(&["up"]);
-    follow_remedy(lab, up.assert_exit(1).assert_prints("on icc-etcd-3: /etc/etcd is mounted ro"));
+    follow_remedy(lab, cluster.refuses(&["up"]).assert_prints("/etc/etcd is mounted ro"));
 
-    // One package source no longer exists. And until etcd listens, a plain REJECT looks normal.
+    // Preflight does not look at this folder, so the task's error leads to it.
+    let folder = "/etc/systemd/system/etcd.service.d";
+    lab.run_on(N3, &format!("mkdir -p {folder}; mount -o bind,ro {folder} {folder}\n"));
+    let up = cluster.run(&["up"]);
+    let cause = format!("on icc-etcd-3: {folder} is mounted ro");
+    follow_remedy(lab, up.assert_exit(1).assert_prints(&cause));
+
+    // One package source no longer exists. And until etcd listens, a REJECT with a reset looks normal.
     lab.run_on(
         N3,
         "rm -rf /var/lib/apt/lists/*; mkdir /srv/none\n\
@@ -272,7 +277,7 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     );
     let impatient = format!("printf '[Service]\\nTimeoutStartSec=15\\n' >{DROP_IN}");
     lab.run_on_all(&format!("mkdir -p \"$(dirname {DROP_IN})\"; {impatient}\n"));
-    let reject = |node| Firewall::new(lab, node, &["tcp dport 2380 reject"]);
+    let reject = |node| Firewall::new(lab, node, &["tcp dport 2380 reject with tcp reset"]);
     let firewalls: Vec<_> = lab.nodes().into_iter().map(reject).collect();
     let up = cluster.run(&["up"]);
     up.assert_exit(1).assert_prints("but other members cannot connect");

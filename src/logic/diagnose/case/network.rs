@@ -133,8 +133,25 @@ impl<'a> Case<'a> {
         let line = |peer: &&&Member| {
             Some(format!("ip route get {}: {}", peer.address, route(member, peer)?.line))
         };
-        let finding = found(Key::WRONG_ROUTE, Some(&member.name), values!(anomaly = anomaly));
+
+        let first = affected.first()?;
+        let connects =
+            !self.evidence.get(&member.name)?.unreached.contains_key(&first.address.ip());
+        let node = Some(&member.name);
+        let finding = match route(member, first)?.source() {
+            Some(source) if connects && !self.is_temporary(member, source) => {
+                found(Key::WRONG_ROUTE_SOURCE, node, values!(anomaly = anomaly, address = source))
+            }
+            _ => found(Key::WRONG_ROUTE, node, values!(anomaly = anomaly)),
+        };
         Some(Diagnosis { evidence: affected.iter().filter_map(line).collect(), ..finding })
+    }
+
+    /// No certificate can keep up with an address from IPv6's privacy extensions.
+    fn is_temporary(self, member: &Member, address: &str) -> bool {
+        let facts = self.facts.get(&member.name).into_iter();
+        let mut interfaces = facts.flat_map(|facts| &facts.interfaces);
+        interfaces.any(|(own, interface)| interface.is_temporary && address.parse() == Ok(*own))
     }
 
     /// Reports closed peer ports where a member is stuck starting. Verification misses these,

@@ -4,8 +4,10 @@ use super::Case;
 use crate::{
     cluster::MemberName,
     logic::{
-        diagnose::evidence::{Evidence, PathProblem, ProblemKind},
+        diagnose::evidence::Evidence,
         findings::{Diagnosis, Key, found, values},
+        steps::preflight::paths::describe,
+        survey::path_problem::ProblemKind,
     },
 };
 
@@ -72,23 +74,4 @@ impl Case<'_> {
             None => self.with_repair(name, evidence, finding(Key::PATH_DENIED, ("", ""))),
         })
     }
-}
-
-/// Builds the finding for a problem that affects root too. `then` is appended to its command.
-fn describe(
-    name: &MemberName,
-    problem: &PathProblem,
-    failure: &str,
-    then: &str,
-) -> Option<Diagnosis> {
-    let key = match problem.kind {
-        ProblemKind::ReadOnly => Key::MOUNT_FORBIDS,
-        ProblemKind::NoExec => Key::MOUNT_FORBIDS_NOEXEC,
-        ProblemKind::NoInodes => Key::NO_INODES,
-        ProblemKind::Immutable => Key::FILE_IMMUTABLE,
-        ProblemKind::BrokenLink => Key::BROKEN_LINK,
-        ProblemKind::Denied => return None,
-    };
-    let path = &problem.place;
-    Some(found(key, Some(name), values!(failure = failure, path = path, then = then)))
 }

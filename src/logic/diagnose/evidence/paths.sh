@@ -22,20 +22,12 @@ as_etcd() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups sh 
 # inspect PATH: prints "problem KIND PATH PLACE" for each thing that keeps PATH from being used.
 inspect() {
   case $1 in "$program") access=-x ;; "$data" | "$data"/*) access=-w ;; *) access=-r ;; esac
-  at=$1
-  # A path that does not exist has to be created in the nearest folder that does.
-  until [ -e "$at" ] || [ -L "$at" ]; do at=${at%/*} access=-w; at=${at:-/}; done
-  [ -e "$at" ] || { echo "problem link $1 $at"; return; }
+  find_nearest "$1"
+  [ "$at" = "$1" ] || access=-w
+  report_problems "$1" "$access"
+  [ -e "$at" ] || return
   describe "$at"
-  findmnt -rno VFS-OPTIONS,TARGET -T "$at" | tail -n 1 | while read -r options mount; do
-    case ,$options, in *,ro,*) echo "problem ro $1 $mount" ;; esac
-    case $access,$options, in -x*,noexec,*) echo "problem noexec $1 $mount" ;; esac
-    # File systems without a fixed number of inodes report 0 of 0.
-    case $(stat -f -c '%d %c' "$at") in '0 '[1-9]*) echo "problem inodes $1 $mount" ;; esac
-  done
-  for place in "$at" "${at%/*}/"; do
-    case $(lsattr -d "$place" 2>/dev/null | cut -d ' ' -f 1) in *[ia]*) echo "problem immutable $1 ${place%/}" ;; esac
-  done
+
   denied=
   while [ -n "$at" ]; do
     ! as_etcd test ! "$access" "$at" 2>/dev/null || denied=$at

@@ -330,8 +330,11 @@ fn needs_rules(cluster: &Cluster, member: &Member, node: &SurveyedNode, surveys:
         surveys.values().filter_map(|peer| peer.facts.sources.get(&member.address.ip()));
     let has_other_source =
         sources.any(|source| cluster.members.iter().all(|other| other.address.ip() != *source));
+    let has_blocked_port = surveys.values().any(|peer| {
+        peer.facts.obstacles.readiness.blocked_ports.contains_key(&member.address.ip())
+    });
     firewall.has_rules()
-        || is_new && (firewall.is_stopped || has_other_source)
+        || is_new && (firewall.is_stopped || has_other_source || has_blocked_port)
         // A missing test result counts as blocked only for a new node, because not every running
         // member tests its connections.
         || ports.any(|port| port.map_or(is_new, |state| is_blocked(*state)))

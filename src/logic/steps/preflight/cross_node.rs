@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::network;
 use crate::{
+    base::units::age,
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance, kubeadm},
     event::{Severity, words},
     logic::{
@@ -16,6 +18,8 @@ use crate::{
 const SKEW_WARNING_MS: i64 = 1_000;
 /// Beyond this skew, new certificates may not be valid yet, and leases expire at the wrong time.
 const MAX_SKEW_MS: i64 = 30_000;
+/// New certificates allow for a node that is five minutes behind this computer.
+const LOCAL_SKEW_WARNING_MINUTES: i64 = 4;
 
 /// Checks for clock skew, shared or cloned machines, mixed etcd versions and simultaneous reboots.
 pub fn check_across_nodes(
@@ -23,6 +27,8 @@ pub fn check_across_nodes(
     nodes: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Diagnosis> {
     let mut found = check_clocks(nodes);
+    found.extend(check_local_clock(nodes));
+    found.extend(network::findings(cluster, nodes));
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
     found.extend(check_mirrors(nodes));
@@ -52,10 +58,32 @@ fn check_mirrors(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosis
         .then(|| findings::found(Key::NO_MIRROR, None, values!(version = kubeadm::RECOMMENDED)))
 }
 
-fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
-    let mut sorted: Vec<_> = nodes.values().map(|node| node.facts.ahead_ms).collect();
+/// How far the nodes' clocks are ahead of this computer's. `None` without nodes.
+pub fn median_ahead_ms<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<i64> {
+    let mut sorted: Vec<_> = nodes.map(|facts| facts.ahead_ms).collect();
     sorted.sort_unstable();
-    let Some(median) = sorted.get(sorted.len() / 2).copied() else { return Vec::new() };
+    sorted.get(sorted.len() / 2).copied()
+}
+
+/// Words the difference between this computer's clock and a node's, if it matters to certificates.
+pub fn local_clock_difference(ahead_ms: i64) -> Option<String> {
+    // The time that a survey takes must not turn 2 h into 119 min.
+    let minutes = (ahead_ms.abs() + 30_000) / 60_000;
+    (minutes >= LOCAL_SKEW_WARNING_MINUTES).then(|| age(minutes * 60))
+}
+
+fn check_local_clock(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosis> {
+    let ahead_ms = median_ahead_ms(nodes.values().map(|node| &node.facts))?;
+    let difference = local_clock_difference(ahead_ms)?;
+    let direction = if ahead_ms < 0 { "ahead of" } else { "behind" };
+    let values = values!(difference = difference, direction = direction);
+    Some(findings::found(Key::LOCAL_CLOCK, None, values))
+}
+
+fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
+    let Some(median) = median_ahead_ms(nodes.values().map(|node| &node.facts)) else {
+        return Vec::new();
+    };
     let skew_ms = |facts: &Facts| facts.ahead_ms - median;
     nodes
         .iter()
@@ -205,8 +233,13 @@ mod tests {
     #[test]
     fn identical_machines_have_no_findings() {
         assert_eq!(found(|_, _| ()), []);
-        // This computer's own clock may be wrong: only differences between nodes count.
-        assert_eq!(found(|_, f| f.ahead_ms = 86_400_000), []);
+        assert_eq!(found(|_, f| f.ahead_ms = -120_000), []);
+    }
+
+    #[test]
+    fn nodes_that_agree_are_compared_with_this_computer() {
+        let says = "This computer's clock is 2 h ahead of the nodes' clocks.";
+        assert_eq!(found(|_, f| f.ahead_ms = -7_199_900), [(says.to_owned(), Severity::Look)]);
     }
 
     #[test]

@@ -45,18 +45,25 @@ fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let path = node.facts.obstacles.read_only.as_ref()?;
+    let has_own_finding = !node.is_member() && node.facts.obstacles.readiness.is_immutable(path);
+    if has_own_finding && node.facts.unmounted.is_none() {
+        return None;
+    }
     let dir = node.cluster.data_dir.display();
     Some(node_finding(node, Key::DATA_DIR_READ_ONLY, values!(dir = dir, path = path)))
 }
 
 /// quorate's settings make etcd listen on `localhost`; someone else's may not.
 fn check_localhost(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.facts.obstacles.readiness.is_loopback_down {
+        return Some(node_finding(node, Key::NO_LOCALHOST_DOWN, values!()));
+    }
     let is_needed = !node.facts.is_foreign() || node.inputs.may_move_aside;
     (node.facts.obstacles.lacks_localhost && is_needed)
         .then(|| node_finding(node, Key::NO_LOCALHOST, values!()))
 }
 
-fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
+pub(super) fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // An existing member with a custom unit is handled by the takeover.
     let is_taken_over = node.is_member() && node.facts.is_foreign();
     let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;

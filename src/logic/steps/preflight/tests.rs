@@ -10,6 +10,7 @@ use crate::{
             Facts,
             facts::OtherDataDir,
             obstacles::{LocalUnit, Override},
+            readiness::Readiness,
         },
     },
 };
@@ -88,6 +89,58 @@ fn each_fault_produces_exactly_its_finding() {
     ];
     for (id, severity, change) in faults {
         assert_eq!(findings_after(change), [((*id).to_owned(), *severity)], "{id}");
+    }
+}
+
+#[test]
+fn only_what_would_fail_the_first_start_stops_a_setup() {
+    use Severity::{Look, Stop};
+    for (output, expected) in [
+        (
+            "problem inodes /etc/etcd/ca.pem /\nproblem inodes /etc/default/etcd /",
+            Some(("no-inodes", Stop)),
+        ),
+        ("problem link /etc/etcd/ca.pem /etc/etcd", Some(("broken-link", Stop))),
+        ("problem link /etc/etcd/ca.pem /etc/etcd/ca.pem", None),
+        ("broken /usr/local/bin/etcdctl", Some(("broken-programs", Look))),
+        ("command /a.conf", Some(("file-in-the-way", Stop))),
+        ("no-command /a.conf", Some(("file-in-the-way", Stop))),
+        ("no-command /a.conf\ncommand --name /a.conf", Some(("file-in-the-way", Stop))),
+        ("no-command /a.conf\ncommand --log-level /b.conf", None),
+        ("arguments --data-dir", Some(("flag-and-variable", Stop))),
+        ("arguments --log-level", None),
+    ] {
+        let found = findings_after(|f| f.obstacles.readiness = Readiness::parse(output));
+        let expected = expected.map(|(id, severity)| (id.to_owned(), severity));
+        assert_eq!(found, Vec::from_iter(expected), "{output}");
+    }
+}
+
+#[test]
+fn another_source_address_stops_a_setup_only_if_no_name_can_cover_it() {
+    let cluster = lab();
+    let member = &cluster.members[0];
+    let peer = cluster.members[1].address.ip();
+    let source: std::net::IpAddr = "192.0.2.9".parse().unwrap();
+    let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
+    for (certified, name, output, expected) in [
+        (member.address.ip(), "localhost", "", Some(Severity::Stop)),
+        (member.address.ip(), "etcd.test", "", Some(Severity::Look)),
+        (member.address.ip(), "icc-etcd-1", "named 192.0.2.9", Some(Severity::Look)),
+        (source, "localhost", "", None),
+    ] {
+        let mut facts = Facts {
+            addresses: vec![member.address.ip(), source],
+            sources: [(peer, source)].into(),
+            peer_ports: [(peer, PortState::Refused)].into(),
+            ..Facts::default()
+        };
+        facts.obstacles.readiness = Readiness::parse(output);
+        let inputs = &NodeInputs::default();
+        let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
+
+        let found = network::check_source(&node, &[certified], &[name.to_owned()]);
+        assert_eq!(found.map(|finding| finding.severity), expected, "{name} {output}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Preflight checks of the certificates on this computer.
 
 pub(super) mod disallowed;
+mod postdated;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +11,7 @@ use crate::{
     event::{Severity, words::all},
     logic::{
         findings::{Diagnosis, Key, Variant, found, values},
-        steps::SurveyedNode,
+        steps::{NodeContext, SurveyedNode, preflight::network},
     },
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
     runtime::engine::config::RunConfig,
@@ -44,7 +45,8 @@ pub(super) fn check(
     bundles: &[MemberBundle<'_>],
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Diagnosis> {
-    let ca = ca_expiry(config, bundles);
+    let ca = postdated::finding(config.started_unix, bundles, surveys)
+        .or_else(|| ca_expiry(config, bundles));
     let mut merged: Vec<(Problem, Vec<&MemberName>)> = Vec::new();
     for bundle in bundles {
         let name = &bundle.0.name;
@@ -77,8 +79,23 @@ pub(super) fn check(
         missing_client_addresses(config),
         disallowed::finding(config, surveys),
     ];
-    let others = others.into_iter().flatten();
+    let others = others.into_iter().flatten().chain(refused_sources(config, bundles, surveys));
     ca.into_iter().chain(members).chain(client).chain(others).collect()
+}
+
+fn refused_sources(
+    config: &RunConfig,
+    bundles: &[MemberBundle<'_>],
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Diagnosis> {
+    let check = |node: NodeContext<'_>| {
+        let (_, bundle) = bundles.iter().find(|(member, _)| member.name == node.member.name)?;
+        let names = bundle.as_ref().ok()?.names();
+        network::check_source(&node, &names.ips, &names.dns)
+    };
+    NodeContext::all(&config.cluster, config.vault.node_files(), surveys)
+        .filter_map(check)
+        .collect()
 }
 
 /// Reports a CA that has expired or soon will, by this computer's clock.
@@ -282,6 +299,29 @@ mod tests {
         };
         let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew CLUSTER";
         assert!(finding.finding().remedy.ends_with(remedy), "{}", finding.finding().remedy);
+    }
+
+    #[test]
+    fn a_ca_from_the_future_is_blamed_on_the_clock_that_differs() {
+        const HOUR: i64 = 3600;
+        // This computer and the nodes, in hours after the CA was created.
+        for (here, nodes, expected) in [
+            (0, [-2; 5], "certificate-postdated/ca-by-clock"),
+            (-2, [-2; 5], "certificate-postdated/ca"),
+            (0, [0, 0, 0, 0, -2], "certificate-dates/member"),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let mut config = config(dir.path());
+            config.expiry_warning_days = 1;
+            config.started_unix += here * HOUR;
+            let surveys = config.cluster.members.iter().zip(nodes).map(|(member, hours)| {
+                let facts = Facts { ahead_ms: (hours - here) * HOUR * 1000, ..Facts::default() };
+                (member.name.clone(), facts.into())
+            });
+
+            let found = check(&config, &bundles(&config), &surveys.collect());
+            assert_eq!(found.iter().map(|f| f.key.as_str()).collect::<Vec<_>>(), [expected]);
+        }
     }
 
     #[test]

@@ -1,10 +1,13 @@
 //! What keeps a path from being used, as seen on the node.
 
+/// Defines the shell functions `find_nearest` and `report_problems`.
+pub const FUNCTIONS: &str = include_str!("path_problem.sh");
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PathProblem {
     pub kind: ProblemKind,
-    /// The path that an error names.
-    path: String,
+    /// The path that cannot be used.
+    pub path: String,
     /// Where the problem is: the path itself, a parent, or a mount point.
     pub place: String,
 }
@@ -24,7 +27,7 @@ pub enum ProblemKind {
 
 impl PathProblem {
     /// Parses `KIND PATH PLACE`.
-    pub(super) fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let mut fields = text.splitn(3, ' ');
         let kind = match fields.next()? {
             "ro" => ProblemKind::ReadOnly,
