@@ -81,7 +81,7 @@ fn continue_to_review(session: &mut Session) {
 /// Returns to the wizard, checks that the answers are kept, and quits.
 fn go_back_and_quit(session: &mut Session) {
     session.press("\x1b");
-    session.wait_for("Saved in        ./icc-etcd");
+    session.wait_for("Saved in        ./etcd");
     session.press("q");
     session.wait_for_exit();
 }
@@ -164,7 +164,7 @@ fn assert_wizard_leaks_nothing(config: &str) {
     let log = run_logs(&state);
     assert_eq!(log.matches("\"is\":\"connected\"").count(), 3, "{log}");
     assert!(kept.len() > 1, "the log and the draft: {kept:?}");
-    let cluster_file = home.path().join("icc-etcd/cluster.toml");
+    let cluster_file = home.path().join("etcd/cluster.toml");
     let texts = kept.iter().chain([&cluster_file]).map(|file| {
         let bytes = fs::read(file).unwrap();
         (file.display().to_string(), String::from_utf8_lossy(&bytes).into_owned())
@@ -214,7 +214,7 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     let screen = session.text();
     assert!(screen.contains("Log in as     bob                 ✓ as you typed"), "{screen}");
     continue_to_review(&mut session);
-    let file = fs::read_to_string(home.path().join("icc-etcd/cluster.toml")).unwrap();
+    let file = fs::read_to_string(home.path().join("etcd/cluster.toml")).unwrap();
     assert!(file.contains("[ssh]\nuser = \"bob\""), "{file}");
     go_back_and_quit(&mut session);
     // The run logged in as the cluster file's user.
