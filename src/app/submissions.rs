@@ -164,7 +164,8 @@ pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
         _ => {
             let text = sanitize::decode(&bytes);
             if !text.trim_end_matches('\0').contains('\0') {
-                return Ok(text);
+                // Some editors for the Mac can end lines with only a carriage return.
+                return Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") });
             }
             Unreadable::OtherFormat("not a text file")
         }

@@ -326,6 +326,7 @@ fn what_an_editor_does_to_a_report_is_no_edit() {
     let class = Class::new(&[]);
     for (text, unanswered) in [
         (report.replace(sums, &sums.replacen(' ', "\n", 4)), json!([1, 2, 3, 4, 5, 6, 7])),
+        (report.replace('\n', "\r"), json!([1, 2, 3, 4, 5, 6, 7])),
         (report.replace("O'Brien", "O’Brien"), json!([1, 2, 3, 4, 5, 6, 7])),
         (
             format!(

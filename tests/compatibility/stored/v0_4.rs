@@ -43,6 +43,7 @@ fn the_course_keeps_its_exercises_and_the_digest_that_its_reports_have() {
     assert!(course.hides_commands);
     let syllabus = serde_json::to_string(&course.syllabus).unwrap();
     assert!(syllabus.contains("Operations 101") && syllabus.contains("f46bce49"), "{syllabus}");
+    assert!(syllabus.contains(r#""criteria":"88f91b3e"#), "{syllabus}");
 }
 
 #[test]
