@@ -33,6 +33,7 @@ mod recorded_shell;
 mod replay;
 mod review;
 mod sizes;
+mod terms;
 mod warnings;
 mod wizard;
 

@@ -46,6 +46,7 @@ use crate::{
         exercises::{self, ExerciseRecord},
         runs::{self, Run},
     },
+    ui::screen::widgets::member_table::LEARNER_NOTE,
 };
 
 /// How much of a digest a report shows.
@@ -91,6 +92,9 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
     let _ = write!(out, "## Result\n\n{} ", if is_up { '✓' } else { '✗' });
     out.push_str(&render_result(latest));
+    if course.is_some() && latest.state.nodes.iter().any(|node| node.member.is_some()) {
+        let _ = writeln!(out, "{LEARNER_NOTE} A read is linearizable if a quorum confirms that it is current.\n");
+    }
     out.push_str(&work::render_steps(&records, &work, &effort));
     out.push_str(&predictions::render(&runs));
     out.push_str(&help::render(help::uses(&records)));

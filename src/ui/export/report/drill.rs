@@ -82,7 +82,7 @@ impl DrillRecord {
             let missing = if has_lost_quorum { "quorum" } else { "leader" };
             let reads = total.plain;
             let _ =
-                writeln!(out, "While there was no {missing}, {reads} local reads still worked.");
+                writeln!(out, "While there was no {missing}, {reads} local reads still worked. Those ask only one member.");
         }
         match self.state.checked {
             Some((written, lost)) => {

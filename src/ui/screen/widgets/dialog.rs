@@ -285,8 +285,8 @@ fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
     (
         "Stop another member and lose the quorum?",
         vec![
-            "No write will succeed until one is back. Local reads still work, from each member's own \
-             copy. No data is lost, and a timer restarts each member."
+            "No write will succeed until one is back. Local reads, which ask only one member, \
+             still work. No data is lost, and a timer restarts each member."
                 .to_owned(),
             instruction(name),
         ],

@@ -163,7 +163,8 @@ fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
 
 fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (us, _) = cx.run.nodes.iter().filter_map(|node| node.fsync).max()?;
-    let value = format!("99% within {}", units::millis(us));
+    let share = if cx.is_lab() { "nearly all take under" } else { "99% within" };
+    let value = format!("{share} {}", units::millis(us));
     Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.is_lab()) {
         (false, _) => Fact::new("disk writes", value),
         (true, true) => {

@@ -12,6 +12,9 @@ use crate::{
 
 /// The time of day and a space.
 const TIME_WIDTH: usize = 9;
+/// etcd logs this for each JSON request whose certificate has a common name.
+const GATEWAY_WARNING: &str = "ignoring common name in gRPC-gateway proxy request";
+const GATEWAY_NOTE: &str = "Harmless: quorate's checks use this gateway, etcd's JSON interface.";
 
 /// As an overlay, the journal scrolls. As a panel, it leaves out the long fields of routine
 /// entries.
@@ -69,6 +72,11 @@ fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec
             lines.extend(fields.into_iter().map(|row| theme.muted(row).into()));
         }
     }
+    if cx.is_lab() && entry.message.contains(GATEWAY_WARNING) {
+        let note = text::wrap(GATEWAY_NOTE, width, "  ", "  ");
+        lines.extend(note.into_iter().map(|row| theme.muted(row).into()));
+    }
+
     let time = Timestamp::from_second(entry.at_unix).ok();
     let mut time = time.map(|time| cx.local_time(time, TimeStyle::Second));
     for line in &mut lines {

@@ -50,7 +50,13 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let panel = Panel::new("Member table").subtitle("etcdctl member list");
     let is_overlay = cx.overlay == Some(Overlay::Table);
     let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
-    let lines = format(latest(cx), writer.width());
+    let (members, has_learners) = latest(cx);
+    let mut lines = format((members, has_learners), writer.width());
+    if has_learners && is_overlay && cx.is_lab() {
+        lines.push(String::new());
+        lines.extend(text::wrap(LEARNER_NOTE, writer.width(), "", ""));
+    }
+
     let content = |writer: &mut RowWriter<'_>| writer.lines(lines.iter().map(String::as_str));
     if is_overlay {
         cx.scroll.draw(&mut writer, content);
@@ -62,6 +68,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 
 const ID_WIDTH: usize = 18;
 const LEARNER: &str = "LEARNER";
+pub(crate) const LEARNER_NOTE: &str = "A learner is a new member that gets the data, but has no vote yet.";
 
 /// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which
 /// a last line says. Otherwise, or if a row is too long, every member takes several rows.

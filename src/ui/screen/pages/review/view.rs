@@ -430,7 +430,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         "  quorate plan --live --as sh \\".to_owned(),
         format!("    {cluster}"),
         String::new(),
-        "quorate calculates the IDs from the addresses and the token, exactly as etcd does."
+        "quorate calculates the IDs from the addresses and the token, a word that keeps clusters apart."
             .to_owned(),
         String::new(),
         format!(
