@@ -51,7 +51,7 @@ use quorate::{
             course::Course,
             drill,
             exercise::{Exam, Placeholders},
-            manual,
+            manual::{self, Assistance, ShellUser},
         },
     },
 };
@@ -225,7 +225,8 @@ fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
         for step in assignment.steps() {
             scripts.add_tasks(reconcile::assigned_tasks(step, &assignment, node));
             let inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
-            scripts.add_tasks(manual::tasks(step, &NodeContext { inputs: &inputs, ..*node }, true));
+            let node = NodeContext { inputs: &inputs, ..*node };
+            scripts.add_tasks(manual::tasks(step, &node, Assistance::Lab, ShellUser::ROOT));
         }
     }
     scripts.add_tasks([
@@ -366,8 +367,7 @@ fn render_all() -> Scripts {
         for node in &[fresh, running, busy].map(context) {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
                 scripts.add_tasks(reconcile::tasks(step, node));
-                scripts.add_tasks(manual::tasks(step, node, true));
-                scripts.add_tasks(manual::certificate_starters(node));
+                scripts.add_tasks(manual::tasks(step, node, Assistance::Lab, ShellUser("jo")));
             }
         }
         if etcd.source == Source::Upstream {

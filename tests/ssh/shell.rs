@@ -6,7 +6,7 @@ use std::{
 };
 
 use quorate::runtime::ssh::shell::{
-    self, Exit, ShellEnd, ShellEvent, ShellHandle, ShellInput, Size,
+    self, Exit, ShellAccount, ShellEnd, ShellEvent, ShellHandle, ShellInput, Size,
 };
 use rustix::process::{Signal, kill_process};
 
@@ -31,7 +31,7 @@ impl RemoteShell {
         let (tx, events) = mpsc::sync_channel(capacity);
         let open = move |_: &_| {
             let ssh = connect(&spec, &prompter).map_err(|e| e.to_string())?;
-            ssh.open_shell(SIZE).map_err(|e| e.to_string())
+            ssh.open_shell(ShellAccount::Root, SIZE).map_err(|e| e.to_string())
         };
         let handle = shell::spawn("n1", open, move |event| tx.send(event).is_ok()).unwrap();
         let remote = Self { handle, events, seen: String::new() };

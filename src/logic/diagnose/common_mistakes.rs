@@ -5,7 +5,7 @@
 
 use super::LAST_START_LOG;
 use crate::{
-    cluster::{Cluster, Member},
+    cluster::{Address, Cluster, Member},
     event::{Severity, Step},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, Wording, values},
@@ -75,11 +75,17 @@ fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<
             continue;
         };
         let (finding_key, actual) = if let Some(placeholder) = unfilled_placeholder(value) {
-            (Key::TEMPLATE_NOT_FILLED, placeholder)
+            if placeholder.starts_with("<%") {
+                (Key::TEMPLATE_NOT_FILLED_PUPPET, placeholder)
+            } else {
+                (Key::TEMPLATE_NOT_FILLED, placeholder)
+            }
         } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
             (Key::PEER_URL_WITHOUT_PORT, url)
         } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
             (Key::HTTP_AND_HTTPS, url)
+        } else if let Some(url) = urls(value).find(|url| is_foreign(cluster, url)) {
+            (Key::FOREIGN_ADDRESS, url)
         } else {
             continue;
         };
@@ -112,6 +118,12 @@ fn urls(value: &str) -> impl Iterator<Item = &str> {
         let url = part.find("http").and_then(|index| part.get(index..))?;
         url.contains("://").then_some(url)
     })
+}
+
+/// Whether the URL has an address that none of the members has.
+fn is_foreign(cluster: &Cluster, url: &str) -> bool {
+    Address::in_url(url)
+        .is_some_and(|address| cluster.members.iter().all(|member| member.address != address))
 }
 
 fn has_port(url: &str) -> bool {
@@ -156,6 +168,12 @@ mod tests {
                 "template-not-filled",
                 "${INTERNAL_IP} was not",
             ),
+            (
+                "is:  ETCD_LISTEN_PEER_URLS=https://<%=  %>:2380",
+                "template-not-filled",
+                "<%=  %> was",
+            ),
+            ("is:  ETCD_INITIAL_CLUSTER=a=https://192.0.2.9:2380", "foreign-address", "192.0.2.9"),
             ("is:  ETCD_LISTEN_PEER_URLS=https://:2380", "template-not-filled", "not filled in"),
             (
                 "is:        ETCD_INITIAL_CLUSTER=icc-etcd-1=https://141.22.30.32:2380,\

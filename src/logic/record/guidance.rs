@@ -46,7 +46,8 @@ pub enum ManualMode {
     /// quorate runs the probes of its own tasks once, to preview the step or to skip finished tasks.
     Probe,
     /// The user does the step, and quorate runs its probes repeatedly to tick the checklist.
+    /// It does only the tasks that no lesson teaches.
     Watch,
-    /// Like [`Self::Watch`], but quorate does the tasks for which the user has no command to type.
+    /// Like [`Self::Watch`], but quorate does all tasks for which the user has no command to type.
     Assist,
 }

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use crate::{
     cluster::MemberName,
     event::{By, RunEvent, Step},
-    logic::record::guidance::{ManualMode, Part, Pause, PausedChange},
+    logic::{
+        record::guidance::{ManualMode, Part, Pause, PausedChange},
+        script::task_name,
+    },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,7 +42,11 @@ impl Checklist {
 
     /// Whether quorate runs this task, although the user does the step.
     pub fn is_automatic(&self, name: &str) -> bool {
-        self.mode == Some(ManualMode::Assist) && self.command(name).is_none()
+        match self.mode {
+            Some(ManualMode::Assist) => self.command(name).is_none(),
+            Some(ManualMode::Watch) => task_name::is_extra(name),
+            Some(ManualMode::Probe) | None => false,
+        }
     }
 }
 

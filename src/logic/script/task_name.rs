@@ -120,6 +120,11 @@ pub const FIREWALL: &str = "firewall";
 pub const APPLIED: &str = "applied";
 pub const UNMANAGED: &str = "unmanaged";
 
+/// Whether no lesson teaches the task, so that quorate does it even in a step by hand.
+pub fn is_extra(name: &str) -> bool {
+    [AFTER_BOOT, BACKUP_SCHEDULE, JOINED].contains(&name)
+}
+
 /// The name of a task that exists once for each member or package, such as `add-icc-etcd-6`.
 pub fn with_target(verb: &str, target: impl Display) -> String {
     format!("{verb}-{target}")

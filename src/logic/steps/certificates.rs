@@ -31,7 +31,10 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
         task_name::DIRECTORY,
         "Create /etc/etcd",
         Script::new("[ -d /etc/etcd ] || { echo '/etc/etcd does not exist'; exit 1; }\n"),
-        Script::new("install -d -o root -g root -m 0755 /etc/etcd\n"),
+        Script::builder()
+            .line("[ ! -f /etc/etcd ] || { echo '/etc/etcd is a file. Remove it.'; exit 1; }")
+            .line("install -d -o root -g root -m 0755 /etc/etcd")
+            .build(),
     )
     .with_command("mkdir -p /etc/etcd");
     let mut tasks = vec![
@@ -87,37 +90,6 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
             ),
         ]);
     }
-    tasks
-}
-
-/// Tasks that put the TLS files into `/root`, where practice machines have them from the start.
-/// A student who does the step by hand on other machines copies them from there.
-pub fn starters(node: &NodeContext<'_>) -> Vec<Task> {
-    let step = Step::Certificates;
-    let files = node.files;
-    let in_root = |path: &str| format!("/root/{}", path.rsplit('/').next().unwrap_or(path));
-    let public = |name, path, content: &str| {
-        public_file(step, name, "", &in_root(path), content, node.facts)
-    };
-    let private = |name, path, key| private_file(step, name, &in_root(path), key, node.facts);
-    let mut tasks = vec![
-        public(task_name::CA, CA, &files.ca),
-        public(task_name::CERTIFICATE, CERT, &files.cert),
-        private(task_name::KEY, KEY, &files.key),
-    ];
-    tasks.extend(files.client.iter().flat_map(|client| {
-        [
-            public(task_name::CLIENT_CA, CLIENT_CA, &client.ca),
-            public(task_name::CLIENT_CERT, CLIENT_CERT, &client.cert),
-            private(task_name::CLIENT_KEY, CLIENT_KEY, &client.key),
-        ]
-    }));
-    tasks.extend(files.root_user.iter().flat_map(|root_user| {
-        [
-            private(task_name::ROOT_USER_KEY, ROOT_USER_KEY, &root_user.key),
-            public(task_name::ROOT_USER_CERT, ROOT_USER_CERT, &root_user.cert),
-        ]
-    }));
     tasks
 }
 

@@ -55,7 +55,7 @@ fn key_permissions(inputs: &NodeInputs) -> Task {
         .line(format!("chown root:etcd {}", keys.join(" ")))
         .line(format!("chmod 0640 {}", keys.join(" ")));
     Task::new(STEP, task_name::KEY, "Let etcd read its key", probe.build(), change.build())
-        .with_command("chgrp etcd /etc/etcd/*key.pem; chmod 0640 /etc/etcd/*key.pem")
+        .with_command("chgrp etcd /etc/etcd/*key.pem; chmod 640 /etc/etcd/*key.pem")
         .with_undo(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 

@@ -50,7 +50,13 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
         }
         tasks.push(apt::install_packages(node.facts));
     }
-    tasks.push(apt::unmask_unit(Step::Install));
+
+    let mut unmask = apt::unmask_unit(Step::Install);
+    if !apt::is_installed(node.facts) && !node.is_member() {
+        // A unit that is not masked yet must not count as unmasked again.
+        unmask.probe.text.push_str(apt::INSTALLED_PROBE);
+    }
+    tasks.push(unmask);
     tasks
 }
 

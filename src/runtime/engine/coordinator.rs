@@ -36,7 +36,7 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, RunEvent, Severity, Step},
+    event::{Ended, Intent, RunEvent, Severity, Step, state::Link},
     logic::{
         findings::{Diagnosis, FindingId, Tag},
         plan::{Change, ChangeKind, Reconciler},
@@ -44,6 +44,7 @@ use crate::{
         run_view::RunView,
         spec::Application,
         survey::Facts,
+        training::manual::ShellUser,
     },
     runtime::{
         engine::scheduler::progress::Phase,
@@ -306,7 +307,13 @@ impl Coordinator {
                     NextAction::BeginManualStep(step) => {
                         self.run.begin_manual_step(&self.config, &node, step)
                     }
-                    NextAction::PlanManualStep => self.run.plan_manual_step(&self.config, &node),
+                    NextAction::PlanManualStep => {
+                        let user = match self.state.node(&node).map(|node| &node.link) {
+                            Some(Link::Up { user, .. }) => ShellUser(user),
+                            _ => ShellUser::ROOT,
+                        };
+                        self.run.plan_manual_step(&self.config, &node, user)
+                    }
                     NextAction::Job(job) => {
                         jobs.push((node, job));
                         Vec::new()

@@ -377,7 +377,7 @@ pub fn after_run(
         found.extend(steps::firewall::findings::left_over(&config.cluster, &run.surveys()));
     }
     let facts = || run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
-    if config.intent == Intent::Check {
+    if config.intent == Intent::Check && !config.vault.spec().is_lab {
         found.extend(verify::history::never_compacted(run.measurements.values(), facts()));
     }
     if verified && config.intent != Intent::Members {

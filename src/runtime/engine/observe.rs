@@ -34,7 +34,7 @@ use crate::{
             self, Facts, ParseFactsError,
             readiness::{self, Readiness},
         },
-        training::manual,
+        training::manual::{self, Assistance, ShellUser},
     },
     runtime::ssh::{Cancel, Host, HostError, ScriptOutput},
 };
@@ -241,7 +241,7 @@ pub fn first_incomplete_step(
     let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
-        let step_tasks = manual::tasks(step, &node, false);
+        let step_tasks = manual::tasks(step, &node, Assistance::None, ShellUser(&connection.user));
         let mistake_probe = common_mistakes::probe(step);
         let scripts: Vec<_> =
             step_tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();

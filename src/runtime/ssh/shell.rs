@@ -22,6 +22,7 @@ use super::{
     session::WaitError,
     ssh_host::SshHost,
 };
+use crate::cluster::Secret;
 
 /// The terminal type to request; every Debian release has it (ncurses-base).
 const TERM: &str = "xterm-256color";
@@ -33,6 +34,14 @@ const SUDO_PROMPT_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct Size {
     pub cols: u16,
     pub rows: u16,
+}
+
+/// Whose shell to open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShellAccount {
+    /// Through sudo, unless root logs in.
+    Root,
+    LoginUser,
 }
 
 /// The result of a non-blocking read from a shell.
@@ -66,14 +75,14 @@ pub struct Shell {
 }
 
 impl SshHost {
-    /// Opens a root login shell, which takes over this session.
+    /// Opens a login shell, which takes over this session.
     ///
     /// # Errors
     /// If the server refuses the PTY or the shell.
-    pub fn open_shell(mut self, size: Size) -> Result<Shell, HostError> {
+    pub fn open_shell(mut self, account: ShellAccount, size: Size) -> Result<Shell, HostError> {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-        let root = self.connection_info.user == "root";
-        let sudo = if root { None } else { Some(SudoPromptFilter::new()?) };
+        let needs_sudo = account == ShellAccount::Root && self.connection_info.user != "root";
+        let sudo = if needs_sudo { Some(SudoPromptFilter::new()?) } else { None };
         let session = &self.session;
         let mut channel = super::script_runner::open_channel(session)?;
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));
@@ -87,6 +96,11 @@ impl SshHost {
 }
 
 impl Shell {
+    /// The password that sudo has accepted at the login, if it needs one.
+    pub fn sudo_password(&self) -> Option<&Secret> {
+        self.ssh.sudo_password.as_ref()
+    }
+
     /// Sends pending input and reads available output, without blocking.
     ///
     /// # Errors

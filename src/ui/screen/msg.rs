@@ -9,12 +9,15 @@ use super::{
     replay::{SeekResult, nested::LoadedReplay},
 };
 use crate::{
-    cluster::MemberName,
+    cluster::{MemberName, Secret},
     event::Step,
     logic::record::Record,
     runtime::{
         history::{chapters::Chapter, timeline::Timeline},
-        ssh::prompt::{PresentedHostKey, Prompt, Reply},
+        ssh::{
+            prompt::{PresentedHostKey, Prompt, Reply},
+            shell::ShellAccount,
+        },
     },
 };
 
@@ -56,6 +59,8 @@ pub enum Msg {
     },
     /// A host has presented its key.
     HostKey(PresentedHostKey),
+    /// What the user will type into the shell, and a recording has to leave out.
+    SudoPassword(Secret),
     /// Output of the shell on a node.
     Shell(Vec<u8>),
     /// The shell has ended, with the reason as a clause.
@@ -93,6 +98,7 @@ pub enum Effect {
     /// Open a shell on a node.
     OpenShell {
         node: MemberName,
+        account: ShellAccount,
         rows: u16,
         columns: u16,
     },

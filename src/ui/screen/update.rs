@@ -130,6 +130,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             return pages.by_hand.on_prompt(cx);
         }
         Msg::ShellEnded(result) => pages.by_hand.on_ended(result),
+        Msg::SudoPassword(password) => pages.by_hand.hide_from_recording(password),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
         Msg::Interrupt => return on_command(model, Command::Interrupt),

@@ -9,7 +9,7 @@ use crate::{
     cluster::{Cluster, MemberName},
     runtime::{
         engine::connector::ssh::SshConnector,
-        ssh::shell::{ShellEnd, ShellEvent, ShellHandle, ShellInput, Size, handle},
+        ssh::shell::{ShellAccount, ShellEnd, ShellEvent, ShellHandle, ShellInput, Size, handle},
     },
     ui::screen::Msg,
 };
@@ -28,6 +28,7 @@ impl OpenShell {
     pub(crate) fn start(
         opener: &ShellOpener,
         node: &MemberName,
+        account: ShellAccount,
         (rows, cols): (u16, u16),
         messages: &SyncSender<Msg>,
     ) -> io::Result<Self> {
@@ -40,7 +41,15 @@ impl OpenShell {
             ShellEvent::Output(bytes) => sender.send(Msg::Shell(bytes)).is_ok(),
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
         };
-        let open = move |cancel: &_| connector.shell(&member, size, cancel);
+
+        let sender = messages.clone();
+        let open = move |cancel: &_| {
+            connector.shell(&member, account, size, cancel).inspect(|shell| {
+                if let Some(password) = shell.sudo_password() {
+                    drop(sender.send(Msg::SudoPassword(password.clone())));
+                }
+            })
+        };
         handle::spawn(node.as_str(), open, emit).map(Self)
     }
 

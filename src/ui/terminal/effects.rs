@@ -15,7 +15,7 @@ use ratatui::{Terminal, backend::Backend};
 use super::{Services, by_hand::OpenShell, guard, jobs, prompter::PendingPrompts, replay};
 use crate::{
     cluster::MemberName,
-    runtime::ssh::Cancel,
+    runtime::ssh::{Cancel, shell::ShellAccount},
     ui::screen::{Effect, Exit, Job, Msg, ReplaySource, RunCommand},
 };
 
@@ -52,8 +52,8 @@ impl EffectRunner {
             Effect::AcceptPrompts(enabled) => self.accept_prompts(enabled),
             Effect::CancelLogins => self.cancel_logins(),
             Effect::Job(job) => self.start_job(job, messages),
-            Effect::OpenShell { node, rows, columns } => {
-                self.open_shell(&node, (rows, columns), messages);
+            Effect::OpenShell { node, account, rows, columns } => {
+                self.open_shell(&node, account, (rows, columns), messages);
             }
             Effect::ResizeShell { rows, columns } => {
                 if let Some(shell) = &self.shell {
@@ -116,13 +116,19 @@ impl EffectRunner {
         }
     }
 
-    fn open_shell(&mut self, node: &MemberName, size: (u16, u16), messages: &SyncSender<Msg>) {
+    fn open_shell(
+        &mut self,
+        node: &MemberName,
+        account: ShellAccount,
+        size: (u16, u16),
+        messages: &SyncSender<Msg>,
+    ) {
         // Only one shell can be open at a time.
         self.shell = None;
         let Some(opener) = self.services.as_deref().and_then(Services::shell_opener) else {
             return;
         };
-        match OpenShell::start(opener, node, size, messages) {
+        match OpenShell::start(opener, node, account, size, messages) {
             Ok(shell) => self.shell = Some(shell),
             Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
         }

@@ -274,7 +274,8 @@ fn edit_starter_file_in_enlarged_shell(session: &mut Session) {
     session.wait_for("F4 shrink");
     session.press("nano etcd.default\r");
     session.wait_for(r#"ETCD_NAME="__NAME__""#);
-    session.wait_for("ETCD_KEY_FILE=");
+    session.wait_for("# STATE: new if all members start together");
+    session.wait_for(r#"ETCD_INITIAL_CLUSTER_STATE="__STATE__""#);
     session.press("\x18");
     session.wait_until_gone("GNU nano");
     session.press(F4);

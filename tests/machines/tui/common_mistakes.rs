@@ -131,7 +131,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
         command: &lab_commands(Step::Configure),
         exits: true,
         undo: &[("clear; rm -f /etc/default/etcd", "· settings as planned")],
-        explanation: "was copied as it was",
+        explanation: "is a tag for Puppet",
     };
     assert_diagnosed(lab, &mut session, &template);
     session.wait_for("should be  https://");

@@ -15,8 +15,8 @@ const MISTAKES: [(&str, &str, &str, &str); 5] = [
     ("Certificates", "mkdir /etc/etcd; echo typo >/etc/etcd/ca.pem", "1 of 4 done", ""),
     (
         "Install",
-        "apt-get update -q; apt-get install -yq etcd-server etcd-client",
-        "alone and without TLS",
+        "systemctl mask --runtime etcd; apt-get update -q; apt-get install -yq etcd-server etcd-client",
+        "unmask --runtime etcd",
         "",
     ),
     (

@@ -266,7 +266,8 @@ pub(crate) fn a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resume
     session.press("\r");
     wait_for_step(&mut session, "3 of 6");
     open_shell(&mut session);
-    session.wait_longer("✗ etcd stays off for now   etcd is running", STEP_TIMEOUT_FACTOR);
-    let goals = ["etcd stays off for now", "etcd allowed to start"];
-    do_by_hand(&mut session, FIRST, &inspector(lab), &goals);
+    session.wait_longer("Stop it: systemctl stop etcd", STEP_TIMEOUT_FACTOR);
+    assert!(session.text().contains("! etcd stays off for now"), "{}", session.text());
+    session.press("systemctl stop etcd\r");
+    session.wait_longer("✓ etcd stays off for now", STEP_TIMEOUT_FACTOR);
 }

@@ -40,10 +40,7 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
         [
             &[
                 ("apt-get update -q; apt-get install etcd", "has no package etcd"),
-                (
-                    "apt-get install -yq etcd-server etcd-client",
-                    "etcd is running, alone and without TLS",
-                ),
+                ("apt-get install -yq etcd-server etcd-client", DONE),
                 ("systemctl disable --now etcd", DONE),
             ],
             &[
@@ -66,21 +63,13 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                 ),
                 ("cp etcd.default /etc/default/etcd", "Type:  nano /etc/default/etcd"),
                 ("", "should be  https://@1:2380"),
-                ("sed -i s/10.9.8.7/@1/ /etc/default/etcd", "✓ settings as planned"),
-                (
-                    "echo export ETCDCTL_CACERT=/etc/etcd/ca.pem ETCDCTL_CERT=/etc/etcd/kubernetes.pem >/etc/profile.d/etcdctl.sh",
-                    "ETCDCTL_KEY should be /etc/etcd/",
-                ),
-                (
-                    "echo export ETCDCTL_KEY=/etc/etcd/kubernetes-key.pem >>/etc/profile.d/etcdctl.sh",
-                    DONE,
-                ),
+                ("sed -i s/10.9.8.7/@1/ /etc/default/etcd", DONE),
             ],
             &[
                 ("chown etcd: /etc/etcd/*key.pem", "etcd.default has __IP__"),
                 (
                     r#"echo "alias etcdctl='etcdctl --endpoints https://@1:2379 --cacert ~/ca.pem --cert ~/kubernetes.pem --key ~/kubernetes-key.pem'" >/etc/profile.d/etcdctl.sh"#,
-                    "✓ etcdctl is set up",
+                    "etcd.default has __IP__",
                 ),
                 (
                     r#"(echo '# mine'; tac etcd.default) | tr -d '"' | sed -E 's/__NAME__/icc-etcd-2/; s/__IP__/@2/; s/__STATE__/new/; s/=true/=1/; s/localhost/127.0.0.1/; s,lib/etcd,&/,; s/=([^,]*),(.*)/=\2,\1/; s/^(\w+)=/  \1 = /' >/etc/default/etcd"#,
@@ -181,7 +170,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     // Quitting needs no dialog, and the next visit continues with the user's ticks.
     open_checklist(&mut session, "Do it by hand");
     assert!(!session.text().contains("is waiting"), "{}", session.text());
-    assert_mistakes(lab, &["read by anyone", "no package etcd", "alone", "10.9.8.7"]);
+    assert_mistakes(lab, &["read by anyone", "no package etcd", "its own etcd", "10.9.8.7"]);
     session.press(&format!("{F2}q"));
     session.wait_for_exit();
     let mut session = open(lab, &["up", &lab.file()]);

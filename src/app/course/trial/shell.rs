@@ -10,7 +10,7 @@ use crate::{
     cluster::Member,
     runtime::{
         engine::connector::ssh::SshConnector,
-        ssh::shell::{ShellEvent, ShellHandle, ShellInput, Size, spawn},
+        ssh::shell::{ShellAccount, ShellEvent, ShellHandle, ShellInput, Size, spawn},
     },
 };
 
@@ -39,7 +39,7 @@ impl StudentShell {
             }
             true
         };
-        let open = move |cancel: &_| connector.shell(&target, SIZE, cancel);
+        let open = move |cancel: &_| connector.shell(&target, ShellAccount::Root, SIZE, cancel);
         Ok(Self { handle: spawn(member.name.as_str(), open, emit)?, tail })
     }
 

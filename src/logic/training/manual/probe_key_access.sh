@@ -1,2 +1,11 @@
 case $(stat -c %a "$file" 2>/dev/null) in *[1-7]) mistake "anyone can read the key: mode $(stat -c %a "$file")" ;; esac
-probe || exit 1
+if ! said=$(probe); then
+  if [ -d /etc/etcd ] && id etcd >/dev/null 2>&1; then
+    setpriv --reuid etcd --regid etcd --init-groups test -x /etc/etcd || mistake "$said" 'chmod 0755 /etc/etcd'
+  fi
+  # Someone who has finished the settings has skipped this task.
+  [ -z "$has_settings" ] || mistake "$said
+etcd runs as the user etcd, not as root."
+  echo "$said"
+  exit 1
+fi

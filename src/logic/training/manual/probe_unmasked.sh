@@ -1,3 +1,6 @@
-[ ! /etc/systemd/system/etcd.service -ef /dev/null ] || probe || exit 1
-[ ! /run/systemd/system/etcd.service -ef /dev/null ] ||
-  { echo 'etcd is masked until the next boot'; echo '[command] systemctl unmask --runtime etcd'; exit 1; }
+if [ /run/systemd/system/etcd.service -ef /dev/null ] && [ ! /etc/systemd/system/etcd.service -ef /dev/null ]; then
+  echo 'etcd is masked until the next boot'
+  echo "[command] ${sudo}systemctl unmask --runtime etcd"
+  exit 1
+fi
+probe

@@ -2,6 +2,7 @@
 //! whether quorate can skip the task. These are stricter: a ticked item must be exactly right, and
 //! a mistake has to be told apart from a task that is not done yet.
 
+use super::ShellUser;
 use crate::{
     event::Step,
     logic::{
@@ -11,83 +12,66 @@ use crate::{
             task::OUTDATED,
             task_name,
         },
-        steps::{NodeContext, members, verify},
+        steps::{NodeContext, configure, members, verify},
     },
 };
 
-/// Defines `mistake`, whose output [`Feedback`](crate::logic::training::feedback::Feedback) reads.
-pub(super) const TAGS: &str = include_str!("tags.sh");
+/// Defines `package_etcd_runs`.
+const PACKAGE_ETCD: &str = include_str!("package_etcd.sh");
 
-/// Starts a script in which the function `probe` runs quorate's own probe of `task`.
-fn wrap_probe(task: &Task) -> ScriptBuilder {
-    Script::builder().include(TAGS).line("probe() (").include(&task.probe.text).line(")")
-}
-
-/// Wraps the probe of `task` so that its failure counts as a mistake once `path` exists. `path`
-/// must already be quoted for the shell.
-fn wrong_if_present(task: &Task, path: &str) -> ScriptBuilder {
-    wrap_probe(task)
+/// Makes a failure of `probe` count as a mistake once `path` exists. `path` must already be quoted
+/// for the shell.
+fn wrong_if_present(path: &str) -> ScriptBuilder {
+    Script::builder()
         .line(format!("said=$(probe) || [ $? = {OUTDATED} ] && exit 0"))
         .line(format!(r#"[ ! -e {path} ] || mistake "$said""#))
         .line(r#"echo "$said"; exit 1"#)
 }
 
-/// Accepts any profile with which etcdctl reaches the cluster.
-pub(super) fn with_any_profile(task: Task, node: &NodeContext<'_>) -> Task {
-    let [cert, key] = node.client_pair();
-    let urls: Vec<_> =
-        node.cluster.members.iter().map(|member| member.address.client_url()).collect();
-    let probe = wrap_probe(&task)
-        .var("outdated", OUTDATED)
-        .var("profile", PROFILE)
-        .var("ca", CA)
-        .var("cert", cert)
-        .var("key", key)
-        .var("urls", urls.join(" "))
-        .include(include_str!("probe_profile.sh"));
-    Task { probe: probe.build(), ..task }
-}
-
-pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>) -> Task {
+pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) -> Task {
+    // In this script, the function `probe` runs quorate's own probe of the task.
+    let script = user.tags().line("probe() (").include(&task.probe.text).line(")");
     let tls_file =
-        |path| wrap_probe(&task).var("file", path).include(include_str!("probe_tls_file.sh"));
+        |path| Script::builder().var("file", path).include(include_str!("probe_tls_file.sh"));
     let key_owner = include_str!("probe_key_owner.sh");
+
     let probe = match (task.id.step, task.id.name.as_str()) {
-        (Step::Certificates, task_name::CA) => tls_file(CA),
+        (Step::Certificates, task_name::DIRECTORY) => script.line("refuse_file /etc/etcd; probe"),
+        (Step::Certificates, task_name::CA) => script.include(tls_file(CA)),
         // On a running member, this task replaces the key too.
-        (Step::Certificates, task_name::CERTIFICATE) => tls_file(CERT),
-        (Step::Certificates, task_name::KEY) => tls_file(KEY).include(key_owner),
+        (Step::Certificates, task_name::CERTIFICATE) => script.include(tls_file(CERT)),
+        (Step::Certificates, task_name::KEY) => script.include(tls_file(KEY)).include(key_owner),
         (Step::Install, task_name::HOLD_BACK) => {
-            wrap_probe(&task).include(include_str!("probe_held_back.sh"))
+            script.include(PACKAGE_ETCD).include(include_str!("probe_held_back.sh"))
         }
-        (Step::Install, task_name::RELEASE) => {
-            wrap_probe(&task).include(include_str!("probe_unmasked.sh"))
-        }
+        (Step::Install, task_name::RELEASE) => script.include(include_str!("probe_unmasked.sh")),
         (Step::Configure, task_name::DATA_DIR) => {
-            wrong_if_present(&task, &quoted_data_dir(node.cluster))
+            let dir = quoted_data_dir(node.cluster);
+            script.line(format!("refuse_file {dir}")).include(wrong_if_present(&dir))
         }
-        (Step::Configure, task_name::KEY) => {
-            let access = include_str!("probe_key_access.sh");
-            wrap_probe(&task).var("file", KEY).include(access).include(key_owner)
-        }
+        (Step::Configure, task_name::KEY) => script
+            .var("file", KEY)
+            .flag("has_settings", false)
+            .subshell(configure::settings(node).probe.text, ">/dev/null 2>&1 && has_settings=yes")
+            .include(include_str!("probe_key_access.sh"))
+            .include(key_owner),
         // The etcdctl wrapper script is not part of the lesson, so an outdated one passes.
-        (Step::Configure, task_name::ETCDCTL) => wrong_if_present(&task, PROFILE),
-        (Step::Start, task_name::ENABLED) => {
-            wrap_probe(&task).include(include_str!("probe_enabled.sh"))
+        (Step::Configure, task_name::ETCDCTL) => script.include(wrong_if_present(PROFILE)),
+        (Step::Start, task_name::STARTED) => {
+            script.include(PACKAGE_ETCD).include(include_str!("probe_started.sh"))
         }
-        // The unit stays active when the quorum is lost, so also check that etcd has a leader.
-        (Step::Start, task_name::READY) => Script::builder()
-            .include(&task.probe.text)
-            .line(format!(". {PROFILE}"))
-            .line(r#"etcdctl endpoint status -w fields 2>/dev/null | grep -q '^"Leader" : [1-9]' || { echo 'etcd has no leader'; exit 1; }"#),
+        (Step::Start, task_name::ENABLED) => script.include(include_str!("probe_enabled.sh")),
+        (Step::Start, task_name::READY) => {
+            script.include(PACKAGE_ETCD).include(include_str!("probe_leader.sh"))
+        }
         (Step::Members, name) if task_name::verb(name) == task_name::ADD => {
             let Some(prelude) = task.probe.text.strip_suffix(members::PROBE_ADDED) else {
                 return task;
             };
-            Script::builder().include(TAGS).include(prelude).include(include_str!("probe_added.sh"))
+            user.tags().include(prelude).include(include_str!("probe_added.sh"))
         }
         (Step::Verify, task_name::WRITTEN) => {
-            wrap_probe(&task).var("key", verify::KEY).include(include_str!("probe_written.sh"))
+            script.var("key", verify::KEY).include(include_str!("probe_written.sh"))
         }
         _ => return task,
     };

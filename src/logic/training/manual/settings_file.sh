@@ -1,5 +1,10 @@
 # Sets $file to the one to judge: $target once the user has written it, and until then $starter.
+is_users() {
+  # A node that joins can have the settings of its former member.
+  [ -z "$joins" ] || { grep -qsx "$sha256" "$stamp" && [ -n "$(find "$target" -cnewer "$stamp")" ]; }
+}
 file=$starter
-if grep -qsx "$sha256" "$stamp" && [ -n "$(find "$target" -cnewer "$stamp" 2>/dev/null)" ] &&
-  read_settings "$target" | grep -qE '^ETCD_(NAME|LISTEN|ADVERTISE|INITIAL)'; then file=$target; fi
+if [ -f "$target" ] && is_users && read_settings "$target" | grep -qE '^ETCD_(NAME|LISTEN|ADVERTISE|INITIAL)'; then
+  file=$target
+fi
 blanks=$(read_settings "$file" 2>/dev/null | grep -o '__[A-Z]*__' | sort -u | paste -sd ' ')

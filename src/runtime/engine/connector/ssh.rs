@@ -23,7 +23,7 @@ use crate::{
             keys::KeyCache,
             network::Network,
             prompt::{NoPrompter, PresentedHostKey, Prompt, Prompter, Reply},
-            shell::{Shell, Size},
+            shell::{Shell, ShellAccount, Size},
             ssh_host::SshHost,
         },
     },
@@ -195,11 +195,12 @@ impl SshConnector {
     pub fn shell(
         &self,
         member: &Member,
+        account: ShellAccount,
         size: Size,
         cancel: &Cancel,
     ) -> Result<Shell, OpenShellError> {
         let ssh = self.log_in(member, cancel, SshHost::connect).map_err(OpenShellError::Login)?;
-        ssh.open_shell(size).map_err(OpenShellError::Host)
+        ssh.open_shell(account, size).map_err(OpenShellError::Host)
     }
 
     fn log_in(

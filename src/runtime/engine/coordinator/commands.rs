@@ -38,8 +38,9 @@ impl Coordinator {
                 self.emit_all(events);
             }
             RunCommand::Watch { nodes, step } => {
-                let mode =
-                    if self.config.is_lab() { ManualMode::Assist } else { ManualMode::Watch };
+                let assists = self.config.practice
+                    || self.config.is_lab() && self.run.applies_tasks(&self.config);
+                let mode = if assists { ManualMode::Assist } else { ManualMode::Watch };
                 let events = self.run.watch_manual_step(&nodes, step, mode);
                 self.emit_all(events);
                 self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);

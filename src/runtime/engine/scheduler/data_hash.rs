@@ -41,8 +41,13 @@ impl RunProgress {
         let names = || config.cluster.members.iter().map(|member| &member.name);
         let after = names().skip_while(|name| *name != node).skip(1);
         let mut others = after.chain(names().take_while(|name| *name != node));
-        let (member, facts) = others
-            .find_map(|name| Some((name, self.facts(name).filter(|_| !self.is_outside(name))?)))?;
+        // After a step by hand, a node has no facts until it is surveyed again.
+        let is_reachable = |name: &MemberName| {
+            self.facts(name).is_some() || self.nodes.get(name).is_some_and(|other| !other.failed())
+        };
+        let member = others.find(|name| is_reachable(name) && !self.is_outside(name))?;
+        let facts = self.facts(member).or_else(|| self.facts(node))?;
+
         (config.intent != Intent::Members).then(|| HashRequest {
             member: member.clone(),
             revision: self.common_revision(),

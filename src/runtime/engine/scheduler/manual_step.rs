@@ -17,9 +17,9 @@ use crate::{
         findings::Diagnosis,
         reconcile,
         record::{Detail, Entry, guidance::ManualMode},
-        script::Task,
+        script::{Task, task_name},
         steps::verify,
-        training::manual,
+        training::manual::{self, Assistance, ShellUser},
     },
     runtime::engine::{config::RunConfig, job::Job},
 };
@@ -106,19 +106,33 @@ impl RunProgress {
     }
 
     /// Builds the tasks of the step that is watched.
-    pub fn plan_manual_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+    pub fn plan_manual_step(
+        &mut self,
+        config: &RunConfig,
+        node: &MemberName,
+        login_user: ShellUser<'_>,
+    ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get(node) else { return Vec::new() };
         let Some(ManualStep { step, mode, .. }) = progress.manual_step else { return Vec::new() };
         let is_open = progress.open_manual_step().is_some();
         let has_listed_members = progress.has_listed_members;
         // A step that has ended is only checked.
         let mode = if is_open { mode } else { ManualMode::Watch };
-        let tasks = self.build_tasks(config, node, |context| match mode {
-            ManualMode::Probe => reconcile::tasks(step, context),
-            ManualMode::Assist if step == Step::Certificates && config.vault.spec().disposable => {
-                [manual::certificate_starters(context), manual::tasks(step, context, true)].concat()
+        let assistance = match mode {
+            ManualMode::Assist => Assistance::Lab,
+            _ if is_open && self.applies_tasks(config) => Assistance::Extras,
+            _ => Assistance::None,
+        };
+        // A change to an existing cluster is done in a root shell, like the exercise that needs it.
+        let is_lab_setup = config.is_lab() && self.round().is_none();
+        let user = if is_lab_setup { login_user } else { ShellUser::ROOT };
+
+        let tasks = self.build_tasks(config, node, |context| {
+            if mode == ManualMode::Probe {
+                reconcile::tasks(step, context)
+            } else {
+                manual::tasks(step, context, assistance, user)
             }
-            _ => manual::tasks(step, context, mode == ManualMode::Assist),
         });
         let Some(mut tasks) = tasks else { return Vec::new() };
         if step == Step::Verify && has_listed_members {
@@ -233,9 +247,11 @@ impl NodeProgress {
         }
         let tasks = watch.tasks.iter().flatten();
         if let Some(task) = tasks.clone().find(|task| Some(&task.id) == open) {
+            let is_automatic = task_name::is_extra(&task.id.name)
+                || watch.mode == ManualMode::Assist && task.command.is_none();
             match watch.mode {
                 ManualMode::Probe => self.manual_step = None,
-                ManualMode::Assist if task.command.is_none() => {
+                _ if is_automatic => {
                     (watch.automatic, watch.due) = (Some(task.clone()), true);
                 }
                 ManualMode::Watch | ManualMode::Assist => watch.was_incomplete = true,

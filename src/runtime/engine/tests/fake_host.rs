@@ -16,7 +16,7 @@ use crate::{
         spec::Spec,
         steps::{NodeContext, NodeInputs},
         survey::Facts,
-        training::manual,
+        training::manual::{self, Assistance, ShellUser},
     },
     runtime::{
         engine::*,
@@ -63,7 +63,8 @@ impl FakeCluster {
                 inputs: &NodeInputs::default(),
             };
             for step in config.steps() {
-                for task in [tasks(*step, &node), manual::tasks(*step, &node, false)].concat() {
+                let by_hand = manual::tasks(*step, &node, Assistance::None, ShellUser::ROOT);
+                for task in [tasks(*step, &node), by_hand].concat() {
                     let change = config.vault.fill_placeholder(&task.change);
                     let change = String::from_utf8(change.reveal().to_vec()).unwrap();
                     changes.insert(task.probe.text, change);

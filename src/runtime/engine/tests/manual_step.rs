@@ -50,6 +50,45 @@ fn a_manual_step_is_credited_to_the_user() {
 }
 
 #[test]
+fn quorate_adds_what_no_lesson_teaches_once_the_user_has_done_the_rest() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = RunConfig { approved: false, ..config(dir.path()) };
+    let first = config.cluster.members[0].name.clone();
+    let world = Arc::new(FakeCluster::new(&config));
+    let mut taught = Vec::new();
+    let mut started = Vec::new();
+
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
+        RunEvent::Ready => {
+            let nodes = vec![first.clone()];
+            commands.send(RunCommand::RunUntil { nodes, step: Step::Certificates }).unwrap();
+        }
+        RunEvent::StepEnded { step: Step::Certificates, .. } => {
+            let nodes = vec![first.clone()];
+            commands.send(RunCommand::Watch { nodes, step: Step::Install }).unwrap();
+        }
+        RunEvent::Planned { step: Step::Install, tasks, .. } => {
+            taught.extend(tasks.iter().filter(|task| task.id.name != "after-boot").cloned());
+        }
+        RunEvent::Watched { .. } => {
+            for task in taught.drain(..) {
+                complete_task(&world, &first, &task.holds);
+            }
+        }
+        RunEvent::TaskStarted { task, .. } if task.step == Step::Install => {
+            started.push((task.name.clone(), taught.len()));
+        }
+        RunEvent::StepEnded { step: Step::Install, .. } => {
+            commands.send(RunCommand::Stop { at_once: false }).unwrap();
+        }
+        _ => {}
+    });
+
+    assert_eq!(started, [("after-boot".to_owned(), 0)]);
+    assert_eq!(state.node(&first).unwrap().by_hand, [Step::Install]);
+}
+
+#[test]
 fn all_members_are_verified_even_after_manual_verification() {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { approved: false, ..config(dir.path()) };

@@ -35,6 +35,7 @@ use crate::{
         run_view::guidance::Checklist,
         training::{checklist::checklist_item, exercise::Repair, feedback::Feedback},
     },
+    runtime::ssh::shell::ShellAccount,
     ui::screen::{
         Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
@@ -90,6 +91,7 @@ pub struct ByHand {
     shell_mistake: Option<ShellMistake>,
     /// Set while the shell's screen is recorded in the run log.
     pub recording: Option<recording::Recording>,
+    sudo_password: recording::SudoPassword,
     pub shell: Emulator,
 }
 
@@ -154,8 +156,12 @@ impl ByHand {
         self.shell = Emulator::new(rows, columns);
         (self.ended, self.in_shell) = (None, true);
         (self.has_output, self.has_root_prompt) = (false, None);
+
+        // Exercises, repairs and an operator's scripts are written for root.
+        let is_lab_setup = cx.is_lab() && self.step.is_some() && cx.run.changes.is_empty();
+        let account = if is_lab_setup { ShellAccount::LoginUser } else { ShellAccount::Root };
         let node = self.node.clone();
-        node.map(|node| Effect::OpenShell { node, rows, columns }).into_iter().collect()
+        node.map(|node| Effect::OpenShell { node, account, rows, columns }).into_iter().collect()
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {

@@ -62,7 +62,8 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
             | JobResult::Exercise(_),
         )
         | Msg::Shell(_)
-        | Msg::ShellEnded(_) => {
+        | Msg::ShellEnded(_)
+        | Msg::SudoPassword(_) => {
             let now = model.now;
             match &mut model.parent {
                 Some(parent) => {

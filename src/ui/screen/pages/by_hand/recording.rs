@@ -1,9 +1,10 @@
 //! Records the shell's screen for a replay, if a presenter asks for it in a lab.
 
-use std::time::Duration;
+use std::{fmt, time::Duration};
 
 use super::{ByHand, Emulator, record};
 use crate::{
+    cluster::Secret,
     logic::record::{Detail, shell::ShellPurpose},
     ui::screen::{
         Context, Effect,
@@ -19,6 +20,7 @@ const MIN_INTERVAL: Duration = Duration::from_millis(100);
 /// A base64 word of this length is treated as a secret. A full line of a PEM file has 64
 /// characters.
 const MIN_SECRET_LENGTH: usize = 40;
+const NOT_RECORDED: &str = "(not recorded)";
 
 #[derive(Debug, Default)]
 pub struct Recording {
@@ -26,7 +28,46 @@ pub struct Recording {
     last: Option<(Detail, Duration)>,
 }
 
+/// The terminal echoes a password that is typed before sudo asks for it, or when it does not ask.
+#[derive(Default)]
+pub(super) struct SudoPassword(Option<Secret>);
+
+impl fmt::Debug for SudoPassword {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("SudoPassword(…)")
+    }
+}
+
+impl SudoPassword {
+    /// The screen's rows without the password, and without the part of it that is typed so far.
+    fn rows_without_it(&self, screen: &vt100::Screen) -> Vec<String> {
+        let mut rows: Vec<_> = screen.rows(0, screen.size().1).collect();
+        let password = self.0.as_ref().and_then(|secret| std::str::from_utf8(secret.reveal()).ok());
+        let Some(password) = password.filter(|password| !password.is_empty()) else { return rows };
+
+        for row in rows.iter_mut().filter(|row| row.contains(password)) {
+            NOT_RECORDED.clone_into(row);
+        }
+        let is_wrapped = rows.concat().contains(password);
+        if is_wrapped {
+            return vec![NOT_RECORDED.to_owned()];
+        }
+
+        if let Some(row) = rows.get_mut(usize::from(screen.cursor_position().0)) {
+            let mut beginnings = (1..password.len()).rev().filter_map(|end| password.get(..end));
+            let before = beginnings.find_map(|typed| row.trim_end().strip_suffix(typed));
+            let length = before.map_or(row.len(), str::len);
+            row.truncate(length);
+        }
+        rows
+    }
+}
+
 impl ByHand {
+    pub(crate) fn hide_from_recording(&mut self, password: Secret) {
+        self.sudo_password = SudoPassword(Some(password));
+    }
+
     pub(super) fn recording_hints(&self, cx: &Context) -> impl Iterator<Item = KeyHint> {
         // An operator's machine may show secrets.
         let can_record = cx.is_lab() && cx.accepts_commands();
@@ -64,7 +105,7 @@ impl ByHand {
         let purpose = self.step.map(|step| ShellPurpose::Step { step }).or(exercise);
         Some(Detail::ShellScreen {
             node: self.node.clone()?,
-            rows: self.shell.redacted_rows(),
+            rows: self.shell.redacted_rows(&self.sudo_password),
             purpose,
         })
     }
@@ -79,10 +120,9 @@ impl ByHand {
 }
 
 impl Emulator {
-    /// The screen's text, without trailing blank rows and without the content of PEM files.
-    fn redacted_rows(&self) -> Vec<String> {
-        let (_, width) = self.screen().size();
-        let rows: Vec<_> = self.screen().rows(0, width).collect();
+    /// The screen's text, without trailing blank rows, the password and the content of PEM files.
+    fn redacted_rows(&self, password: &SudoPassword) -> Vec<String> {
+        let rows = password.rows_without_it(self.screen());
         let is_base64 = |word: &str| {
             !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "+/=".contains(c))
         };
@@ -96,10 +136,27 @@ impl Emulator {
             let ends_pem = rows.get(index + 1).is_some_and(|next| next.starts_with("-----END"));
             let is_hidden = row.split(' ').any(is_secret) || (in_pem || ends_pem) && is_base64(row);
             in_pem = is_hidden || row.starts_with("-----BEGIN");
-            redacted.push(if is_hidden { "(not recorded)" } else { row }.to_owned());
+            redacted.push(if is_hidden { NOT_RECORDED } else { row }.to_owned());
         }
         redacted
             .truncate(redacted.iter().rposition(|row| !row.is_empty()).map_or(0, |last| last + 1));
         redacted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_echoed_sudo_password_is_left_out_from_its_first_letter() {
+        let password = SudoPassword(Some("XYZ 123".to_owned().into()));
+        let mut terminal = vt100::Parser::new(5, 40, 0);
+        for byte in "$ ls\r\n$ XYZ 123\r\n$".bytes() {
+            terminal.process(&[byte]);
+            let rows = password.rows_without_it(terminal.screen());
+            assert!(!rows.concat().contains('X'), "{rows:?}");
+        }
+        assert_eq!(password.rows_without_it(terminal.screen())[..3], ["$ ls", NOT_RECORDED, "$"]);
     }
 }
