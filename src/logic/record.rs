@@ -107,6 +107,9 @@ pub enum Detail {
         remaining: Vec<PlannedChange>,
         voters: Vec<Voter>,
     },
+    /// Preflight has found that the file's cluster does not exist yet, whatever else runs on its
+    /// nodes.
+    NoCluster,
     /// With a node's survey, if its member has answered.
     Leadership {
         id: MemberId,

@@ -176,7 +176,9 @@ impl RunView {
             }
             RunEvent::Ready => {
                 let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
-                self.was_running = surveys.any(NodeSeen::runs);
+                // The etcd in an unfinished lab is the student's own, from an earlier visit.
+                let continues_lab = self.course.is_some() && self.has_no_cluster();
+                self.was_running = surveys.any(NodeSeen::runs) && !continues_lab;
                 // The plan makes the node join, so a warning that it is not a member is noise.
                 if !self.changes.is_empty() {
                     self.state
@@ -283,6 +285,7 @@ impl RunView {
             }
             (Detail::CommandRevealed { node, task }, _) => self.by_hand.reveal(node, task),
             (Detail::MistakeCaught(mistake), _) => self.by_hand.add_mistake(mistake),
+            (Detail::NoCluster, _) => self.tracker.set_unformed(),
             (Detail::FinishingFirst, _) => self.is_finishing_first = true,
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
@@ -316,6 +319,11 @@ impl RunView {
     /// its last observations do not expire.
     pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
         self.tracker.state_at(&self.state, now_ms)
+    }
+
+    /// Whether the cluster is known not to have formed yet.
+    pub fn has_no_cluster(&self) -> bool {
+        self.tracker.is_unformed()
     }
 
     /// What the next run can show until it has surveyed the nodes; `None` if there is no cluster.

@@ -246,6 +246,15 @@ impl<'a> Situation<'a> {
         };
         self.nodes().any(|(_, node)| node.data.is_none() && !never_started(node))
     }
+
+    /// Whether nothing shows that the cluster has existed, and too few nodes are unseen to hide it.
+    pub fn has_no_trace_of_cluster(self) -> bool {
+        let nodes = &self.observed.nodes;
+        let unseen = nodes.iter().filter(|node| node.is_none()).count();
+        self.cluster().is_none()
+            && !self.is_data_missing()
+            && unseen < crate::cluster::quorum(nodes.len())
+    }
 }
 
 /// Whether `list` is `old` plus members that have never started.

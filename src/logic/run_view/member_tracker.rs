@@ -33,11 +33,22 @@ pub(super) struct MemberTracker {
     /// The verdict of the latest poll, until something newer is seen.
     polled: Option<ClusterHealth>,
     refuses_writes: bool,
-    /// The cluster is past its first start, so a member that does not run is down.
-    has_existed: bool,
+    age: Age,
     broken_paths: Vec<(MemberName, MemberName)>,
     /// The state may have changed since [`Self::take_dirty`] was last called.
     is_dirty: bool,
+}
+
+/// Whether there is a cluster that could lose its quorum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Age {
+    /// Not known yet, or its first members have just come up.
+    #[default]
+    Undecided,
+    /// Preflight has found no cluster, and no member has served since.
+    Unformed,
+    /// The cluster is past its first start, so a member that does not run is down.
+    Established,
 }
 
 /// The latest observation of one member.
@@ -84,7 +95,7 @@ impl MemberTracker {
             {
                 self.set(ms, node.as_str(), MemberState::NotStarted);
             }
-            RunEvent::StepUndone { node, step } if *step <= Step::Start && !self.has_existed => {
+            RunEvent::StepUndone { node, step } if *step <= Step::Start && !self.has_existed() => {
                 self.set(ms, node.as_str(), MemberState::NotStarted);
             }
             RunEvent::StepEnded { node, step, outcome, .. } => {
@@ -99,7 +110,9 @@ impl MemberTracker {
         match observation {
             Observation::Node(seen) => {
                 let is_check = run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
-                self.has_existed |= is_check && !seen.there.is_empty();
+                if is_check && !seen.there.is_empty() && !self.is_unformed() {
+self.age = Age::Established;
+}
                 self.apply_survey(ms, seen);
             }
             Observation::Member(seen) => {
@@ -126,7 +139,7 @@ impl MemberTracker {
                 self.broken_paths.retain(|known| *known != ends);
                 self.broken_paths.extend(path.fault.is_some().then_some(ends));
             }
-            Observation::Existing { .. } => self.has_existed = true,
+            Observation::Existing { .. } => self.age = Age::Established,
             _ => {}
         }
     }
@@ -155,7 +168,7 @@ impl MemberTracker {
         let state = match (step, outcome, self.state(node.as_str())) {
             // The step ends only once the member has found a quorum.
             (Step::Start, StepOutcome::Done, state)
-                if !self.has_existed || state == MemberState::Starting =>
+                if !self.has_existed() || state == MemberState::Starting =>
             {
                 MemberState::Up
             }
@@ -196,6 +209,19 @@ impl MemberTracker {
         }
     }
 
+    pub(super) fn set_unformed(&mut self) {
+        self.age = Age::Unformed;
+        self.is_dirty = true;
+    }
+
+    pub(super) fn is_unformed(&self) -> bool {
+        self.age == Age::Unformed
+    }
+
+    fn has_existed(&self) -> bool {
+        self.age == Age::Established
+    }
+
     /// Records the ID and the leader that a member has reported to a survey.
     pub(super) fn set_leader(&mut self, node: &MemberName, id: MemberId, leader: Option<MemberId>) {
         let last_seen = self.last_seen_mut(node.as_str());
@@ -209,7 +235,7 @@ impl MemberTracker {
         if voters.is_empty() {
             return;
         }
-        self.has_existed = true;
+        self.age = Age::Established;
         for node in &run.nodes {
             if voters.iter().all(|voter| voter.name != node.plan.name) {
                 let runs = node.seen.as_ref().is_some_and(NodeSeen::runs);
@@ -258,7 +284,7 @@ impl MemberTracker {
         if health == Health::Healthy && !was_healthy {
             self.broken_paths.clear();
         }
-        self.has_existed = true;
+        self.age = Age::Established;
         self.refuses_writes = status.has_alarm();
         self.polled = Some(match health {
             Health::Healthy => ClusterHealth::Healthy,
@@ -281,11 +307,17 @@ impl MemberTracker {
         let last_seen = self.last_seen_mut(name);
         last_seen.id = Some(seen.id);
         last_seen.leader = seen.leader.map(|id| (id, Some(seen.term)));
-        self.has_existed |= self.all_are(MemberState::Up);
+        if self.all_are(MemberState::Up) {
+self.age = Age::Established;
+}
     }
 
     fn set(&mut self, ms: u64, name: &str, state: MemberState) {
         self.polled = None;
+        if state == MemberState::Up && self.is_unformed() {
+            self.age = Age::Undecided;
+        }
+
         let last_seen = self.last_seen_mut(name);
         let has_stopped = matches!(state, MemberState::Starting | MemberState::Down)
             && last_seen.state == MemberState::Up;
@@ -330,7 +362,7 @@ impl MemberTracker {
             // A member of a new cluster that is not up yet stays so until the run reports
             // otherwise: the run has locked the nodes, and reports every start.
             let is_settled =
-                !run.over && !self.has_existed && !matches!(last_seen.state, MemberState::Up);
+                !run.over && !self.has_existed() && !matches!(last_seen.state, MemberState::Up);
             is_watched || is_settled || now_ms.is_none_or(|now| now <= last_seen.ms + limit_ms)
         };
         let fresh = |name: &str| self.by_name.get(name).filter(is_fresh);
@@ -347,7 +379,7 @@ impl MemberTracker {
                 Some(MemberState::Up) if !member.is_voter => MemberState::Learner,
                 Some(MemberState::Up) => stopped(&member.name).unwrap_or(MemberState::Up),
                 Some(MemberState::Waiting) => stopped(&member.name).unwrap_or(MemberState::Waiting),
-                Some(MemberState::NotStarted) if member.is_voter && self.has_existed => {
+                Some(MemberState::NotStarted) if member.is_voter && self.has_existed() => {
                     MemberState::Down
                 }
                 state => state.unwrap_or_default(),
@@ -441,9 +473,13 @@ impl MemberTracker {
         let all = |wanted: &[MemberState]| state.members.iter().all(|m| wanted.contains(&m.state));
         let up = state.count(MemberState::Up) + state.count(MemberState::Electing);
         let unknown = state.count(MemberState::Unknown);
-        if all(&[MemberState::Unknown]) {
+        let starting = state.count(MemberState::Starting) + state.count(MemberState::Waiting);
+
+        if self.is_unformed() {
+            if starting > 0 { ClusterHealth::Forming } else { ClusterHealth::NotStarted }
+        } else if all(&[MemberState::Unknown]) {
             ClusterHealth::Unknown
-        } else if self.all_are(MemberState::NotStarted) && unknown == 0 && !self.has_existed {
+        } else if self.all_are(MemberState::NotStarted) && unknown == 0 && !self.has_existed() {
             ClusterHealth::NotStarted
         } else if self.refuses_writes {
             ClusterHealth::NoWrites
@@ -453,7 +489,7 @@ impl MemberTracker {
             || up < state.needed() && up + unknown >= state.needed()
         {
             ClusterHealth::Unknown
-        } else if !self.has_existed && state.count(MemberState::Down) == 0 && unknown == 0 {
+        } else if !self.has_existed() && state.count(MemberState::Down) == 0 && unknown == 0 {
             ClusterHealth::Forming
         } else if up >= state.needed() {
             ClusterHealth::Degraded

@@ -377,6 +377,9 @@ impl Coordinator {
             return;
         }
         let Some(overview) = self.assess_or_survey_again() else { return };
+        if overview.has_no_cluster() {
+            self.emit(Entry::new(RunEvent::Unknown, Detail::NoCluster));
+        }
         let (expiry, mut findings) = super::evaluate::before_run(&self.config, &overview);
         findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
         if self.run.has_lock_conflict() {

@@ -57,6 +57,11 @@ impl Overview {
         inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }
 
+    /// Whether the file's cluster is known to have never formed.
+    pub(super) fn has_no_cluster(&self) -> bool {
+        self.plan.has(ChangeKind::SetUp) || self.assessment.situation().has_no_trace_of_cluster()
+    }
+
     /// The members, if they have got TLS or their standard ports since `cluster.lock` was written.
     pub(super) fn members_after_tls_move(&self, config: &RunConfig) -> Option<&[KnownMember]> {
         let now = self.assessment.new_lock().filter(|now| !now.lacks_tls())?;

@@ -130,6 +130,11 @@ fn can_poll(cx: &Context) -> bool {
 
 /// Whether there is a cluster to poll. No member responds before the first setup is done.
 fn cluster_exists(cx: &Context) -> bool {
+    // A fault can leave no trace of the cluster.
+    if cx.run.has_no_cluster() && cx.live.fault().is_none() {
+        return false;
+    }
+
     let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
     let was_up = cx.succeeded() || cx.run.was_running || cx.live.fault().is_some();
     was_up || cx.run.nodes.iter().any(is_running)

@@ -1,7 +1,7 @@
 use super::*;
 use crate::{
     event::TaskId,
-    logic::{record::Record, run_view::RunView},
+    logic::{record::{Detail, Entry, Record}, run_view::RunView},
 };
 
 const SETUP: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
@@ -104,4 +104,22 @@ fn what_was_not_seen_lately_is_unknown_except_in_a_recording() {
     let later = view.cluster(Some(view.ms + FRESH_MS + 1));
     assert_eq!(describe(&later), "UNKNOWN ?????");
     assert_eq!(view.cluster(None).health, ClusterHealth::Healthy);
+}
+
+#[test]
+fn another_etcd_on_a_node_does_not_cost_a_future_cluster_its_quorum() {
+    for intent in ["up", "check"] {
+        let log = SETUP
+            .replacen(r#""there":[]"#, r#""there":["etcd is running"]"#, 1)
+            .replace(r#""intent":"up""#, &format!(r#""intent":"{intent}""#));
+        let mut view = RunView::default();
+        let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+        for record in records.take_while(|record| record.event != RunEvent::Ready) {
+            view.apply(&record);
+        }
+        assert_eq!(view.cluster(None).health, ClusterHealth::NoQuorum);
+
+        view.apply(&Record::new(view.ms, Entry::new(RunEvent::Unknown, Detail::NoCluster)));
+        assert_eq!(view.cluster(None).health, ClusterHealth::NotStarted);
+    }
 }
