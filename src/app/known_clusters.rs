@@ -22,6 +22,7 @@ use crate::{
     cluster::ClusterName,
     event::{Ended, Intent, RunState, Step},
     logic::{
+        run_view::RunView,
         status::{Health, MemberStatus, NoAnswerKind},
         training::exercise::Exercise,
     },
@@ -69,7 +70,7 @@ pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSumma
         let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
         let loaded = find_file(&file);
         let known =
-            recorded_status(name, run.as_deref(), &file, loaded.as_ref().ok(), &Zoned::now());
+            recorded_status(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
         // Any member that answers is the student's own.
         if !known.is_switched_off && loaded.as_ref().is_ok_and(is_in_exam) {
             let summary = "exam in progress".to_owned();
@@ -173,7 +174,7 @@ fn list_clusters(options: &Options) -> Vec<(ClusterName, PathBuf)> {
 /// Summarizes a cluster from local files. `loaded` is `None` if its cluster file is unreadable.
 fn recorded_status(
     name: ClusterName,
-    run: Option<&RunState>,
+    run: Option<&RunView>,
     file: &Path,
     loaded: Option<&LoadedCluster>,
     now: &Zoned,
@@ -184,7 +185,7 @@ fn recorded_status(
         .parse::<Timestamp>()
         .map(|timestamp| relative_time(timestamp, now))
         .unwrap_or_default();
-    let unfinished = run.is_some_and(is_unfinished);
+    let unfinished = run.is_some_and(|run| is_unfinished(run));
     let without_run = if is_imported(file) { "imported" } else { "not set up yet" };
     let mut known = ClusterSummary {
         practice: started.is_some_and(|started| started.practice),
@@ -217,7 +218,7 @@ fn recorded_status(
                 known.is_switched_off = true;
                 return known;
             }
-            let changed = run.is_some_and(|run| run.went);
+            let changed = run.is_some_and(RunView::may_have_changed_nodes);
             if unfinished && changed || run.is_some_and(failed_check) {
                 known.verdict = Verdict::Look;
             } else if let Some((verdict, message)) = expiry_warning(loaded, now.timestamp()) {
@@ -243,21 +244,21 @@ fn was_reset(run: &RunState) -> bool {
     run.started.as_ref().is_some_and(|started| started.intent == Intent::Reset)
 }
 
-/// Whether a run other than `up` ended unsuccessfully.
-fn failed_check(run: &RunState) -> bool {
+/// Whether a run other than `up` ended unsuccessfully, and the cluster has not recovered since.
+fn failed_check(run: &RunView) -> bool {
     let not_up = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
-    not_up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some()
+    not_up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some() && !run.has_recovered()
 }
 
 /// Describes the run's outcome in a few words.
-fn describe_outcome(run: &RunState) -> String {
+fn describe_outcome(run: &RunView) -> String {
     let Some(started) = &run.started else { return String::new() };
     let total = run.nodes.len();
     let done = |step: Step| run.nodes.iter().filter(|node| node.is_past(step)).count();
     match (started.intent, run.ended) {
         (Intent::Reset, Some(Ended::Well)) => "reset".to_owned(),
         (_, Some(Ended::Well | Ended::WithFindings)) => format!("{total} of {total} up"),
-        (Intent::Up | Intent::Reset, _) if !run.went => "checked, no changes yet".to_owned(),
+        (Intent::Up | Intent::Reset, _) if !run.may_have_changed_nodes() => "checked, no changes yet".to_owned(),
         (Intent::Up | Intent::Reset, _) => {
             let step = started.steps.iter().copied().find(|step| done(*step) < total);
             step.map_or_else(
@@ -265,6 +266,7 @@ fn describe_outcome(run: &RunState) -> String {
                 |step| format!("stopped in {}, {} of {total} done", step.title(), done(step)),
             )
         }
+        (Intent::Check, _) if run.has_recovered() => format!("{total} of {total} up"),
         (Intent::Check | Intent::Members, _) => "needs attention".to_owned(),
     }
 }

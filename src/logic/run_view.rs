@@ -2,6 +2,7 @@
 //! it, so they cannot disagree. Pure.
 
 pub mod activity;
+mod aftermath;
 pub mod by_hand;
 pub mod changes;
 pub mod cluster;
@@ -21,6 +22,7 @@ use std::{collections::BTreeMap, ops::Deref};
 pub use self::member_tracker::FRESH_MS;
 use self::{
     activity::Activities,
+    aftermath::Aftermath,
     by_hand::WorkByHand,
     changes::Changes,
     cluster::{ClusterHealth, ClusterState},
@@ -101,6 +103,7 @@ pub struct RunView {
     /// The cluster as the run before this one last saw it, if it existed.
     pub earlier: Option<ClusterState>,
     tracker: MemberTracker,
+    aftermath: Aftermath,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
     mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
@@ -169,6 +172,10 @@ impl RunView {
         self.predictions.apply(event);
         self.guidance.apply(event);
         self.credits.apply(event, &self.guidance);
+        if matches!(event, RunEvent::Judged { .. }) {
+            self.aftermath = Aftermath::after_verdict(self.cluster(None).health);
+        }
+
         match event {
             // Older logs show that a release is installed only by the task that unpacks it.
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
@@ -305,8 +312,11 @@ impl RunView {
     pub fn set_status(&mut self, ms: u64, status: Status) {
         self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
         self.tracker.set_status(ms, &status);
+
+        let cluster = self.cluster(None);
+        self.aftermath.add_poll(cluster.health, &status);
+        self.history.observe(ms, cluster);
         self.status = Some((ms, status));
-        self.history.observe(ms, self.cluster(None));
     }
 
     /// Applies a status poll that arrives during a run. Unlike [`Self::set_status`], it updates
@@ -433,6 +443,13 @@ impl RunView {
     /// The state of an existing cluster after a run that did not finish.
     pub fn final_state(&self) -> Option<&Finding> {
         self.findings.iter().rfind(|finding| finding.id == FindingId::Unfinished)
+    }
+
+    /// Whether quorate, or the user in a step by hand, may have changed a node.
+    pub fn may_have_changed_nodes(&self) -> bool {
+        self.went
+            || self.by_hand.checklists().next().is_some()
+            || self.nodes.iter().any(|node| !node.by_hand.is_empty())
     }
 
     /// The steps that have changed something, each with the number of nodes that completed it.

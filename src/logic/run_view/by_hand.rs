@@ -42,6 +42,11 @@ impl WorkByHand {
         })
     }
 
+    /// The steps whose checklist the user has opened, each with its node.
+    pub fn checklists(&self) -> impl Iterator<Item = &(MemberName, Step)> {
+        self.was_hidden.keys()
+    }
+
     pub(super) fn add_mistake(&mut self, mistake: &Mistake) {
         if !self.mistakes.contains(mistake) {
             self.mistakes.push(mistake.clone());

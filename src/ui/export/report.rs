@@ -13,6 +13,7 @@ pub mod marks;
 mod mistakes;
 mod predictions;
 mod required;
+mod result;
 pub mod statement;
 pub mod totals;
 pub mod verify;
@@ -30,12 +31,12 @@ use self::{
 use super::{
     markdown::{escape_markdown, row, table_header},
     run_record::RunRecord,
-    transcript::{render_findings, render_result},
+    transcript::render_findings,
 };
 use crate::{
     base::units::{TimeStyle, utc_time},
     cluster::Digest,
-    event::{Ended, RunStarted, words::count},
+    event::{RunStarted, words::count},
     logic::{
         findings::{Tag, has_tag},
         record::{Record, syllabus::Syllabus},
@@ -66,10 +67,7 @@ pub enum Detail {
 pub fn markdown(events: &[Record], detail: Detail) -> String {
     let runs = runs::split(events);
     let records: Vec<_> = runs.iter().map(|run| RunRecord::from_events(&run.events)).collect();
-    // A run that was left at its review says nothing about the cluster.
-    let is_conclusive =
-        |r: &&RunRecord| r.state.went || r.state.nodes.iter().any(|n| n.member.is_some());
-    let latest = records.iter().rfind(is_conclusive).or(records.last());
+    let latest = result::latest_run(&records);
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
     let work = LabWork::of(runs.iter().map(|run| &run.state));
     let effort = effort::measure(&runs);
@@ -89,9 +87,7 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
         out.push_str(&required::render(&missing));
     }
     out.push_str(&render_summary(&runs, &work, &effort));
-    let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
-    let _ = write!(out, "## Result\n\n{} ", if is_up { '✓' } else { '✗' });
-    out.push_str(&render_result(latest));
+    out.push_str(&result::render(latest));
     if course.is_some() && latest.state.nodes.iter().any(|node| node.member.is_some()) {
         let _ = writeln!(out, "{LEARNER_NOTE} A read is linearizable if a quorum confirms that it is current.\n");
     }
@@ -109,9 +105,14 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     problems.retain(|(_, finding)| latest.state.findings.contains(finding));
     // The user has accepted a plan's costs.
     problems.retain(|(_, finding)| !has_tag(&finding.id, Tag::Cost));
-    if problems.is_empty() {
+    if problems.is_empty() && latest.state.change_since_verdict().is_some() {
+        out.push_str("The last run found none. The result above is newer.\n\n");
+    } else if problems.is_empty() {
         out.push_str(if mistakes.is_empty() { "None.\n\n" } else { "None are left.\n\n" });
     } else {
+        if latest.state.has_recovered() {
+            out.push_str("The cluster has recovered since these were found.\n\n");
+        }
         let _ = writeln!(out, "{}", render_findings(&problems));
     }
     out.push_str(&ids::render(&first.started, &runs, &latest.state));

@@ -1,11 +1,14 @@
 //! Summarizes a failed run: its problems, and the changes made before it stopped.
 
+use std::collections::BTreeSet;
+
 use crate::{
     cluster::MemberName,
     event::{
         Ended, Finding, Severity, Step, TaskOutcome,
         observation::NodeSeen,
         state::{Link, NodeState},
+words::list,
     },
     logic::findings::{FindingId, Key, Tag, has_tag, placeholder},
     ui::screen::Context,
@@ -113,10 +116,18 @@ pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
 
 /// Summarizes the run's changes so far, for the "Changed" row.
 pub fn describe_changes(cx: &Context) -> String {
-    let run = &cx.run;
-    if !run.went {
-        return "nothing. Only read-only commands ran.".to_owned();
+    let nodes: BTreeSet<_> = cx.run.by_hand.checklists().map(|(node, _)| node).collect();
+    let nodes = Vec::from_iter(nodes);
+    match (cx.run.went, nodes.is_empty()) {
+        (false, true) => "nothing. Only read-only commands ran.".to_owned(),
+        (false, false) => format!("what you did by hand on {}.", list(&nodes)),
+        (true, true) => describe_own_changes(cx),
+        (true, false) => format!("what you did by hand; by quorate: {}", describe_own_changes(cx)),
     }
+}
+
+fn describe_own_changes(cx: &Context) -> String {
+    let run = &cx.run;
     if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
         && let Some((done, members)) =
             state.value(placeholder::done).zip(state.value(placeholder::members))

@@ -37,6 +37,14 @@ pub fn lines(model: &Model) -> Vec<String> {
             continue_line(model),
         ];
     }
+    if started.intent == Intent::Check
+        && let Some(status) = model.run.change_since_verdict()
+        && !model.succeeded()
+    {
+        let state = if model.run.has_recovered() { "is healthy again" } else { "is not healthy" };
+        let verdict = format!("{name} {state}. {}", live::headline(model, status));
+        return vec![verdict, continue_line(model)];
+    }
     if !model.succeeded() {
         return failure_summary(model, name, started.intent);
     }
@@ -56,10 +64,7 @@ pub fn lines(model: &Model) -> Vec<String> {
         }
     };
     lines.push(model.run.restore_result() + &verdict);
-    lines.extend(
-        live::if_unhealthy(model)
-            .map(|status| format!("Since then: {}", live::headline(model, status))),
-    );
+    lines.extend(change_line(model));
     // `scripts/try` prints the next commands itself, since its quorate is not in the PATH.
     if model.is_unattended {
         return lines;
@@ -80,6 +85,11 @@ pub fn lines(model: &Model) -> Vec<String> {
     lines
 }
 
+fn change_line(model: &Model) -> Option<String> {
+    let status = model.run.change_since_verdict()?;
+    Some(format!("Since then: {}", live::headline(model, status)))
+}
+
 fn continue_line(model: &Model) -> String {
     format!("  To continue   {}", lab_command(model, "").unwrap_or_else(|| check_command(model)))
 }
@@ -90,11 +100,13 @@ fn check_command(model: &Model) -> String {
 
 fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
+    let has_begun = model.run.may_have_changed_nodes();
     let run_kind = match intent {
         Intent::Reset => "Reset",
         Intent::Up if model.run.is_restore() => "Restore",
-        Intent::Up if model.run.went && model.run.has_existing_cluster() => "Update",
-        Intent::Up if model.run.went => "Setup",
+        Intent::Up if has_begun && model.resumes_at_verify() => "Setup",
+        Intent::Up if has_begun && model.run.has_existing_cluster() => "Update",
+        Intent::Up if has_begun => "Setup",
         _ => "Check",
     };
     let message = if intent == Intent::Check && model.live.hides_cause() {
@@ -103,9 +115,12 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
         model.failure_message()
     };
     let message = message.unwrap_or_else(|| problems::headline(model));
-    vec![
-        format!("{run_kind} of {name} ended after {duration}. {message}"),
+
+    let mut lines = vec![format!("{run_kind} of {name} ended after {duration}. {message}")];
+    lines.extend(change_line(model));
+    lines.extend([
         format!("  Changed       {}", problems::describe_changes(model)),
         format!("  To continue   {}", operations::command(model)),
-    ]
+    ]);
+    lines
 }

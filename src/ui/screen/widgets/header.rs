@@ -148,8 +148,7 @@ fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
 
 /// Whether the run, or the user in its shell, may have changed a node.
 fn has_changed(model: &Model) -> bool {
-    let run = &model.run;
-    run.went || model.page == PageId::ByHand || run.nodes.iter().any(|n| !n.by_hand.is_empty())
+    model.run.may_have_changed_nodes() || model.page == PageId::ByHand
 }
 
 /// A note on the run for beside the badge, such as "paused"; `None` if it would add nothing.

@@ -1,0 +1,47 @@
+//! The report's result: the last known state of the cluster.
+
+use std::fmt::Write;
+
+use super::super::{
+    markdown::{escape_markdown, fenced},
+    run_record::RunRecord,
+    transcript::render_result,
+};
+use crate::{
+    event::{Ended, Intent, table::member_table},
+    ui::plain::summary::outcome_line,
+};
+
+/// The last run that has learned something about the cluster, unlike one that was left at its review.
+pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
+    let is_conclusive = |run: &&RunRecord| {
+        run.state.went
+            || run.state.nodes.iter().any(|node| node.member.is_some())
+            || run.state.change_since_verdict().is_some()
+    };
+    runs.iter().rfind(is_conclusive).or(runs.last())
+}
+
+pub(super) fn render(latest: &RunRecord) -> String {
+    let run = &latest.state;
+    let has_succeeded = matches!(run.ended, Some(Ended::Well | Ended::WithFindings));
+    let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
+        let symbol = if has_succeeded { '✓' } else { '✗' };
+        return format!("## Result\n\n{symbol} {}", render_result(latest));
+    };
+
+    let (symbol, state) =
+        if run.has_recovered() { ('✓', "is healthy again") } else { ('✗', "is not healthy") };
+    // The cause could be the answer to an exercise.
+    let verdict = format!("{} {state}. {}", started.cluster, status.symptoms().join(" "));
+    let mut out = format!("## Result\n\n{symbol} {}\n\n", escape_markdown(verdict.trim_end()));
+    if started.intent != Intent::Check {
+        let _ = writeln!(out, "Before that: {}\n", escape_markdown(&outcome_line(run)));
+    }
+
+    if let Some(seen) = status.members.iter().find_map(|member| member.response.as_ref().ok()) {
+        let table = member_table(status.member_list(), seen.version.knows_learners());
+        let _ = writeln!(out, "{}", fenced("text", &table));
+    }
+    out
+}
