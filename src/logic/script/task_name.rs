@@ -108,6 +108,7 @@ pub const DISARM: &str = "disarm";
 pub const STOPPED: &str = "stopped";
 pub const DISABLED: &str = "disabled";
 pub const DATA: &str = "data";
+pub const PACKAGE_DATA: &str = "package-data";
 pub const STATE: &str = "state";
 
 // A drill.

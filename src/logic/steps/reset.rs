@@ -31,6 +31,12 @@ const STEP: Step = Step::Reset;
 /// deleting it, because `dir` under `[backup]` can name any directory.
 pub(super) const REMOVE_DIR: &str = include_str!("reset/remove_dir.sh");
 
+/// Defines the shell function `forget_unit`, after which the package installs as on a new machine.
+pub(crate) const FORGET_UNIT: &str = include_str!("reset/forget_unit.sh");
+
+/// The data directory of the etcd that Debian's package starts by itself.
+const PACKAGE_DATA_DIR: &str = "/var/lib/etcd/default";
+
 /// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,
 /// an interrupted reset would look like a member that has lost its data.
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
@@ -56,7 +62,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let removes_packages =
         node.inputs.request.operation == Operation::Reset { remove_packages: true };
     if removes_packages && !node.facts.obstacles.lacks_apt {
-        tasks.push(remove_packages());
+        tasks.extend([move_package_data_aside(), remove_packages()]);
     }
     tasks
 }
@@ -96,13 +102,26 @@ fn move_file_aside(name: &str, path: &str) -> Task {
     )
 }
 
+fn move_package_data_aside() -> Task {
+    let prelude = Script::builder().var("data", PACKAGE_DATA_DIR);
+    let probe = prelude.clone().line(r#"[ ! -e "$data/member" ] || { echo "$data is there"; exit 1; }"#);
+    let change = prelude.include(include_str!("reset/move_package_data.sh"));
+    let title = format!("Move {PACKAGE_DATA_DIR} aside");
+    Task::new(STEP, task_name::PACKAGE_DATA, &title, probe.build(), change.build())
+}
+
 fn remove_packages() -> Task {
     let probe = Script::builder()
         .args(apt::PACKAGES.split(' '))
         .include(include_str!("reset/probe_no_packages.sh"));
-    Task::new(STEP, task_name::PACKAGES, "Remove the packages", probe.build(), {
-        Script::new(apt::remove_script()).with_timeout(Duration::from_mins(5))
-    })
+    let change = Script::builder()
+        .include(FORGET_UNIT)
+        .line("set -e")
+        .include(apt::remove_script())
+        .line("forget_unit")
+        .build()
+        .with_timeout(Duration::from_mins(5));
+    Task::new(STEP, task_name::PACKAGES, "Remove the packages", probe.build(), change)
 }
 
 fn remove_state_dir() -> Task {

@@ -8,7 +8,7 @@ use crate::{
     cluster::{Cluster, Member},
     logic::{
         script::{Script, ScriptBuilder, here_doc, layout::EXAM_DIR},
-        steps::configure::data_dir,
+        steps::{configure::data_dir, reset::FORGET_UNIT},
     },
 };
 
@@ -58,6 +58,7 @@ impl Exam {
             .line(format!(r#"cat >"$exam/end.sh" {}"#, here_doc(&undo)))
             .flag("is_students", self.includes(cluster, member))
             .include(include_str!("exam/lab_files.sh"))
+            .include(FORGET_UNIT)
             .include(include_str!("exam/set_aside.sh"))
     }
 

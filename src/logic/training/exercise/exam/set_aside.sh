@@ -21,7 +21,7 @@ if [ ! -e "$exam/saved" ]; then
     sync -f "$exam" && : >"$exam/saved" || exit 1
 fi
 if [ ! -e "$exam/begun" ]; then
-  each_file discard && remove_packages && systemctl daemon-reload && : >"$exam/begun" || exit 1
+  each_file discard && remove_packages && forget_unit && systemctl daemon-reload && : >"$exam/begun" || exit 1
 fi
 [ -e "$exam/id" ] || ssh-keygen -q -t ed25519 -N '' -f "$exam/id" || exit 1
 awk '{ print "user-key", $1, $2 }' "$exam/id.pub"
