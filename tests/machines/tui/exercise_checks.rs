@@ -34,8 +34,8 @@ const WRONG_WAYS: &[(&str, usize, &str, &str, &str)] = &[
     (
         "own-key",
         1,
-        "etcdctl --endpoints https://{other_address}:2379 put /mine/b 1; etcdctl watch mine/ &",
-        "misses your key",
+        "etcdctl --endpoints https://{other_address}:2379 put /mine/b 1; etcdctl watch --prefix mine/ &",
+        "has another prefix",
         "kill $(pgrep -x etcdctl)",
     ),
     ("own-key", 1, "etcdctl watch /mine/ &", "It needs --prefix", "kill $(pgrep -x etcdctl)"),

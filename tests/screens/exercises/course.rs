@@ -52,11 +52,11 @@ fn an_exam_gives_no_help_and_is_checked_only_when_it_is_handed_in() {
     lab.press(&[F(3), F(2), Char('h'), Enter]);
     assert_eq!((lab.checks, lab.typed.as_str(), lab.attempt().record.hints.len()), (0, "", 0));
 
-    (lab.passed, lab.finding) = (2, Some("The certificate on port 2379 is from quorate's CA."));
+    (lab.passed, lab.finding) = (3, Some("The certificate on port 2379 is from quorate's CA."));
     lab.answer("Hand it in");
     assert_snapshot!("exam-not-passed", lab.text());
     assert_eq!((lab.cleanups, lab.model.run.by_hand.mistakes.len()), (0, 1));
-    for (symbol, step) in ["✓", "✓", "✗", "4"].iter().zip(&named("exam").steps) {
+    for (symbol, step) in ["✓", "✓", "✓", "✗", "5"].iter().zip(&named("exam").steps) {
         lab.assert_shows(&[&format!(" {symbol}  {}", step.goal)], &[]);
     }
     lab.answer("Open a shell on icc-etcd-3");

@@ -43,8 +43,8 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
         steps(selected, cx, theme)
     };
     // After an exam is handed in, the results of its checks matter more than the list.
-    let is_graded = selected.attempt(cx).is_some_and(|attempt| attempt.grade.is_some());
-    let text_rows = if is_graded {
+    let grade = selected.attempt(cx).and_then(|attempt| attempt.grade.as_ref());
+    let text_rows = if grade.is_some() {
         (description.len() + 1 + steps.len()).min(writer.rows_left().saturating_sub(MIN_LIST_ROWS))
     } else {
         description.len().max(TEXT_ROWS).min(writer.rows_left() / 2)
@@ -86,6 +86,11 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     if details.rows_left() > steps.len() {
         details.blank();
         details.lines(steps);
+    } else if let Some(grade) = grade {
+        // The check that has failed stays in view.
+        let room = details.rows_left();
+        let hidden = (grade.passed + 1).saturating_sub(room);
+        details.lines(steps.into_iter().skip(hidden).take(room));
     }
     let (area, buf) = writer.take(below);
     member_table::live::draw(cx, theme, None, area, buf);
