@@ -130,14 +130,18 @@ pub(super) fn program() -> Result<PathBuf> {
 
 /// Lists the privileged commands. A front end prints this before sudo asks for a password.
 pub(crate) fn sudo_notice(options: &Options) -> String {
-    let commands = practice::privileged_commands(options);
-    let longest = commands.iter().map(|(command, _)| command.chars().count()).max();
-    let width = longest.unwrap_or_default();
-    let rows = commands.iter().map(|(command, purpose)| format!("  {command:width$}  {purpose}\n"));
-    format!(
-        "Practice machines need root, for these commands only. sudo may ask for your password:\n{}",
-        rows.collect::<String>()
-    )
+    const COLUMNS: usize = 80;
+    let layout = textwrap::Options::new(COLUMNS)
+        .initial_indent("  ")
+        .subsequent_indent("    ")
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+
+    let mut lines = vec!["Practice machines need root, for these commands only:".to_owned()];
+    for (command, purpose) in practice::privileged_commands(options) {
+        lines.push(textwrap::fill(&command, &layout));
+        lines.push(format!("      {purpose}"));
+    }
+    lines.join("\n") + "\nsudo may ask for your password.\n"
 }
 
 /// Converts the options back to command-line arguments.
@@ -170,4 +174,16 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
         SampleAction::Replace => "--replace-sample".into(),
     }));
     args
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sudo_notice_fits_80_columns() {
+        let options = Options { dir: "/a-long-name".repeat(5).into(), ..Options::default() };
+        let notice = sudo_notice(&options);
+        assert!(notice.lines().all(|line| line.chars().count() <= 80), "{notice}");
+    }
 }
