@@ -173,7 +173,7 @@ impl RunView {
         self.guidance.apply(event);
         self.credits.apply(event, &self.guidance);
         if matches!(event, RunEvent::Judged { .. }) {
-            self.aftermath = Aftermath::after_verdict(self.cluster(None).health);
+            self.aftermath = Aftermath::default();
         }
 
         match event {
@@ -312,11 +312,9 @@ impl RunView {
     pub fn set_status(&mut self, ms: u64, status: Status) {
         self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
         self.tracker.set_status(ms, &status);
-
-        let cluster = self.cluster(None);
-        self.aftermath.add_poll(cluster.health, &status);
-        self.history.observe(ms, cluster);
+        self.aftermath.add_poll(&status);
         self.status = Some((ms, status));
+        self.history.observe(ms, self.cluster(None));
     }
 
     /// Applies a status poll that arrives during a run. Unlike [`Self::set_status`], it updates

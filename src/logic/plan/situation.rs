@@ -9,7 +9,7 @@ use super::{
     },
     rules::{Rule, Rules},
 };
-use crate::cluster::{ClusterId, EtcdVersion, MemberId};
+use crate::cluster::{ClusterId, EtcdVersion, MemberId, quorum};
 
 /// Everything that the planner decides from: the observed state, the user's request and the safety
 /// rules in effect.
@@ -253,7 +253,7 @@ impl<'a> Situation<'a> {
         let unseen = nodes.iter().filter(|node| node.is_none()).count();
         self.cluster().is_none()
             && !self.is_data_missing()
-            && unseen < crate::cluster::quorum(nodes.len())
+            && unseen < quorum(nodes.len())
     }
 }
 

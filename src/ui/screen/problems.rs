@@ -116,18 +116,16 @@ pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
 
 /// Summarizes the run's changes so far, for the "Changed" row.
 pub fn describe_changes(cx: &Context) -> String {
-    let nodes: BTreeSet<_> = cx.run.by_hand.checklists().map(|(node, _)| node).collect();
-    let nodes = Vec::from_iter(nodes);
-    match (cx.run.went, nodes.is_empty()) {
-        (false, true) => "nothing. Only read-only commands ran.".to_owned(),
-        (false, false) => format!("what you did by hand on {}.", list(&nodes)),
-        (true, true) => describe_own_changes(cx),
-        (true, false) => format!("what you did by hand; by quorate: {}", describe_own_changes(cx)),
-    }
-}
-
-fn describe_own_changes(cx: &Context) -> String {
     let run = &cx.run;
+    let by_hand: BTreeSet<_> = run.by_hand.checklists().map(|(node, _)| node).collect();
+    let is_all_by_hand = !run.went || run.changes.is_empty() && run.changed_steps().is_empty();
+    if is_all_by_hand && !by_hand.is_empty() {
+        return format!("what you did by hand on {}.", list(&Vec::from_iter(by_hand)));
+    }
+    if !run.may_have_changed_nodes() {
+        return "nothing. Only read-only commands ran.".to_owned();
+    }
+
     if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
         && let Some((done, members)) =
             state.value(placeholder::done).zip(state.value(placeholder::members))

@@ -39,10 +39,9 @@ pub fn lines(model: &Model) -> Vec<String> {
     }
     if started.intent == Intent::Check
         && let Some(status) = model.run.change_since_verdict()
-        && !model.succeeded()
+        && model.run.has_recovered()
     {
-        let state = if model.run.has_recovered() { "is healthy again" } else { "is not healthy" };
-        let verdict = format!("{name} {state}. {}", live::headline(model, status));
+        let verdict = format!("{name} is healthy again. {}", live::headline(model, status));
         return vec![verdict, continue_line(model)];
     }
     if !model.succeeded() {
