@@ -43,8 +43,8 @@ pub(crate) enum CourseRequestError {
     )]
     Gone(PathBuf),
     #[error(
-        "{0} is a live cluster, and a course breaks its machines; use practice machines, or a \
-         cluster file with disposable = true"
+        "{0} is a live cluster, and a course runs its scripts as root; use practice machines, or a \
+         cluster file with used_for = \"lab\" or disposable = true"
     )]
     LiveCluster(ClusterName),
     #[error("{} already exists; name a new folder", .0.display())]
@@ -96,7 +96,7 @@ impl ChosenCourse {
 
     /// Makes it the lab's course from now on.
     pub(crate) fn assign_to(&self, loaded: &LoadedCluster) -> Result<()> {
-        if !loaded.practice && !loaded.disposable {
+        if !loaded.practice && !loaded.disposable && !loaded.is_lab {
             return Err(CourseRequestError::LiveCluster(loaded.cluster.name.clone()).into());
         }
         lab_record::update(&loaded.lab_key(), |record| record.course = Some(self.choice.clone()))
@@ -111,7 +111,7 @@ impl ChosenCourse {
     }
 }
 
-/// The course of a lab. Its scripts run only on machines that may be broken.
+/// The course of a lab.
 pub(crate) fn of(loaded: &LoadedCluster) -> Result<&'static Course> {
     let built_for = || lab_dir(loaded).and_then(practice::course_folder).map(CourseChoice::Folder);
     match lab_record::read(&loaded.lab_key()).course.or_else(built_for) {

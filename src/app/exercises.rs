@@ -1,4 +1,4 @@
-//! Runs the scripts of exercises on practice machines, over separate SSH connections.
+//! Runs the scripts of exercises on a lab's machines, over separate SSH connections.
 
 mod exam;
 
@@ -7,7 +7,7 @@ use std::{
     time::Instant,
 };
 
-use super::{Error, Result, backups, cluster_file::LoadedCluster};
+use super::{Error, Result, backups, cluster_file::LoadedCluster, disposable};
 use crate::{
     base::sanitize,
     cluster::{Member, MemberName},
@@ -58,6 +58,8 @@ pub(crate) enum ExerciseError {
     ExamNode(NodeError),
     #[error("the exam needs {0} machines")]
     TooFewMachines(usize),
+    #[error("this exercise needs disposable = true in the cluster file")]
+    NotDisposable,
     #[error("internal error; please report it")]
     Panic,
 }
@@ -78,6 +80,15 @@ impl PracticeMachines {
         run: Sender<RunCommand>,
     ) -> Self {
         Self { loaded: loaded.clone(), connector, run, turn: Mutex::default() }
+    }
+
+    /// Refuses an exercise that breaks things, unless the user has allowed that on these machines.
+    fn ensure_allowed(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
+        if attempt.exercise.harmless || disposable::may_break(&self.loaded) {
+            Ok(())
+        } else {
+            Err(ExerciseError::NotDisposable)
+        }
     }
 
     fn change(&self, member: &Member, script: &Script) -> Result<(), ExerciseError> {
@@ -101,6 +112,7 @@ impl PracticeMachines {
     }
 
     pub(crate) fn set_up(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
+        self.ensure_allowed(attempt)?;
         let _turn = self.turn.lock();
         if let Some(exam) = &attempt.exercise.exam {
             return self.set_up_exam(exam, attempt);
@@ -168,6 +180,7 @@ impl PracticeMachines {
     /// Checks the steps in order; `None` if `node` cannot be reached. An exam is checked with
     /// [`Self::grade`].
     pub(crate) fn check(&self, attempt: Attempt<'_>, node: &MemberName) -> Option<Progress> {
+        self.ensure_allowed(attempt).ok()?;
         let _turn = self.turn.lock();
         let (cluster, exercise) = (&self.loaded.cluster, attempt.exercise);
         let member = cluster.member(node)?;
@@ -181,6 +194,7 @@ impl PracticeMachines {
     }
 
     pub(crate) fn clean_up(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
+        self.ensure_allowed(attempt)?;
         let _turn = self.turn.lock();
         if attempt.exercise.is_exam() {
             return self.bring_lab_back(attempt);

@@ -174,7 +174,6 @@ fn run_once(
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
     let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
-    let has_exercises = config.practice && config.intent != Intent::Reset;
     let continues_lab = config.is_lab() && config.intent != Intent::Reset;
     let earlier_runs = continues_lab.then(|| {
         let started = config.start_event("");
@@ -200,7 +199,7 @@ fn run_once(
     let RunConfig { intent, approved: is_approved, .. } = config;
     let request = Arc::clone(&config.request);
     let (run, events) = Run::start(config, connector, edits.clone(), claim)?;
-    if has_exercises {
+    if continues_lab {
         services.enable_exercises(run.commands());
     }
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()

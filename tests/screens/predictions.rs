@@ -119,7 +119,7 @@ fn the_node_decides_whether_a_prediction_is_right() {
     for (output, verdict, result) in [
         (Ok("no\nThe key is private\n"), "✓ As you predicted: no. The key is private.", "1 right"),
         (Ok("yes\nThe key is public\n"), "! You predicted no; it is yes.", "1 wrong"),
-        (Ok("maybe\nWho knows\n"), "? Your prediction stays open.", "1 not observed"),
+        (Ok("maybe\nWho knows\n"), "? Your prediction counts", "1 not observed"),
         (Err("no route"), "The check failed: no route.", "1 not observed"),
     ] {
         let mut lab = Lab::guided(RunMode::Practice);
@@ -131,7 +131,7 @@ fn the_node_decides_whether_a_prediction_is_right() {
         lab.end_step(Step::Certificates);
         lab.answer_script(output);
         lab.assert_shows(verdict);
-        assert_eq!(ui_text(&lab.model).contains("impersonate the member"), result == "1 wrong");
+        assert_eq!(ui_text(&lab.model).contains("impersonate"), result != "1 right");
         assert!(lab.report().contains(&format!("| {result} |")), "{}", lab.report());
     }
 }

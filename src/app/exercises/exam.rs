@@ -64,6 +64,7 @@ impl PracticeMachines {
 
     /// Checks each step of an exam on one node after the other, up to the first that fails.
     pub(crate) fn grade(&self, attempt: Attempt<'_>) -> Result<Progress, ExerciseError> {
+        self.ensure_allowed(attempt)?;
         let _turn = self.turn.lock();
         self.first_failure(attempt).map_err(ExerciseError::ExamNode)
     }

@@ -22,6 +22,9 @@ pub struct Exercise {
     pub summary: String,
     /// Shown at the end: the takeaway of a tutorial, or the explanation of a fault.
     pub conclusion: String,
+    /// The tutorial breaks nothing, so it also runs on machines that are not disposable.
+    #[serde(default)]
+    pub harmless: bool,
     #[serde(default)]
     needs_root: bool,
     pub min_etcd: Option<EtcdVersion>,

@@ -10,7 +10,7 @@ use crate::{
         Step,
         words::{capitalize, number},
     },
-    logic::script::Script,
+    logic::{record::prediction::AskedQuestion, script::Script},
 };
 
 #[derive(Debug, Deserialize)]
@@ -47,6 +47,12 @@ pub enum Watch {
 }
 
 impl Question {
+    /// The question as it is shown and logged, before the stop that leaves `down` members down.
+    pub fn ask(&self, down: usize, members: usize) -> AskedQuestion {
+        let text = self.text(down, members);
+        AskedQuestion { step: self.before, down, text, answers: self.answers.clone() }
+    }
+
     pub fn text(&self, down: usize, members: usize) -> String {
         capitalize(
             &self.text.replace("{down}", &number(down)).replace("{members}", &number(members)),

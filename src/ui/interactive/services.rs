@@ -55,7 +55,7 @@ pub(super) struct RunServices {
     edits: PendingEdits,
     status: Arc<StatusReader>,
     shell_opener: ShellOpener,
-    /// `None` unless the user may break the machines.
+    /// `None` outside a lab.
     exercises: Option<PracticeMachines>,
 }
 

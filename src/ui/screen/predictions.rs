@@ -1,4 +1,4 @@
-//! Predictions: on practice machines, quorate asks one question before each step of a guided setup,
+//! Predictions: in a lab, quorate asks one question before each step of a guided setup,
 //! and before each stop in the drill. The student's answer is compared with what the cluster then
 //! does.
 //!
@@ -125,14 +125,12 @@ fn due_question(model: &Model) -> Option<AskedQuestion> {
                 |prediction: &Prediction| prediction.has_begun && prediction.question.step == step;
             let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
                 || is_running
+                || model.resumed_step().is_some_and(|resumed| step < resumed) && !run.went
                 || run.predictions.all().iter().any(was_asked);
             (is_setup && !has_begun).then_some(0)?
         }
     };
-    let question = model.course.prediction(step, down)?;
-    let text = question.text(down, run.nodes.len());
-    let answers = question.answers.clone();
-    Some(AskedQuestion { step, down, text, answers })
+    Some(model.course.prediction(step, down)?.ask(down, run.nodes.len()))
 }
 
 /// The predictions to show on the current page: the last one with an observed result, and the next
@@ -190,19 +188,23 @@ pub(crate) fn is_required(cx: &Context, step: Step) -> bool {
         && required.is_some_and(|required| cx.lab_work().predictions.len() < required)
 }
 
-/// Why the cluster has answered as it did, if the student has predicted something else.
+/// Why the cluster has answered as it did, unless the student has predicted it.
 pub(crate) fn reason(cx: &Context, prediction: &Prediction) -> Option<&'static str> {
     let asked = &prediction.question;
     // A replay may have been recorded with another course, so check that the question is the same.
     let is_same =
         |question: &&Question| question.text(asked.down, cx.run.nodes.len()) == asked.text;
     let question = cx.course.prediction(asked.step, asked.down).filter(is_same)?;
-    if prediction.is_right() == Some(false) { question.reason.as_deref() } else { None }
+    if prediction.is_right() == Some(true) { None } else { question.reason.as_deref() }
 }
 
 /// The keys that answer the open question. The question itself names them.
 pub(crate) fn key_hint(model: &Model) -> Option<KeyHint> {
-    let keys = ANSWER_KEYS.get(..open_question(model)?.answers.len())?;
+    answer_keys(open_question(model)?)
+}
+
+pub(crate) fn answer_keys(question: &AskedQuestion) -> Option<KeyHint> {
+    let keys = ANSWER_KEYS.get(..question.answers.len())?;
     let help =
         &["predict the first answer", "predict the second answer", "predict the third answer"];
     Some(KeyHint::new(keys, "").with_help(help))

@@ -113,3 +113,65 @@ fn a_teachers_longest_texts_can_be_read_to_their_end_at_80_by_24() {
     lab.pass(1);
     lab.assert_shows(&["concluded"], &[]);
 }
+
+fn on_own_machines() -> Lab {
+    let mut lab = Lab::new(HEALTHY);
+    lab.model.mode = RunMode::Live;
+    lab.model.run.course = Some(Box::new(lab.model.course.syllabus.clone()));
+    lab
+}
+
+#[test]
+fn only_harmless_exercises_start_on_machines_that_are_not_disposable() {
+    let mut started = Vec::new();
+    for exercise in &Course::built_in().exercises {
+        let mut lab = on_own_machines();
+        lab.start(exercise);
+        if lab.model.live.exercise.is_some() {
+            started.push(exercise.name);
+        } else {
+            lab.assert_shows(&["disposable = true"], &["Enter start", "Surprise me", "Esc close"]);
+        }
+    }
+    assert_eq!(started, ["own-key", "certificate", "own-ca", "snapshot"]);
+
+    let mut lab = on_own_machines();
+    lab.select(named("two-stopped"));
+    assert_snapshot!("course-needs-disposable", lab.text());
+}
+
+#[test]
+fn missing_predictions_lead_to_the_drill_and_the_rest_is_answered_in_the_list() {
+    let select_predictions = |lab: &mut Lab| {
+        lab.choose(ClusterAction::Exercises);
+        lab.press(&[KeyCode::Up; 9]);
+        lab.move_to("▸ Predictions");
+    };
+    let mut lab = on_own_machines();
+    select_predictions(&mut lab);
+    assert_snapshot!("course-open-predictions", lab.text());
+    lab.press(&[Enter]);
+    assert_eq!(lab.model.page, PageId::Drill);
+
+    let mut lab = on_own_machines();
+    lab.model.capabilities.drill = false;
+    select_predictions(&mut lab);
+    lab.press(&[Char('3'), Char('1')]);
+    assert_snapshot!("course-late-prediction", lab.text());
+    lab.press(&[Char('1'); 4]);
+    lab.assert_shows(&["✓ Predictions", "5 answered"], &["still open"]);
+    let report = report::markdown(&lab.log, Detail::Summary);
+    assert_eq!(report.matches("Answered afterwards").count(), 5, "{report}");
+}
+
+#[test]
+fn the_report_and_the_farewell_follow_the_cluster_after_the_verdict() {
+    let mut lab = Lab::new(HEALTHY);
+    for (down, result) in [(&[1][..], "✗ icc-etcd is not healthy."), (&[], "✓ icc-etcd is healthy:")] {
+        lab.poll(down);
+        let report = report::markdown(&lab.log, Detail::Summary);
+        assert!(report.contains(result), "{report}");
+        let farewell = exit_summary::lines(&lab.model).concat();
+        assert_eq!(farewell.contains("Since then"), !down.is_empty(), "{farewell}");
+    }
+}

@@ -1,2 +1,2 @@
-rm -f /root/inside /root/me.pem /root/me.key
+set_aside /root/inside /root/me.pem /root/me.key
 install_openssl

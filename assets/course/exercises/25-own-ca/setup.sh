@@ -1,6 +1,3 @@
 cd /root || exit 1
-# A CA from an earlier attempt may be in use.
-for file in my-ca.pem my-ca.key node.key node.csr node.pem verified; do
-  [ ! -e $file ] || mv --backup=numbered $file $file.old
-done
+set_aside my-ca.pem my-ca.key node.key node.csr node.pem verified
 install_openssl

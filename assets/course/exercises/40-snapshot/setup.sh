@@ -1,1 +1,1 @@
-rm -f /root/mine.db
+set_aside /root/mine.db /root/scratch

@@ -52,6 +52,10 @@ fn check_kind(
     if exercise.is_fault() && exercise.setup.trim().is_empty() {
         return Err(file.error("fault", format!("a fault needs a {SETUP} that causes it")));
     }
+    if exercise.harmless && !exercise.is_tutorial() {
+        let problem = "a fault or an exam takes members down; remove `harmless`";
+        return Err(file.error("harmless", problem));
+    }
     let node_count = exercise.node_count();
     if exercise.is_fault() && node_count != usize::MAX && !(1..=machines).contains(&node_count) {
         return Err(file.error("fault.members", format!("choose from 1 to {machines} members")));

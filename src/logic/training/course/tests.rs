@@ -156,6 +156,7 @@ fn a_mistake_in_an_exercise_names_its_line() {
     assert_mistakes(
         FAULT,
         &[
+            ("title =", "harmless = true\ntitle =", 1, "takes members down; remove `harmless`"),
             ("members = 2", "members = 4", 7, "choose from 1 to 3 members"),
             ("members = 2", "repair = 'magic'", 7, "unknown variant `magic`"),
             ("command = 'start'\n", "", 8, "or a `repair` to [fault]"),

@@ -51,3 +51,8 @@ read_number() {
   number=$(grep -oE '[0-9]+' "$1" | sort -u)
   [ "$(echo "$number" | wc -w)" = 1 ] || fail "$1 has to contain one number, and no other."
 }
+
+# set_aside FILE…: renames those that exist. On a student's own machine, they may matter.
+set_aside() {
+  for file; do [ ! -e "$file" ] || mv -T --backup=numbered "$file" "$file.old" || exit 1; done
+}

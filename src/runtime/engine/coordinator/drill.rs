@@ -66,9 +66,9 @@ impl Coordinator {
     }
 
     fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
-        // A check of live machines promises to change nothing.
-        let is_practice_check = self.config.practice && self.config.intent == Intent::Check;
-        if self.config.intent != Intent::Up && !is_practice_check
+        // Outside a lab, a check promises to change nothing.
+        let is_lab_check = self.config.is_lab() && self.config.intent == Intent::Check;
+        if self.config.intent != Intent::Up && !is_lab_check
             || !matches!(self.verdict, Some(Ended::Well | Ended::WithFindings))
         {
             return Err("A drill needs a healthy cluster.".to_owned());

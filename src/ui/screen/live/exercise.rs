@@ -95,7 +95,7 @@ impl Attempt {
     }
 }
 
-/// The exercises that work on these machines.
+/// The exercises that work on these machines, though some only if they may be broken.
 pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
     let has_root = !cx.is_rootless;
     let version = cx.version();

@@ -1,13 +1,14 @@
 //! The Exercises page: the whole course in one list, from the setup to the report.
 
 mod entry;
+mod missing_predictions;
 mod view;
 
 use ratatui::buffer::Buffer;
 
 use self::entry::{Entry, Section, entries, next};
 use crate::{
-    logic::training::exercise::Exercise,
+    logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, Page, PageId,
         input::{key_hints::KeyHint, keymap::Command},
@@ -15,6 +16,7 @@ use crate::{
             self,
             exam::{self, ExamChoice},
         },
+        predictions,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -23,6 +25,8 @@ use crate::{
 pub struct Exercises {
     /// The row that the user has selected. If `None`, the pointer is on the next entry to do.
     choice: Option<usize>,
+    /// The explanation of the question that the user has just answered here.
+    reason: Option<&'static str>,
 }
 
 impl Exercises {
@@ -34,8 +38,25 @@ impl Exercises {
         entries(cx).iter().position(|entry| *entry == self.selected(cx)).unwrap_or_default()
     }
 
+    /// The question that the number keys answer.
+    fn open_question(&self, cx: &Context) -> Option<AskedQuestion> {
+        if self.selected(cx) == Entry::Predictions { missing_predictions::asked_here(cx) } else { None }
+    }
+
+    fn answer(&mut self, cx: &Context, number: u8) -> Option<Effect> {
+        let question = self.open_question(cx)?;
+        self.choice = Some(self.selected_index(cx));
+        self.reason = cx.course.prediction(question.step, question.down)?.reason.as_deref();
+        missing_predictions::answer(question, number)
+    }
+
     fn enter(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let entry = self.selected(cx);
+        let entry = match self.selected(cx) {
+            Entry::Predictions if missing_predictions::need_drill(cx) => Entry::Drill,
+            entry if entry.needs_disposable(cx) => return Vec::new(),
+            entry => entry,
+        };
+
         match (entry, exercise::obstacle(cx).filter(|_| entry.attempt(cx).is_none())) {
             (Entry::Setup(_) | Entry::Predictions, _) => Vec::new(),
             (Entry::Report, _) => vec![Effect::Job(Job::Report)],
@@ -84,7 +105,9 @@ impl Page for Exercises {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let entry = self.selected(cx);
         let enter = match entry {
+            Entry::Predictions if missing_predictions::need_drill(cx) => "start the drill",
             Entry::Setup(_) | Entry::Predictions => "",
+            _ if entry.needs_disposable(cx) => "",
             Entry::Report => "save the report",
             _ if exam::activity(cx).is_some() => "",
             _ if entry.attempt(cx).is_some() => "continue",
@@ -94,6 +117,7 @@ impl Page for Exercises {
         };
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], enter), KeyHint::arrows_up_down("choose")];
+        key_hints.extend(self.open_question(cx).as_ref().and_then(predictions::answer_keys));
         if cx.live.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
             key_hints.push(KeyHint::new(&[Command::Undo], "give up"));
         }
@@ -115,6 +139,10 @@ impl Page for Exercises {
         }
         let entry = self.selected(cx);
         let line = match (entry.attempt(cx), exercise::obstacle(cx), &cx.live.last_result) {
+            _ if entry.needs_disposable(cx) => "It also runs on this computer: quorate practice",
+            _ if self.open_question(cx).is_some() => {
+                "Press the number of your answer. The report notes that it came afterwards."
+            }
             (Some(attempt), ..) if attempt.is_setting_up() => "Setting it up.",
             (Some(attempt), ..) if attempt.exercise.is_exam() && attempt.has_passed() => {
                 "Passed. Press Enter to bring your lab's cluster back."
@@ -124,6 +152,10 @@ impl Page for Exercises {
             (None, None, Some(result)) if self.choice.is_none() => result,
             _ => match entry.section() {
                 Section::Setup if entry.is_done(cx) => "This part is done.",
+                Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
+                Section::Setup if !cx.practice() => {
+                    return format!("To start over: quorate reset {} --packages", cx.cluster_arg());
+                }
                 Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
                 Section::Tutorials if entry == Entry::Drill => {
                     "A stopped member restarts by itself."
@@ -147,6 +179,7 @@ impl Page for Exercises {
             Command::Down => self.choice = Some((index + 1).min(last)),
             Command::Last => self.choice = Some(last),
             Command::Enter => return self.enter(cx),
+            Command::Member(number) => return Vec::from_iter(self.answer(cx, number)),
             Command::Undo => return exercise::give_up(cx),
             Command::Back if cx.live.awaits_check => return vec![Effect::Exit(Exit::Check)],
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
@@ -184,7 +217,7 @@ impl Page for Exercises {
     }
 
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
-        self.choice = None;
+        *self = Self::default();
         Vec::new()
     }
 

@@ -15,6 +15,8 @@ use crate::{
 /// timeouts.
 const STALL_MS: u64 = 3000;
 
+const OVERTAKEN: &str = "The next step began before quorate could check the node";
+
 fn pending(cx: &Context) -> Option<&AskedQuestion> {
     cx.run.predictions.all().last().filter(|last| last.is_pending()).map(|last| &last.question)
 }
@@ -30,8 +32,9 @@ pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
                 cx.predicting = State::Observing;
                 return Some(Effect::Job(Job::Observe { node, script }));
             }
-            None if cx.running() && !has_later_step_begun(cx, asked.step) => return None,
-            None => unobserved("No node waited after this step"),
+            None if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
+            None if cx.running() => return None,
+            None => unobserved("The run ended before a node had finished this step"),
         },
         Source::Watch(Watch::TestValue) => observe_test_value(cx)?,
         Source::Watch(Watch::Writes) => observe_writes(cx, cx.run.drill.as_ref(), asked.down)?,
@@ -63,7 +66,7 @@ pub(crate) fn on_script_ended(
     cx.predicting = State::Idle;
     let asked = pending(cx)?;
     let observed = match output.as_ref().map(|output| output.trim().split_once('\n')) {
-        _ if has_later_step_begun(cx, asked.step) => unobserved("No node waited after this step"),
+        _ if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
         Ok(Some((answer, evidence))) if asked.answers.iter().any(|offered| offered == answer) => {
             ObservedAnswer {
                 answer: Some(answer.to_owned()),

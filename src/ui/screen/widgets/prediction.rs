@@ -84,7 +84,7 @@ fn result_lines(
     let (symbol, verdict) = match &observed.answer {
         Some(answer) if answer == predicted => (theme.ok(), format!("As you predicted: {answer}.")),
         Some(answer) => (theme.warning(), format!("You predicted {predicted}; it is {answer}.")),
-        None => ("?".into(), "Your prediction stays open.".to_owned()),
+        None => ("?".into(), "Your prediction counts; you did nothing wrong.".to_owned()),
     };
     let mut line = theme.headline(symbol, &verdict, "");
     let reason = predictions::reason(cx, prediction).unwrap_or_default();

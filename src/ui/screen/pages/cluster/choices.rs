@@ -195,8 +195,8 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     let is_practice = cx.practice();
     let can_connect = can.save && cx.succeeded();
     let needs_repair = cx.run.repair() != Repair::Nothing && !can_enable_tls(cx);
-    let can_break =
-        is_practice && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
+    let has_exercises =
+        cx.is_lab() && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
     let choices = [
         (can_enable_tls(cx), Action::EnableTls),
         (can.rerun && needs_repair && cx.succeeded(), Action::Repair),
@@ -204,9 +204,9 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (should_offer_renewal(cx), Action::Renew),
         (can_connect && lists_connect_early(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
-        (can_break, Action::Exercises),
+        (has_exercises, Action::Exercises),
         (can.archive && cx.is_lab(), Action::Report),
-        (can_break, Action::InjectFault),
+        (has_exercises && is_practice, Action::InjectFault),
         (can.rerun, Action::Change),
         (can.backups, Action::Backups),
         (can.rerun, Action::CheckAgain),
@@ -289,8 +289,8 @@ fn can_drill_after_check(cx: &Context) -> bool {
 /// Whether a member can be stopped on purpose.
 pub(super) fn can_drill(cx: &Context) -> bool {
     let is_up = cx.succeeded() && cx.cluster().health == ClusterHealth::Healthy;
-    // A check of live machines promises to change nothing.
+    // Outside a lab, a check promises to change nothing.
     let is_check = cx.run.has_intent(Intent::Check);
-    let is_allowed = cx.capabilities.drill && (cx.practice() || !is_check);
+    let is_allowed = cx.capabilities.drill && (cx.is_lab() || !is_check);
     is_allowed && !cx.engine_exited && is_up && cx.run.nodes.len() > 2
 }

@@ -31,7 +31,7 @@ pub(super) enum Section {
 
 pub(super) fn entries(cx: &Context) -> Vec<Entry> {
     let steps = Step::BOOTSTRAP.into_iter().filter(|step| *step != Step::Preflight);
-    let has_faults = exercise::offered(cx).any(Exercise::is_fault);
+    let has_faults = cx.practice() && exercise::offered(cx).any(Exercise::is_fault);
     let mut entries: Vec<_> = steps.map(Entry::Setup).collect();
     entries.extend(Entry::Predictions.is_required(cx).then_some(Entry::Predictions));
     entries.extend((cx.capabilities.drill && cx.run.nodes.len() > 2).then_some(Entry::Drill));
@@ -45,11 +45,15 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
 /// The exercise in progress, or else the first open entry that can be done from here. What the
 /// course requires comes first.
 pub(super) fn next(cx: &Context) -> Entry {
-    let is_open =
-        |entry: &Entry| matches!(entry, Entry::Drill | Entry::Exercise(_)) && !entry.is_done(cx);
+    let is_open = |entry: &Entry| {
+        matches!(entry, Entry::Predictions | Entry::Drill | Entry::Exercise(_))
+            && !entry.is_done(cx)
+            && !entry.needs_disposable(cx)
+    };
+    let rank = |entry: &Entry| (!entry.is_required(cx), *entry == Entry::Predictions);
     let open = || {
         let open = entries(cx).into_iter().filter(is_open);
-        open.min_by_key(|entry| !entry.is_required(cx)).filter(|_| !cx.live.awaits_check)
+        open.min_by_key(rank).filter(|_| !cx.live.awaits_check)
     };
     cx.live.exercise.as_ref().map(Entry::of).or_else(open).unwrap_or(Entry::Report)
 }
@@ -65,6 +69,11 @@ impl Entry {
 
     pub(super) fn exercise(self) -> Option<&'static Exercise> {
         if let Self::Exercise(exercise) = self { Some(exercise) } else { None }
+    }
+
+    /// Whether this exercise breaks things, and these machines must not be broken.
+    pub(super) fn needs_disposable(self, cx: &Context) -> bool {
+        !cx.practice() && self.exercise().is_some_and(|exercise| !exercise.harmless)
     }
 
     pub(super) fn section(self) -> Section {

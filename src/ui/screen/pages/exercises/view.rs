@@ -5,6 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{
     Exercises,
     entry::{Entry, Section, entries, next},
+    missing_predictions,
 };
 use crate::{
     base::units::TimeStyle,
@@ -36,7 +37,7 @@ const ROWS_AHEAD: usize = 4;
 pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let selected = page.selected(cx);
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
-    let description = describe(selected, cx, theme, width);
+    let description = describe(page, cx, theme, width);
     let steps = if selected == Entry::Report {
         questions(cx, theme, width)
     } else {
@@ -173,7 +174,8 @@ fn state(
         _ => "required".to_owned(),
     });
     let next = (is_next && done.is_none()).then(|| "next".to_owned());
-    let notes: Vec<_> = [next, done, required].into_iter().flatten().collect();
+    let need = entry.needs_disposable(cx).then(|| "needs disposable".to_owned());
+    let notes: Vec<_> = [next, done, required, need].into_iter().flatten().collect();
     let style = if is_next { theme.busy } else { theme.plain };
     (theme.muted("·"), Span::styled(notes.join(" · "), style))
 }
@@ -197,9 +199,10 @@ fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
     Span::styled(format!("{done} of {total} done"), theme.plain)
 }
 
-/// The text about an entry: its summary, or its conclusion once it is done. For an exam that has
+/// The text about the selected entry: its summary, or its conclusion once it is done. For an exam that has
 /// not passed, the reason.
-fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let entry = page.selected(cx);
     if entry.attempt(cx).is_some()
         && let Some(rejection_reason) = exam::rejection_reason(cx)
     {
@@ -211,6 +214,11 @@ fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line
             "One step of the setup. In guided mode, you can do it by hand on one node, and let \
              quorate do the others."
         }
+        Entry::Predictions if page.reason.is_some() || !entry.is_done(cx) => {
+            let open = missing_predictions::describe(cx);
+            let paragraphs = page.reason.into_iter().chain(open.iter().map(String::as_str));
+            return paragraphs.flat_map(|text| prose::lines(&Block::Text(text), theme, width)).collect();
+        }
         Entry::Predictions => {
             "Before each step of a guided setup, and each stop in the drill, you can predict what \
              will happen. Wrong answers count, too."
@@ -221,6 +229,11 @@ fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line
         }
         Entry::Exercise(exercise) if entry.is_done(cx) && cx.live.exercise.is_none() => {
             &exercise.conclusion
+        }
+        Entry::Exercise(_) if entry.needs_disposable(cx) => {
+            "This exercise can take members down, or destroy their data. If these machines may be \
+             broken, add `disposable = true` as the first line of cluster.toml, and open the \
+             cluster again. Your progress stays."
         }
         Entry::Exercise(exercise) => &exercise.summary,
         Entry::Surprise => "One of these faults, on any member. You are not told which.",

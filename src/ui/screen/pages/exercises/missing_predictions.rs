@@ -1,0 +1,87 @@
+//! The predictions that the course still requires after the setup, and how to make up for them.
+//!
+//! The drill's questions come first, because the cluster answers them. Any other is answered on the
+//! Exercises page, so that no requirement is out of reach.
+
+use crate::{
+    event::{Step, words::count},
+    logic::{
+        record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+        training::drill::{StopPermission, may_stop},
+    },
+    ui::screen::{Context, Effect, RunCommand},
+};
+
+/// As many open questions as the course still requires, in the order in which to answer them.
+fn list(cx: &Context) -> Vec<AskedQuestion> {
+    let members = cx.run.nodes.len();
+    let mut known = cx.lab_work().predictions;
+    let missing = cx.course.syllabus.required.predictions.saturating_sub(known.len());
+
+    let steps = Step::BOOTSTRAP.into_iter().map(|step| (step, 0));
+    let stops = (1..=members).map(|down| (Step::Drill, down));
+    let mut open: Vec<_> = steps
+        .chain(stops)
+        .filter_map(|(step, down)| Some(cx.course.prediction(step, down)?.ask(down, members)))
+        .filter(|question| known.insert((question.step, question.text.clone())))
+        .collect();
+
+    open.sort_by_key(|question| !is_in_drill(cx, question));
+    open.truncate(missing);
+    open
+}
+
+/// Whether a drill on these machines gets as far as this question.
+fn is_in_drill(cx: &Context, question: &AskedQuestion) -> bool {
+    let members = cx.run.nodes.len();
+    let stopped_before = question.down.saturating_sub(1);
+    question.step == Step::Drill
+        && cx.capabilities.drill
+        && members > 2
+        && may_stop(members, stopped_before, cx.practice()) != StopPermission::Forbidden
+}
+
+/// Whether the next question to answer is asked in the drill.
+pub(super) fn need_drill(cx: &Context) -> bool {
+    list(cx).first().is_some_and(|question| is_in_drill(cx, question))
+}
+
+/// The next question, if it is answered on the Exercises page.
+pub(super) fn asked_here(cx: &Context) -> Option<AskedQuestion> {
+    list(cx).into_iter().next().filter(|question| !is_in_drill(cx, question))
+}
+
+/// What to do, and the questions, as paragraphs. Empty if no prediction is missing.
+pub(super) fn describe(cx: &Context) -> Vec<String> {
+    if let Some(question) = asked_here(cx) {
+        let answers = (1..).zip(&question.answers).map(|(key, text)| format!("*{key}* {text}"));
+        return vec![
+            format!("This question from {} is still open:", question.step.title()),
+            format!("*{}*", question.text),
+            answers.collect::<Vec<_>>().join(" · "),
+        ];
+    }
+
+    let (in_drill, others): (Vec<_>, Vec<_>) =
+        list(cx).into_iter().partition(|question| is_in_drill(cx, question));
+    let Some(last) = in_drill.last() else { return Vec::new() };
+    let members = count(last.down, "member");
+    let mut paragraphs = vec![format!("Stop {members} in one drill, and answer before each stop:")];
+    paragraphs.extend(in_drill.iter().map(|question| format!("· {}", question.text)));
+    if !others.is_empty() {
+        paragraphs.push(format!("Then answer {} here.", count(others.len(), "open question")));
+    }
+    paragraphs
+}
+
+/// Records the answer with this number, counted from one.
+pub(super) fn answer(question: AskedQuestion, number: u8) -> Option<Effect> {
+    let answer = question.answers.get(usize::from(number).checked_sub(1)?)?.clone();
+    let evidence = "Answered afterwards, under Exercises".to_owned();
+    let events = [
+        PredictionEvent::Asked(question),
+        PredictionEvent::Predicted { answer },
+        PredictionEvent::Observed(ObservedAnswer { answer: None, evidence }),
+    ];
+    Some(Effect::Send(RunCommand::Record(events.into_iter().map(Into::into).collect())))
+}
