@@ -163,6 +163,7 @@ mod tui {
     pub(crate) mod replay;
     pub(crate) mod review;
     pub(crate) mod student;
+    pub(crate) mod visits;
     pub(crate) mod walkthroughs;
     pub(crate) mod wizard;
 }

@@ -237,6 +237,8 @@ fn tui() -> Vec<Test> {
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
         drill::in_thirty_drills_an_election_is_never_called_a_lost_quorum => cluster(3),
         continuing::a_student_quits_at_every_step_and_the_selected_choices_forfeit_nothing => bare(3),
+        visits::a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machines => bare(3),
+        visits::a_lab_on_own_machines_has_predictions_and_the_harmless_exercises => bare(3),
         drill::killed_in_a_drill_the_timer_brings_the_member_back => cluster(5),
         drill::a_third_stop_needs_confirmation_and_then_writes_fail => cluster(5).alone(),
         failure::a_missing_proxy_is_copied_from_the_other_nodes => bare(3),

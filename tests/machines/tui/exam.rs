@@ -192,10 +192,13 @@ fn tls_flags(certificate: &str, key: &str, peer_ca: &str, client_ca: Option<&str
 }
 
 pub(crate) fn the_exam_names_what_is_wrong_and_accepts_another_way(lab: &Lab) {
+    // Debian keeps notes on the unit only where the package was installed without a mask.
+    run(lab, NODES[0], "apt-get update; apt-get install -y --reinstall etcd-server");
     let mut session = start(lab);
     for node in NODES {
-        let install = "apt-get update; apt-get install -y etcd-server etcd-client";
-        run(lab, node, &format!("systemctl mask etcd; {install}"));
+        run(lab, node, "apt-get update; apt-get install -y etcd-server etcd-client");
+        assert_eq!(run(lab, node, "systemctl is-enabled etcd"), "enabled");
+        run(lab, node, "systemctl mask --now etcd");
     }
     let addresses = NODES.map(|node| format!("IP:{}", lab.address(node))).join(",");
     run(lab, NODES[0], &format!("addresses={addresses}{CERTIFICATES}"));
@@ -214,6 +217,19 @@ pub(crate) fn the_exam_names_what_is_wrong_and_accepts_another_way(lab: &Lab) {
     build(lab, "https", 3, &custom_tls(None));
     assert_result(&mut session, ":2379 admits a client that has no certificate.");
 
+    run(
+        lab,
+        NODES[0],
+        "systemctl kill -s KILL store; systemctl stop store; rm -r /srv/data\n\
+         sed -i 's/ --name/ --initial-cluster-token other&/' /etc/systemd/system/store.service\n\
+         systemctl daemon-reload; systemctl start --no-block store",
+    );
+    wait_until("etcd notices", || {
+        run(lab, NODES[0], "journalctl -u store -n 50").contains("cluster ID mismatch")
+    });
+    assert_result(&mut session, "On icc-etcd-1: etcd logs a cluster ID mismatch.");
+    session.wait_for("✗  Each member finds a quorum");
+
     build(lab, "https", 2, &custom_tls(Some("/srv/tls/clients.crt")));
     // Only the third node has a client, and its member is alone.
     assert_result(&mut session, "On icc-etcd-3: The member list has 1, not 3.");
@@ -229,10 +245,10 @@ pub(crate) fn the_exam_names_what_is_wrong_and_accepts_another_way(lab: &Lab) {
     run(lab, NODES[1], "chmod 0755 /srv/tls; chmod 0644 /srv/tls/member-secret");
     assert_result(&mut session, "Every user can read the private key");
     run(lab, NODES[1], "chmod 0600 /srv/tls/member-secret");
-    assert_result(&mut session, "· passed, attempt 8");
+    assert_result(&mut session, "· passed, attempt 9");
     assert_lab_is_back(lab, &mut session);
     let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
-    assert!(report.contains("passed, attempt 8") && !report.contains("peer port"), "{report}");
+    assert!(report.contains("passed, attempt 9") && !report.contains("peer port"), "{report}");
     run(
         lab,
         NODES[0],

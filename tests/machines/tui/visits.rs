@@ -1,0 +1,233 @@
+//! A lab over several visits: what the next one continues with, and what the last one leaves.
+
+use std::fs;
+
+use quorate::logic::training::course::Course;
+
+use super::{
+    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, select},
+    exercises::{RIGHT, leave_shell, open_known, open_page, select_entry, shell_node},
+    guided::{choose_guided, open},
+};
+use crate::{
+    shared::session::Session,
+    support::{
+        lab::{Lab, wait_until},
+        members::Members,
+    },
+};
+
+const NODE: &str = "icc-etcd-1";
+const INSTALL: &str = "{ apt-get update; apt-get install -y etcd-server etcd-client; } </dev/null\n";
+
+#[track_caller]
+fn wait(session: &mut Session, text: &str) {
+    session.wait_longer(text, STEP_TIMEOUT_FACTOR);
+}
+
+fn take(session: &mut Session, choice: &str) {
+    select(session, choice);
+    session.press("\r");
+}
+
+/// Opens the next step, and answers its question.
+fn predict(session: &mut Session, step: &str) {
+    take(session, &format!("Next: {step}"));
+    wait(session, "Predict first");
+    answer_if_asked(session);
+}
+
+/// Returns the farewell.
+fn quit(mut session: Session, keys: &str) -> String {
+    session.press(keys);
+    session.wait_until("the end", STEP_TIMEOUT_FACTOR, |screen| {
+        ["To continue  ", "Open a shell  ", "▸ Keep going"].iter().any(|text| screen.contains(text))
+    });
+    if session.text().contains("▸ Keep going") {
+        session.press(&format!("{DOWN}\r"));
+    }
+
+    let (_, farewell) = session.wait_for_exit();
+    assert_eq!(session.frames().iter().find(|frame| frame.contains("NO QUORUM")), None);
+    farewell
+}
+
+/// Sets the cluster up in three visits, with the package's own etcd running in between.
+fn set_up_with_breaks(lab: &Lab, visit: impl Fn() -> Session, resume: impl Fn() -> Session) -> Session {
+    let mut session = visit();
+    choose_guided(&mut session);
+    predict(&mut session, "Certificates");
+    take(&mut session, "Run it on ");
+    predict(&mut session, "Install");
+    take(&mut session, "Do it by hand");
+    wait(&mut session, "Checked every 2 s.");
+    lab.run_on(NODE, INSTALL);
+    wait(&mut session, "All done.");
+    super::by_hand::leave_shell(&mut session);
+    take(&mut session, "Run it on ");
+    predict(&mut session, "Configure");
+    take(&mut session, "Do it by hand");
+    wait(&mut session, "Checked every 2 s.");
+    quit(session, &format!("{F2}q"));
+
+    lab.run_on(NODE, "systemctl restart etcd\n");
+    let mut session = resume();
+    wait(&mut session, "Configure · by hand");
+    wait(&mut session, "Checked every 2 s.");
+    let farewell = quit(session, &format!("{F2}q"));
+    assert!(farewell.contains("Setup of practice ended"), "{farewell}");
+    assert!(farewell.contains("what you did by hand on icc-etcd-1"), "{farewell}");
+
+    let mut session = resume();
+    wait(&mut session, "Checked every 2 s.");
+    session.press(F2);
+    wait(&mut session, "q ");
+    session.press(super::exercises::ESC);
+    take(&mut session, "Run it on ");
+    predict(&mut session, "Start");
+    take(&mut session, "Run it on ");
+    predict(&mut session, "Verify");
+    take(&mut session, "Run it on ");
+    wait(&mut session, "Your cluster is up.");
+    session
+}
+
+fn start_exercise(session: &mut Session, title: &str) {
+    select_entry(session, &format!("▸ · {title}"));
+    wait(session, "Enter start");
+    session.press("\r");
+}
+
+fn report(lab: &Lab) -> String {
+    lab.quorate(&["report"]).assert_exit(0).stdout.clone()
+}
+
+pub(crate) fn a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machines(lab: &Lab) {
+    let visit = || open(lab, &["practice", "--dir", &lab.dir().display().to_string()]);
+    let mut session = set_up_with_breaks(lab, visit, visit);
+    lab.run_on_all("cp /etc/default/etcd /root/right\n");
+    open_page(&mut session);
+    wait(&mut session, "5 answered");
+    start_exercise(&mut session, "A member fails after a restart");
+    wait(&mut session, "Find out what is wrong");
+    quit(session, "q");
+    assert!(report(lab).contains("✗ practice is not healthy."), "{}", report(lab));
+
+    let mut session = visit();
+    wait(&mut session, "Find out what is wrong");
+    lab.run_on_all(
+        "cmp -s /root/right /etc/default/etcd ||\n\
+         { cp /root/right /etc/default/etcd; systemctl reset-failed etcd; systemctl restart etcd; }\n",
+    );
+    wait(&mut session, "Repaired by hand after");
+    let farewell = quit(session, "q");
+    assert!(farewell.contains("practice is healthy again."), "{farewell}");
+    assert!(report(lab).contains("✓ practice is healthy again."), "{}", report(lab));
+
+    lab.run_on(NODE, "rm /root/*.pem && ls /var/lib/etcd/default/member\n");
+    let mut session = visit();
+    wait(&mut session, " Exercises ");
+    session.choose(RIGHT, "Enter start over");
+    session.press("\r");
+    wait(&mut session, "type practice");
+    session.press("practice\r");
+    choose_guided(&mut session);
+    predict(&mut session, "Certificates");
+    take(&mut session, "Do it by hand");
+    wait_until("the files are back", || {
+        lab.try_run_on(NODE, "cd; ls ca.pem kubernetes.pem kubernetes-key.pem\n").status.success()
+    });
+    lab.run_on(NODE, "[ ! -e /var/lib/etcd/default ] && ls /var/lib/etcd-default.*/member\n");
+    lab.run_on_all(&format!("{INSTALL}systemctl is-enabled etcd\n"));
+}
+
+fn do_tutorial(session: &mut Session, lab: &Lab, name: &str) {
+    let tutorial = Course::built_in().exercise(name).expect("an exercise");
+    start_exercise(session, &tutorial.title);
+    let node = shell_node(session);
+    let other = if node == NODE { "icc-etcd-2" } else { NODE };
+
+    for step in &tutorial.steps {
+        wait(session, &format!("▸ {}", step.goal));
+        if step.goal == "Watch it" {
+            session.press("etcdctl watch /mine/note\r");
+            wait(session, "That watches one key only.");
+            wait(session, "Ctrl-C");
+            session.press("\x03");
+            session.wait_until_gone("That watches one key only.");
+        }
+        let command = step.command.as_ref().expect("a command");
+        let command = command
+            .replace("{node}", &node)
+            .replace("{address}", &lab.address(&node))
+            .replace("{other_address}", &lab.address(other))
+            .replace("{etcdutl}", "etcdctl");
+        session.press(&format!("{command}\r"));
+    }
+    wait(session, &format!("{} · done", tutorial.title));
+    leave_shell(session);
+}
+
+pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(lab: &Lab) {
+    lab.run_on_all(
+        "set -e; useradd --create-home --shell /bin/bash --password '*' stud\n\
+         cp -r /root/.ssh ~stud; mv /root/*.pem ~stud; chown -R stud ~stud\n\
+         echo 'stud ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/stud\n\
+         mkdir /root/scratch; echo mine >/root/scratch/notes\n",
+    );
+    let members = Members::first(lab, 3);
+    let text = fs::read_to_string(members.file()).expect("the cluster file");
+    let text = format!("used_for = \"lab\"\n{}", text.replace("\"root\"", "\"stud\""));
+    fs::write(members.file(), &text).expect("written");
+
+    // The seventh question is about a stop that costs three members their quorum.
+    let course = lab.state().join("course").display().to_string();
+    lab.quorate(&["course", "new", &course]).assert_exit(0);
+    fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 7\n").expect("written");
+
+    let visit = || open(lab, &["up", members.file(), "--course", &course]);
+    let resume = || {
+        let mut session = open(lab, &["up", members.file()]);
+        choose_guided(&mut session);
+        session
+    };
+    quit(set_up_with_breaks(lab, visit, resume), "q");
+
+    let mut session = open_known(open(lab, &[]));
+    open_page(&mut session);
+    for name in ["own-key", "certificate", "own-ca", "snapshot"] {
+        do_tutorial(&mut session, lab, name);
+    }
+    lab.run_on_all("grep -q mine /root/scratch*/notes\n");
+
+    wait(&mut session, "Enter start the drill");
+    session.press("\r");
+    wait(&mut session, "The leader stops.");
+    session.press("1");
+    wait(&mut session, "▸ yes");
+    session.choose(RIGHT, "▸ Stop");
+    session.press("\r");
+    wait(&mut session, "As you predicted");
+    session.close();
+    lab.run_on_all("systemctl start etcd\n");
+
+    let mut session = open_known(open(lab, &[]));
+    open_page(&mut session);
+    wait(&mut session, "Two of three will be down.");
+    session.press("2");
+    wait(&mut session, "✓ Predictions");
+    select_entry(&mut session, "add disposable = true");
+    quit(session, "q");
+    assert!(!report(lab).contains("| missing |"), "{}", report(lab));
+
+    fs::write(members.file(), format!("disposable = true\n{text}")).expect("written");
+    let mut session = open_known(open(lab, &[]));
+    wait(&mut session, "Are these machines disposable?");
+    session.press("\r");
+    wait(&mut session, "type practice");
+    session.press("practice\r");
+    open_page(&mut session);
+    wait(&mut session, "✓ Store and watch a key");
+    start_exercise(&mut session, "Read the members' status");
+    wait(&mut session, "▸ Ask every member");
+}
