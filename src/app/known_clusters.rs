@@ -69,8 +69,7 @@ pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSumma
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
         let loaded = find_file(&file);
-        let known =
-            recorded_status(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
+        let known = recorded_status(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
         // Any member that answers is the student's own.
         if !known.is_switched_off && loaded.as_ref().is_ok_and(is_in_exam) {
             let summary = "exam in progress".to_owned();
@@ -247,7 +246,10 @@ fn was_reset(run: &RunState) -> bool {
 /// Whether a run other than `up` ended unsuccessfully, and the cluster has not recovered since.
 fn failed_check(run: &RunView) -> bool {
     let not_up = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
-    not_up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some() && !run.has_recovered()
+    not_up
+        && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
+        && run.ended.is_some()
+        && !run.has_recovered()
 }
 
 /// Describes the run's outcome in a few words.
@@ -258,7 +260,9 @@ fn describe_outcome(run: &RunView) -> String {
     match (started.intent, run.ended) {
         (Intent::Reset, Some(Ended::Well)) => "reset".to_owned(),
         (_, Some(Ended::Well | Ended::WithFindings)) => format!("{total} of {total} up"),
-        (Intent::Up | Intent::Reset, _) if !run.may_have_changed_nodes() => "checked, no changes yet".to_owned(),
+        (Intent::Up | Intent::Reset, _) if !run.may_have_changed_nodes() => {
+            "checked, no changes yet".to_owned()
+        }
         (Intent::Up | Intent::Reset, _) => {
             let step = started.steps.iter().copied().find(|step| done(*step) < total);
             step.map_or_else(

@@ -251,9 +251,7 @@ impl<'a> Situation<'a> {
     pub fn has_no_trace_of_cluster(self) -> bool {
         let nodes = &self.observed.nodes;
         let unseen = nodes.iter().filter(|node| node.is_none()).count();
-        self.cluster().is_none()
-            && !self.is_data_missing()
-            && unseen < quorum(nodes.len())
+        self.cluster().is_none() && !self.is_data_missing() && unseen < quorum(nodes.len())
     }
 }
 

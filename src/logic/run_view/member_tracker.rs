@@ -111,8 +111,8 @@ impl MemberTracker {
             Observation::Node(seen) => {
                 let is_check = run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
                 if is_check && !seen.there.is_empty() && !self.is_unformed() {
-self.age = Age::Established;
-}
+                    self.age = Age::Established;
+                }
                 self.apply_survey(ms, seen);
             }
             Observation::Member(seen) => {
@@ -308,8 +308,8 @@ self.age = Age::Established;
         last_seen.id = Some(seen.id);
         last_seen.leader = seen.leader.map(|id| (id, Some(seen.term)));
         if self.all_are(MemberState::Up) {
-self.age = Age::Established;
-}
+            self.age = Age::Established;
+        }
     }
 
     fn set(&mut self, ms: u64, name: &str, state: MemberState) {

@@ -70,7 +70,9 @@ impl Predictions {
             (PredictionEvent::Predicted { answer }, Some(last)) if !last.has_begun => {
                 last.predicted = Some(answer.clone());
             }
-            (PredictionEvent::Observed(observed), Some(last)) if last.predicted.is_some() && last.observed.is_none() => {
+            (PredictionEvent::Observed(observed), Some(last))
+                if last.predicted.is_some() && last.observed.is_none() =>
+            {
                 // A question that is answered afterwards has no step that could begin.
                 last.has_begun = true;
                 last.observed = Some(observed.clone());

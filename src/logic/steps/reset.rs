@@ -104,7 +104,8 @@ fn move_file_aside(name: &str, path: &str) -> Task {
 
 fn move_package_data_aside() -> Task {
     let prelude = Script::builder().var("data", PACKAGE_DATA_DIR);
-    let probe = prelude.clone().line(r#"[ ! -e "$data/member" ] || { echo "$data is there"; exit 1; }"#);
+    let probe =
+        prelude.clone().line(r#"[ ! -e "$data/member" ] || { echo "$data is there"; exit 1; }"#);
     let change = prelude.include(include_str!("reset/move_package_data.sh"));
     let title = format!("Move {PACKAGE_DATA_DIR} aside");
     Task::new(STEP, task_name::PACKAGE_DATA, &title, probe.build(), change.build())

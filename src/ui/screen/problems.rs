@@ -8,7 +8,7 @@ use crate::{
         Ended, Finding, Severity, Step, TaskOutcome,
         observation::NodeSeen,
         state::{Link, NodeState},
-words::list,
+        words::list,
     },
     logic::findings::{FindingId, Key, Tag, has_tag, placeholder},
     ui::screen::Context,

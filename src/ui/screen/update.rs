@@ -363,7 +363,9 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Enter, PageId::Guided) if model.pages.guided.choices(model).is_empty() => {
             toggle_overlay(model, Overlay::Log);
         }
-        (Command::Member(number), page) if !matches!(page, PageId::Building | PageId::Exercises) => {
+        (Command::Member(number), page)
+            if !matches!(page, PageId::Building | PageId::Exercises) =>
+        {
             return predictions::answer(model, number).into_iter().collect();
         }
         (Command::Table, _) => toggle_overlay(model, Overlay::Table),

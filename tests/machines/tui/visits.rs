@@ -18,7 +18,8 @@ use crate::{
 };
 
 const NODE: &str = "icc-etcd-1";
-const INSTALL: &str = "{ apt-get update; apt-get install -y etcd-server etcd-client; } </dev/null\n";
+const INSTALL: &str =
+    "{ apt-get update; apt-get install -y etcd-server etcd-client; } </dev/null\n";
 
 #[track_caller]
 fn wait(session: &mut Session, text: &str) {
@@ -53,7 +54,11 @@ fn quit(mut session: Session, keys: &str) -> String {
 }
 
 /// Sets the cluster up in three visits, with the package's own etcd running in between.
-fn set_up_with_breaks(lab: &Lab, visit: impl Fn() -> Session, resume: impl Fn() -> Session) -> Session {
+fn set_up_with_breaks(
+    lab: &Lab,
+    visit: impl Fn() -> Session,
+    resume: impl Fn() -> Session,
+) -> Session {
     let mut session = visit();
     choose_guided(&mut session);
     predict(&mut session, "Certificates");
@@ -183,7 +188,8 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     // The seventh question is about a stop that costs three members their quorum.
     let course = lab.state().join("course").display().to_string();
     lab.quorate(&["course", "new", &course]).assert_exit(0);
-    fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 7\n").expect("written");
+    fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 7\n")
+        .expect("written");
 
     let visit = || open(lab, &["up", members.file(), "--course", &course]);
     let resume = || {

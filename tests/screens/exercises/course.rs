@@ -167,7 +167,9 @@ fn missing_predictions_lead_to_the_drill_and_the_rest_is_answered_in_the_list() 
 #[test]
 fn the_report_and_the_farewell_follow_the_cluster_after_the_verdict() {
     let mut lab = Lab::new(HEALTHY);
-    for (down, result) in [(&[1][..], "✗ icc-etcd is not healthy."), (&[], "✓ icc-etcd is healthy:")] {
+    for (down, result) in
+        [(&[1][..], "✗ icc-etcd is not healthy."), (&[], "✓ icc-etcd is healthy:")]
+    {
         lab.poll(down);
         let report = report::markdown(&lab.log, Detail::Summary);
         assert!(report.contains(result), "{report}");

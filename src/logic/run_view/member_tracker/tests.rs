@@ -1,7 +1,10 @@
 use super::*;
 use crate::{
     event::TaskId,
-    logic::{record::{Detail, Entry, Record}, run_view::RunView},
+    logic::{
+        record::{Detail, Entry, Record},
+        run_view::RunView,
+    },
 };
 
 const SETUP: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");

@@ -40,7 +40,11 @@ impl Exercises {
 
     /// The question that the number keys answer.
     fn open_question(&self, cx: &Context) -> Option<AskedQuestion> {
-        if self.selected(cx) == Entry::Predictions { missing_predictions::asked_here(cx) } else { None }
+        if self.selected(cx) == Entry::Predictions {
+            missing_predictions::asked_here(cx)
+        } else {
+            None
+        }
     }
 
     fn answer(&mut self, cx: &Context, number: u8) -> Option<Effect> {

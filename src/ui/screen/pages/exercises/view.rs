@@ -217,7 +217,9 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
         Entry::Predictions if page.reason.is_some() || !entry.is_done(cx) => {
             let open = missing_predictions::describe(cx);
             let paragraphs = page.reason.into_iter().chain(open.iter().map(String::as_str));
-            return paragraphs.flat_map(|text| prose::lines(&Block::Text(text), theme, width)).collect();
+            return paragraphs
+                .flat_map(|text| prose::lines(&Block::Text(text), theme, width))
+                .collect();
         }
         Entry::Predictions => {
             "Before each step of a guided setup, and each stop in the drill, you can predict what \
