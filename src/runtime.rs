@@ -3,6 +3,7 @@
 
 pub mod backup;
 pub mod engine;
+pub mod fetch;
 pub mod history;
 pub mod import;
 pub mod practice;

@@ -44,6 +44,7 @@ use quorate::{
             firewall::Firewall,
             gateway_user, inspect, local_etcd,
             obstacles::LocalUnit,
+            pem_files::{KeyMatch, Listing},
             process::Process,
             records::{FileVersion, RestoreRecord},
         },
@@ -279,6 +280,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
 fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     let member = &cluster.members[0];
     scripts.add("survey", [survey::script(cluster, member), survey::script_alone()]);
+    scripts.add("pem_files", [Listing::script("jo", ""), KeyMatch::script("/a.key", &["00"])]);
     scripts.add("journal", [survey::journal::script("s=1;i=2")]);
     scripts.add("firewall_survey", [survey::firewall_survey::script(member)]);
     scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);

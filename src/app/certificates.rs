@@ -2,6 +2,7 @@
 
 pub mod client_expiry;
 pub mod folder_scan;
+pub(crate) mod from_nodes;
 pub mod new_ca;
 pub mod renewal;
 pub mod root_user;

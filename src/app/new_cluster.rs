@@ -16,7 +16,7 @@ use super::{
     certificates::{
         self,
         folder_scan::{self, FolderScan, UnreadableFolder, next_request_dir},
-        renewal::DEFAULT_DAYS,
+        renewal::{self, DEFAULT_DAYS},
         sorting::{FolderContents, FolderRequest, SortedFolder, sort_folder},
     },
     cluster_file::CLUSTER_FILE,
@@ -30,8 +30,10 @@ use crate::{
     },
     event::words::capitalize,
     logic::spec::{Application, Spec},
-    pki::{IssueError, Need, Pairs, Set, gitignore, issue_for, request::request_for},
+    pki::{IssueError, Need, Pairs, Set, issue_for, request::request_for},
     runtime::{
+        engine::Connector,
+        fetch::{self, offer::Offer},
         history::cluster_lock,
         ssh::{
             host_keys::{FALLBACK_FILE, NO_FILE},
@@ -49,6 +51,8 @@ pub enum Source {
     InPlace(TlsPaths),
     /// The files are saved next to the cluster file, in the format etcd reads.
     Imported(TlsPaths),
+    /// The files are on the nodes, and the user has agreed that they are fetched.
+    OnNodes(Box<Offer>),
 }
 
 /// The complete answers, ready to be saved.
@@ -59,6 +63,7 @@ pub struct NewCluster {
     /// The etcd version and its source; a source folder is as typed.
     pub etcd: Etcd,
     pub used_for: Option<Application>,
+    pub is_lab: bool,
     pub firewall: Option<FirewallPolicy>,
     /// The folder for the cluster file, as typed.
     pub folder: String,
@@ -155,10 +160,20 @@ impl LocalFiles {
         &self,
         answers: &NewCluster,
         replace_existing: bool,
+        connector: &dyn Connector,
     ) -> Result<PathBuf, SaveError> {
+        let mut fetched = None;
+        if let Source::OnNodes(offer) = &answers.source {
+            let login = &answers.cluster.login;
+            let set = fetch::with_keys(&offer.certificates, &offer.keys, connector, login);
+            fetched = Some(
+                set.map_err(|error| SaveError::Other(format!("Cannot copy the key: {error}.")))?,
+            );
+        }
+
         let imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
         let mut own_file = self.own_file.lock().unwrap_or_else(PoisonError::into_inner);
-        save(answers, imported.as_ref(), replace_existing, &mut own_file)
+        save(answers, fetched.as_ref().or(imported.as_ref()), replace_existing, &mut own_file)
     }
 
     fn classify(
@@ -219,7 +234,7 @@ fn save(
         complete_paths(&mut member.login);
     }
     let (used_for, firewall) = (answers.used_for, answers.firewall.clone());
-    let spec = Spec { firewall, used_for, ..Spec::new(cluster, etcd) };
+    let spec = Spec { firewall, used_for, is_lab: answers.is_lab, ..Spec::new(cluster, etcd) };
     let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
     let is_draft = |existing: &str| {
         own_file
@@ -227,11 +242,12 @@ fn save(
             .is_some_and(|(own_path, content)| *own_path == path && content == existing)
             && !cluster_lock::lock_path(&path).exists()
     };
+    let is_own_draft = read_text(&path).is_ok_and(|existing| is_draft(&existing));
     match read_text(&path) {
         Ok(existing) if existing == text => {
-            return save_certificates(answers, imported, &folder).map(|()| path);
+            return save_certificates(answers, imported, &folder, is_own_draft).map(|()| path);
         }
-        Ok(existing) if is_draft(&existing) => {}
+        Ok(_) if is_own_draft => {}
         Ok(_) if !replace_existing => {
             return Err(SaveError::Exists { file: path.display().to_string() });
         }
@@ -239,7 +255,7 @@ fn save(
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(describe(&path, &error)),
     }
-    save_certificates(answers, imported, &folder)?;
+    save_certificates(answers, imported, &folder, is_own_draft)?;
     atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
@@ -262,13 +278,16 @@ fn save_certificates(
     answers: &NewCluster,
     imported: Option<&Set>,
     folder: &Path,
+    is_own_draft: bool,
 ) -> Result<(), SaveError> {
     let describe =
         |error: &dyn std::fmt::Display| SaveError::Other(format!("No certificates: {error}."));
     let issued;
     let set = match &answers.source {
         Source::InPlace(_) => return Ok(()),
-        Source::Imported(_) => imported.ok_or_else(|| describe(&"read their folder again"))?,
+        Source::Imported(_) | Source::OnNodes(_) => {
+            imported.ok_or_else(|| describe(&"read their folder again"))?
+        }
         Source::Generated => {
             let now = jiff::Timestamp::now().as_second();
             issued = issue_for(&answers.cluster, Pairs::Shared, now, DEFAULT_DAYS)
@@ -276,25 +295,18 @@ fn save_certificates(
             &issued
         }
     };
-    // Reuse the files from an earlier save if they still match the answers.
-    let existing: Vec<_> =
-        set.names().map(|name| folder.join(name)).filter(|f| f.exists()).collect();
-    let self_issued = answers.source == Source::Generated;
+
+    // Reuse the files from an earlier save if they still match the answers. If this wizard has saved
+    // them without a CA's key, it has not created them.
+    let is_other_answer = is_own_draft && !folder.join("ca-key.pem").exists();
     let tls = answers.cluster.tls.under(folder);
-    if self_issued
-        && !existing.is_empty()
+    if answers.source == Source::Generated
+        && !is_other_answer
         && answers.cluster.members.iter().all(|m| certificates::are_usable(&tls, m))
     {
         return Ok(());
     }
-    if !self_issued && set.is_in(folder) {
-        return Ok(());
-    }
-    for file in existing {
-        move_aside(&file).map_err(|error| describe(&error))?;
-    }
-    set.write_set(folder).map_err(|error| describe(&error))?;
-    gitignore::name_keys(folder, set.keys()).map_err(|error| describe(&error))
+    renewal::replace_ca(set.clone(), folder).map_err(|error| describe(&error))
 }
 
 #[cfg(test)]
@@ -309,6 +321,7 @@ mod tests {
             cluster,
             etcd: Etcd::default(),
             used_for: None,
+            is_lab: false,
             firewall: None,
             folder: folder.display().to_string(),
             source,

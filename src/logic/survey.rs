@@ -13,6 +13,7 @@ pub mod listener;
 pub mod local_etcd;
 pub mod obstacles;
 pub mod path_problem;
+pub mod pem_files;
 pub mod process;
 pub mod readiness;
 pub mod records;
@@ -33,6 +34,9 @@ use crate::{
         quote,
     },
 };
+
+/// How much of a PEM file is read.
+const MAX_PEM_BYTES: usize = 200_000;
 
 /// Defines the shell function `connect HOST PORT`.
 pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
@@ -67,11 +71,12 @@ pub fn script_alone() -> Script {
     build("", "", &[], DATA_DIR)
 }
 
-/// Prints the PEM blocks whose label ends in `label`.
+/// Prints the PEM blocks whose label ends in `label`. A block that is cut off ends where the next
+/// one begins, because that may be a key.
 pub fn read_pem(path: &str, label: &str) -> Script {
     let path = quote(path);
     Script::new(format!(
-        "head -c 200000 {path} | sed -n '/^-----BEGIN .*{label}-/,/^-----END /p'\n"
+        "head -c {MAX_PEM_BYTES} {path} | sed -n '/^-----BEGIN [A-Z0-9 ]*{label}-----[[:space:]]*$/,/-----/p'\n"
     ))
 }
 

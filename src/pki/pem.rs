@@ -120,6 +120,14 @@ pub fn private_key(bytes: &Secret) -> Result<PKey<Private>, BadPem> {
     }
 }
 
+/// Whether `key` belongs to a certificate in `chain`.
+pub(crate) fn is_key_of(key: &Secret, chain: &[u8]) -> bool {
+    let (Ok(key), Ok(chain)) = (private_key(key), certificates(chain)) else {
+        return false;
+    };
+    chain.iter().any(|cert| cert.public_key().is_ok_and(|public| public.public_eq(&key)))
+}
+
 #[cfg(test)]
 mod tests {
     use openssl::symm::Cipher;

@@ -30,7 +30,7 @@ pub enum Pairs {
 }
 
 /// Certificate and key files, ready to be written.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Set {
     pub(super) public: Vec<(String, Vec<u8>)>,
     pub(super) private: Vec<(String, Secret)>,

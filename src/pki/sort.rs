@@ -171,7 +171,7 @@ fn is_signed_by(cert: &X509, issuer: &X509) -> bool {
 }
 
 /// Whether `cert` has `CA:TRUE`, or is an X.509 version 1 root, which predates that extension.
-fn is_ca(cert: &X509) -> bool {
+pub(crate) fn is_ca(cert: &X509) -> bool {
     let text = cert.to_text().unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     // A subject cannot forge these lines, because OpenSSL escapes newlines in names.

@@ -25,6 +25,7 @@ use crate::{
         spec::ExtraName,
         survey::{Facts, facts::RunningEtcd, records::FileVersion},
     },
+    runtime::fetch::{Certificates, RemoteKey},
 };
 
 /// A running cluster, described as its cluster file.
@@ -51,21 +52,9 @@ pub struct Discovery {
     pub notes: Vec<String>,
     /// The last file with which quorate has changed the nodes, if it ever has.
     applied: Option<FileVersion>,
-    /// PEM, by file name.
-    certificates: BTreeMap<String, Vec<u8>>,
+    certificates: Certificates,
     /// The keys that belong to the certificates. They are still on the nodes.
     pub keys: Vec<RemoteKey>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RemoteKey {
-    pub member: Member,
-    /// As etcd's settings name it.
-    pub path: String,
-    /// Where the node finds it, which differs in a container.
-    source: String,
-    /// The local file names of the certificate and the key.
-    files: [String; 2],
 }
 
 /// An entry of the member list, and its machine.

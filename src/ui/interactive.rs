@@ -234,8 +234,8 @@ fn run_once(
     };
     let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal")?;
     if outcome.ended.is_none() {
-        // The run may take a while to stop, unless it only waits at its plan.
-        if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check) {
+        // The run may take a while to stop, unless it only waits at its plan or for the user.
+        if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check | screen::Exit::Rerun) {
             terminal.release()?;
         }
         // The user left, so begin no new change.

@@ -22,6 +22,7 @@ pub mod model;
 mod msg;
 mod navigation;
 pub mod operations;
+pub mod other_ca;
 mod page;
 pub mod pages;
 pub mod predictions;

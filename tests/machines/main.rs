@@ -137,6 +137,7 @@ mod support {
     pub(crate) mod scenario;
     pub(crate) mod slot;
     pub(crate) mod unit_log;
+    pub(crate) mod university;
     pub(crate) mod user;
     pub(crate) mod variant;
     pub(crate) mod virtual_machine;
@@ -160,6 +161,7 @@ mod tui {
     pub(crate) mod guided;
     pub(crate) mod operator;
     pub(crate) mod other_ways;
+    pub(crate) mod own_certificates;
     pub(crate) mod replay;
     pub(crate) mod review;
     pub(crate) mod student;

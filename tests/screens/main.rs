@@ -26,6 +26,7 @@ mod life;
 mod live;
 mod logs;
 mod mouse;
+mod node_certificates;
 mod operations;
 mod predictions;
 mod progress;

@@ -73,6 +73,9 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             vec![
                 certificates::page_with_problems(),
                 certificates::page(),
+                super::node_certificates::found(),
+                super::node_certificates::mixed(),
+                super::node_certificates::rejected(),
                 certificates::page_after_signing(),
             ]
         }

@@ -7,12 +7,13 @@ use std::{
 
 use crate::{
     app::{artifacts::move_aside, cluster_file::LoadedCluster},
-    cluster::{Cluster, Member, MemberName},
+    cluster::{Cluster, Member, MemberName, Secret},
     pki::{
         Authority, BadAuthority, Bundle, Set, WriteError,
         client::Client,
         extra_names, files, gitignore,
         missing::{OldCertificates, Wanted},
+        pem,
     },
     runtime::engine::Vault,
 };
@@ -100,6 +101,24 @@ impl RenewedFiles {
             tracing::warn!(%error, "failed to restore a certificate");
         }
     }
+}
+
+/// Writes a CA and its certificates, and keeps their keys out of git. Files in the way get a dated
+/// name, and so does the key of a former CA.
+pub(crate) fn replace_ca(set: Set, folder: &Path) -> Result<()> {
+    // A key that is already there is not written again, but must be ignored all the same.
+    gitignore::name_keys(folder, set.keys())?;
+    Renewal::of(folder, set).write()?;
+
+    let ca_key = folder.join("ca-key.pem");
+    if let Ok(key) = files::read(&ca_key).map(Secret::new)
+        && pem::private_key(&key).is_ok()
+        && !pem::is_key_of(&key, &files::read(&folder.join("ca.pem"))?)
+    {
+        gitignore::name_keys(folder, ["ca-key.pem.*"])?;
+        move_aside(&ca_key)?;
+    }
+    Ok(())
 }
 
 /// A year, or the days that the members' certificates have left: a renewal must not shorten their

@@ -3,6 +3,7 @@
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, TableLike, Value};
 
 use super::{FileError, Problem, etcd::flag_name};
+use crate::cluster::TlsPaths;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
@@ -16,6 +17,7 @@ pub(crate) enum Edit<'a> {
         ssh_host: &'a str,
     },
     RemoveMember(&'a str),
+    Certificates(&'a TlsPaths),
     /// An empty `source` selects etcd's release page.
     Release {
         version: &'a str,
@@ -53,6 +55,7 @@ impl Edit<'_> {
                 add_member(root, [("name", name), ("address", address)].into_iter().chain(ssh_host))
             }
             Self::RemoveMember(name) => remove_member(&mut document, name),
+            Self::Certificates(paths) => set_certificates(root, paths),
             Self::Release { version, source } => set_release(root, version, source),
             Self::Setting { flag, value } => set_setting(root, flag, value),
             Self::Clients(list) => set_sources(root, "clients", list),
@@ -133,6 +136,14 @@ fn remove_member(document: &mut DocumentMut, name: &str) -> Option<()> {
 
 fn text_above(table: &Table) -> String {
     table.decor().prefix().and_then(|text| text.as_str()).unwrap_or_default().to_owned()
+}
+
+fn set_certificates(root: &mut Table, paths: &TlsPaths) -> Option<()> {
+    let tls = child_table(root, "tls")?;
+    for (key, path) in [("ca", &paths.ca), ("cert", &paths.cert), ("key", &paths.key)] {
+        set(tls, key, path.to_str()?.into());
+    }
+    Some(())
 }
 
 fn set_release(root: &mut Table, version: &str, source: &str) -> Option<()> {

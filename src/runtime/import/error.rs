@@ -2,7 +2,7 @@
 
 use std::{io, path::PathBuf};
 
-use crate::{cluster::MemberName, pki::WriteError};
+use crate::{cluster::MemberName, pki::WriteError, runtime::fetch::FetchError};
 
 /// Messages follow "failed to import the cluster: ".
 #[derive(Debug, thiserror::Error)]
@@ -25,8 +25,8 @@ pub enum ImportError {
     NoAddress(String),
     #[error("the certificate of {member} cannot be read: {reason}")]
     NoCertificate { member: MemberName, reason: String },
-    #[error("{path} on {member} is not the key of that member's certificate")]
-    WrongKey { member: MemberName, path: String },
+    #[error(transparent)]
+    Key(#[from] FetchError),
     #[error("a cluster file cannot describe it: {0}")]
     Unsupported(String),
     #[error("{} already exists; choose another folder", .0.display())]

@@ -9,7 +9,7 @@ use super::{backups, replay::default_options};
 use crate::{
     app::{
         Result, applications, artifacts,
-        certificates::renewal,
+        certificates::{from_nodes, renewal},
         cluster_file::LoadedCluster,
         edits::PendingEdits,
         exercises::{Attempt, PracticeMachines},
@@ -168,6 +168,8 @@ impl Services for RunServices {
             | Service::Status => true,
             Service::Exercises => self.exercises.is_some(),
             Service::Import => false,
+            // Practice machines come with their certificates.
+            Service::Fetch => !self.loaded.practice,
         }
     }
 
@@ -198,6 +200,16 @@ impl Services for RunServices {
                 JobResult::Backup(Box::new(report))
             }
             Job::Edit(job) => JobResult::Edit(self.edits.run(job).map_err(JobError::new)),
+            Job::FindOtherCa(node) => {
+                let connector = self.connector.non_interactive();
+                let offer =
+                    from_nodes::find_other_ca(&self.loaded, &node, &self.status, &connector)?;
+                JobResult::OtherCaFound(Box::new(offer))
+            }
+            Job::AdoptCertificates(offer) => {
+                let result = from_nodes::adopt(&self.loaded, &offer, self.connector.as_ref());
+                JobResult::CertificatesAdopted(result.map_err(JobError::new))
+            }
             Job::CheckApplications => {
                 JobResult::ApplicationsChecked(applications::client_statuses(&self.loaded).ok())
             }
@@ -214,6 +226,7 @@ impl Services for RunServices {
             | Job::TryLogin(_)
             | Job::Save { .. }
             | Job::ReadFolder(_)
+            | Job::SearchNodes(_)
             | Job::CompletePath { .. }
             | Job::WriteCsrs { .. }
             | Job::Import(_) => return None,

@@ -83,6 +83,8 @@ pub struct Capabilities {
     pub backups: bool,
     /// Edit the cluster file and the certificates.
     pub edit: bool,
+    /// Find certificates on the nodes, and fetch them.
+    pub fetch: bool,
     /// Import a running cluster.
     pub import: bool,
     /// Set up exercises on practice machines.
@@ -203,6 +205,7 @@ pub struct Context {
     pub live: live::State,
     pub backups: backups::State,
     pub applications: applications::State,
+    pub other_ca: super::other_ca::State,
     pub predicting: predictions::State,
     /// The name to build practice machines for.
     pub student: Option<Student>,

@@ -8,7 +8,7 @@ use tui_input::Input;
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
-    DrillStep, Effect, Exit, Model, RunCommand,
+    DrillStep, Effect, Exit, Job, Model, RunCommand,
     answers::nodes::PastedMembers,
     input::{key_hints::KeyHint, keymap::Command, mouse},
     live::exercise::exam::ExamChoice,
@@ -18,7 +18,10 @@ use crate::{
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
     logic::training::exercise::Exercise,
-    runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
+    runtime::{
+        fetch::offer::Offer,
+        ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
+    },
 };
 
 #[derive(Clone, Debug)]
@@ -79,6 +82,8 @@ pub enum DialogKind {
     HostKey(Box<PresentedHostKey>),
     /// Confirms copying a file from another node.
     Remedy { node: MemberName, remedy: Remedy },
+    /// Confirms using the certificates that the user has copied by hand.
+    OtherCa(Box<Offer>),
     /// Confirms moving an existing cluster file aside.
     MoveAside { file: String },
     /// Asks which of several pasted lists has the members. Each has its title.
@@ -225,6 +230,9 @@ impl Dialog {
             }
             Self::Choose { kind: DialogKind::MoveAside { .. }, .. } => {
                 &[Choice::OtherFolder, Choice::MoveAside]
+            }
+            Self::Choose { kind: DialogKind::OtherCa(_), .. } => {
+                &[Choice::Cancel, Choice::UseCertificates]
             }
             Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
                 &[Choice::Cancel, Choice::Write]
@@ -427,6 +435,12 @@ fn submit(model: &mut Model) -> Vec<Effect> {
             let node = model.run.nodes.get(node).map(|n| n.plan.name.clone());
             let undo = node.map(|node| Effect::Send(RunCommand::Undo { node, step }));
             undo.into_iter().collect()
+        }
+        (
+            Dialog::Choose { kind: DialogKind::OtherCa(offer), .. },
+            Some(Choice::UseCertificates),
+        ) => {
+            vec![Effect::Job(Job::AdoptCertificates(offer))]
         }
         (Dialog::Choose { kind, .. }, choice) => {
             forward_answer(model, kind, choice.unwrap_or(Choice::Cancel))

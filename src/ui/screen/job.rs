@@ -29,7 +29,13 @@ use crate::{
         status::Status,
         survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
     },
-    runtime::practice::Check,
+    runtime::{
+        fetch::{
+            offer::Offer,
+            search::{SearchRequest, SearchResult},
+        },
+        practice::Check,
+    },
 };
 
 /// Work that can block on a file or the network. Each job runs on its own thread.
@@ -51,6 +57,13 @@ pub enum Job {
     },
     /// Read a folder of certificates; responds with [`JobResult::FolderRead`].
     ReadFolder(Box<FolderRequest>),
+    /// Look for certificates on the nodes; responds with [`JobResult::NodesSearched`].
+    SearchNodes(Box<SearchRequest>),
+    /// Compare a node's CA with the cluster's; responds with [`JobResult::OtherCaFound`] if they
+    /// differ.
+    FindOtherCa(MemberName),
+    /// Make these the cluster's certificates; responds with [`JobResult::CertificatesAdopted`].
+    AdoptCertificates(Box<Offer>),
     /// Complete a path; responds with [`JobResult::PathCompleted`].
     CompletePath {
         /// The path, up to the cursor.
@@ -151,6 +164,12 @@ pub enum JobResult {
         request: Box<FolderRequest>,
         result: Result<Box<FolderContents>, JobError>,
     },
+    NodesSearched {
+        request: Box<SearchRequest>,
+        result: SearchResult,
+    },
+    OtherCaFound(Box<Offer>),
+    CertificatesAdopted(Result<(), JobError>),
     PathCompleted {
         /// The path, up to the cursor.
         prefix: String,

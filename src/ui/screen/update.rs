@@ -17,7 +17,7 @@ use super::{
     answers::{access, certificates, etcd, nodes},
     applications, backups, dialog, firewalls,
     input::keymap::{Command, command_for, is_kept_from_shell},
-    live, pages, predictions, replay, status_line,
+    live, other_ca, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
 };
 use crate::{
@@ -42,6 +42,10 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         effects.extend(view.map(|view| Effect::Send(RunCommand::RecordView(view))));
     }
     effects.extend(predictions::advance(model));
+
+    let by_hand = &model.pages.by_hand;
+    let node = by_hand.node.as_ref().filter(|_| by_hand.step == Some(Step::Certificates));
+    effects.extend(other_ca::watch(&mut model.cx, node));
     effects
 }
 
@@ -172,12 +176,19 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         JobResult::Import(report) => return pages.import.on_report(cx, report),
         JobResult::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         JobResult::LoginFinished { address, login } => {
-            return access::on_login_result(cx, address, login);
+            let mut effects = access::on_login_result(cx, address, login);
+            effects.extend(certificates::on_nodes::advance(cx));
+            return effects;
         }
         JobResult::BuildFinished(result) => pages.building.on_finished(result),
         JobResult::FolderRead { request, result } => {
-            certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
+            return certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
         }
+        JobResult::NodesSearched { request, result } => {
+            certificates::on_nodes::on_searched(cx, request, result);
+        }
+        JobResult::OtherCaFound(offer) => other_ca::on_found(cx, offer),
+        JobResult::CertificatesAdopted(result) => return other_ca::on_adopted(cx, result),
         JobResult::PathCompleted { prefix, completion } => {
             if pages
                 .get(cx.page)

@@ -27,6 +27,7 @@ pub mod member_table;
 pub(crate) mod menu;
 pub(crate) mod names;
 pub(crate) mod numbered_steps;
+pub(crate) mod offer;
 pub(crate) mod overview;
 pub(crate) mod panel;
 pub(crate) mod picture;

@@ -44,6 +44,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::TryLogin(request) => return format!("login-{}", request.name),
         Job::Save { .. } => "save-cluster",
         Job::ReadFolder(_) => "read-folder",
+        Job::SearchNodes(_) | Job::FindOtherCa(_) | Job::AdoptCertificates(_) => "certificates",
         Job::CompletePath { .. } => "complete-path",
         Job::WriteCsrs { .. } => "write-csrs",
         Job::Import(_) => "import",

@@ -15,6 +15,8 @@ pub enum Service {
     Backups,
     Edits,
     Exercises,
+    /// Certificates and keys from the nodes.
+    Fetch,
     Import,
     Shell,
     Status,
@@ -55,6 +57,7 @@ pub(super) fn set_capabilities(capabilities: &mut Capabilities, services: Option
     capabilities.backups = provides(Service::Backups);
     capabilities.edit = provides(Service::Edits);
     capabilities.exercises = provides(Service::Exercises);
+    capabilities.fetch = provides(Service::Fetch);
     capabilities.import = provides(Service::Import);
     capabilities.shell = provides(Service::Shell);
     capabilities.refresh = provides(Service::Status);

@@ -31,6 +31,8 @@ plain_list() { for n in 1 2 3; do echo "icc-etcd-$n ${1:-$NET.}$((31 + n))"; don
 
 open_wizard() {
   mkdir new
+  # Unlike practice machines, the machines that people bring have no certificates in /root.
+  rm -f "$LAB"/machines/*/root/root/*.pem
   trap 'terminal kill-server 2>/dev/null || :' EXIT
   LANG=C.UTF-8 terminal new-session -d -x 80 -y 24 -c "$PWD/new" "$PROGRAM"
   await 'Set up your own servers'
@@ -56,7 +58,7 @@ accept_keys() {
 choose_defaults() {
   await 'Logged in to all three'
   press Enter
-  await '▸ Certificates'
+  await 'Without a folder'
   press Enter
   await '▸ Name'
   # Only these machines need the folder, because they cannot download the release. So its keys do not count.

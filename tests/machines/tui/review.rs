@@ -66,6 +66,7 @@ fn shows_custom_token(screen: &str) -> bool {
 }
 
 pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &Lab) {
+    lab.run_on_all("rm /root/*.pem\n");
     let (home, before) = (home(lab), lab.fingerprints());
     let mut session = wizard(home.path());
     session.wait_for("Enter practice");

@@ -120,6 +120,7 @@ pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
 }
 
 pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
+    lab.run_on_all("rm /root/*.pem\n");
     let mut reader = Reader::open(lab, "docs/first-cluster.md");
     fs::create_dir(reader.path(".ssh")).expect("a folder");
     fs::copy(lab.dir().join("id_ed25519"), reader.path(".ssh/id_ed25519")).expect("a key");
@@ -135,7 +136,7 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
         reader.answer(&format!("{node} showed this key"), "\r");
         reader.choose(DOWN, "Accept this key");
     }
-    for page in ["Logged in to all three", "▸ Certificates"] {
+    for page in ["Logged in to all three", "Without a folder"] {
         reader.wait_for(page);
         reader.choose(DOWN, "Continue");
     }

@@ -7,6 +7,7 @@ use crate::{
     app::{known_clusters, new_cluster::LocalFiles, user_files::completion::complete},
     runtime::{
         engine::connector::ssh::SshConnector,
+        fetch::search::search,
         practice::{self, Options},
         ssh::Cancel,
     },
@@ -26,7 +27,7 @@ pub(super) struct WizardServices {
 
 impl Services for WizardServices {
     fn provides(&self, service: Service) -> bool {
-        service == Service::Import
+        matches!(service, Service::Fetch | Service::Import)
     }
 
     fn run(
@@ -47,7 +48,13 @@ impl Services for WizardServices {
                 terminal::try_login(self.connector.as_ref(), &request, cancel, progress)?
             }
             Job::Save { answers, move_aside } => {
-                JobResult::Saved(self.files.save(&answers, move_aside))
+                let connector = self.connector.non_interactive();
+                JobResult::Saved(self.files.save(&answers, move_aside, &connector))
+            }
+            Job::SearchNodes(request) => {
+                let connector = self.connector.non_interactive();
+                let result = search(&connector, &request, jiff::Timestamp::now().as_second());
+                JobResult::NodesSearched { request, result }
             }
             Job::ReadFolder(request) => {
                 let result = self.files.read_folder(&request)?.map(Box::new).map_err(JobError::new);
@@ -64,6 +71,8 @@ impl Services for WizardServices {
             // Only a run's screen starts these jobs.
             Job::SaveArtifact(_)
             | Job::Exercise(_)
+            | Job::FindOtherCa(_)
+            | Job::AdoptCertificates(_)
             | Job::Refresh
             | Job::ReadJournal { .. }
             | Job::Observe { .. }

@@ -1,9 +1,12 @@
 //! State of the wizard's Certificates page, which reads a folder of certificates, sorts the files
 //! by content, and checks each certificate against every requirement. Without a folder, quorate
-//! creates the certificates.
+//! offers those that the nodes have, or creates new ones.
+
+pub mod on_nodes;
 
 use std::{collections::BTreeMap, path::PathBuf};
 
+use self::on_nodes::NamedFolder;
 use super::nodes::{self, LoginResult};
 use crate::{
     app::{
@@ -74,6 +77,7 @@ pub struct State {
     pub focus_index: usize,
     /// Index of the selected member.
     pub column: usize,
+    pub on_nodes: on_nodes::State,
 }
 
 impl Default for State {
@@ -83,6 +87,7 @@ impl Default for State {
             folder: Folder::default(),
             focus_index: 0,
             column: 0,
+            on_nodes: on_nodes::State::default(),
         }
     }
 }
@@ -133,6 +138,10 @@ pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
 
 /// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
 pub fn have_loopback_names(cx: &Context) -> bool {
+    if let Some(offer) = cx.answers.certificates.on_nodes.accepted() {
+        return offer.pairs.iter().all(|pair| pair.verdict(Check::Loopback) == Some(Verdict::Ok));
+    }
+
     let has_them = |column: &Column| {
         column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
     };
@@ -164,6 +173,9 @@ pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
 /// # Errors
 /// A sentence saying why the wizard cannot continue yet.
 pub fn source(cx: &Context) -> Result<Source, String> {
+    if let Some(offer) = cx.answers.certificates.on_nodes.accepted() {
+        return Ok(Source::OnNodes(Box::new(offer.clone())));
+    }
     match &cx.answers.certificates.folder {
         Folder::Unset => Ok(Source::Generated),
         Folder::Reading(_) => Err("The folder is being read.".to_owned()),
@@ -184,6 +196,7 @@ pub fn source(cx: &Context) -> Result<Source, String> {
 pub fn paths(source: &Source) -> TlsPaths {
     match source {
         Source::InPlace(paths) | Source::Imported(paths) => paths.clone(),
+        Source::OnNodes(offer) => offer.paths.clone(),
         Source::Generated => TlsPaths {
             ca: "ca.pem".into(),
             cert: "kubernetes.pem".into(),
@@ -192,32 +205,47 @@ pub fn paths(source: &Source) -> TlsPaths {
     }
 }
 
-/// Called when the page opens: reads the folder again if it or the members have changed.
+/// Called when the page opens: reads the folder again if it or the members have changed. Without a
+/// folder, looks on the nodes.
 pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
     let request = folder_request(cx);
     if request.is_none() {
-        // Select Continue, so that pressing Enter is enough.
-        (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) =
-            (focus_order(cx).len() - 1, 1);
+        clear_folder(cx);
+        return on_nodes::start(cx, None);
     }
+
     let last_request = match &cx.answers.certificates.folder {
         Folder::Unset => None,
         Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Failed(previous, _) => {
             Some(&**previous)
         }
     };
-    if request.as_ref() == last_request { Vec::new() } else { read(cx) }
+    let is_local = cx.answers.certificates.on_nodes.named.is_none();
+    if is_local && request.as_ref() == last_request { Vec::new() } else { read(cx) }
+}
+
+/// Forgets the folder, and selects Continue, so that pressing Enter is enough.
+pub(crate) fn clear_folder(cx: &mut Context) {
+    cx.answers.certificates.form.set(0, "");
+    cx.answers.certificates.folder = Folder::Unset;
+    cx.answers.certificates.focus_index = focus_order(cx).len() - 1;
+    cx.answers.certificates.form.focus = 1;
 }
 
 /// Reads the folder, if one is given.
 pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
+    cx.answers.certificates.on_nodes.turn_off();
     let Some(request) = folder_request(cx) else {
         cx.answers.certificates.folder = Folder::Unset;
         return Vec::new();
     };
     cx.answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
     (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) = (0, 0);
-    vec![Effect::Job(Job::ReadFolder(Box::new(request)))]
+
+    match NamedFolder::parse(cx, &request.folder) {
+        Some(named) => on_nodes::start(cx, Some(named)),
+        None => vec![Effect::Job(Job::ReadFolder(Box::new(request)))],
+    }
 }
 
 pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
@@ -242,26 +270,34 @@ pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
     (!folder.is_empty()).then(|| FolderRequest { folder, cluster_dir, needs: needs.collect() })
 }
 
-/// Takes the result of reading a folder, unless a newer request has replaced it.
+/// Takes the result of reading a folder, unless a newer request has replaced it. If this computer
+/// has no certificates there, the user may mean a folder on the nodes.
 pub(crate) fn on_folder_read(
     cx: &mut Context,
     request: FolderRequest,
     result: Result<FolderContents, JobError>,
-) {
+) -> Vec<Effect> {
     let state = &mut cx.answers.certificates;
     if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
-        return;
+        return Vec::new();
     }
-    let request = Box::new(request);
+
+    let named = NamedFolder { node: None, path: request.folder.clone() };
+    let has_any = result.as_ref().is_ok_and(|contents| contents.counts.leaves > 0);
     match result {
-        Ok(contents) => state.folder = Folder::Read(request, Box::new(contents)),
-        Err(error) => {
-            // Most likely the path is wrong, so its field stays selected.
-            state.folder = Folder::Failed(request, error);
-            return;
+        Ok(contents) => {
+            state.folder = Folder::Read(Box::new(request), Box::new(contents));
+            select_worst_failure(cx);
         }
+        // Most likely the path is wrong, so its field stays selected.
+        Err(error) => state.folder = Folder::Failed(Box::new(request), error),
     }
-    // Select the worst failure, or Continue if there is none.
+
+    if has_any { Vec::new() } else { on_nodes::start(cx, Some(named)) }
+}
+
+/// Selects Continue if nothing has failed.
+fn select_worst_failure(cx: &mut Context) {
     let worst = explained_cell(cx).and_then(|(column, cell)| {
         let row = CHECKS.iter().position(|check| cell.is_some_and(|cell| cell.check == *check));
         cell.is_none_or(|cell| cell.verdict == Verdict::Wrong)

@@ -51,6 +51,9 @@ pub struct Draft {
     pub user: String,
     /// The certificate folder; empty if none was given.
     pub certificates: String,
+    /// The user has chosen the certificates that are on the nodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub uses_node_certificates: bool,
     /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source,
     /// backups.
     pub etcd: BTreeMap<String, String>,
@@ -93,6 +96,7 @@ impl Draft {
             ssh: cx.answers.nodes.targets.clone(),
             user: cx.answers.access.user().to_owned(),
             certificates: cx.answers.certificates.form.text(0).to_owned(),
+            uses_node_certificates: cx.answers.certificates.on_nodes.is_accepted,
             clients: cx.answers.clients.form.text(ADDRESSES_FIELD).to_owned(),
             admits_this_computer: cx.answers.clients.admits_this_computer,
             etcd: etcd
@@ -142,9 +146,15 @@ impl Draft {
         // No login has been tried yet, so Access and Clients may have nothing to ask: start one
         // page earlier.
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
+        cx.answers.etcd.has_purpose = self.etcd_field(PURPOSE_FIELD).is_some()
+            || matches!(page, Some(PageId::Etcd | PageId::Clients));
         let mut effects = page
             .map(|page| match page {
                 PageId::Access => PageId::Nodes,
+                // The files may have changed, and so the user has to see them again.
+                PageId::Etcd | PageId::Clients if self.uses_node_certificates => {
+                    PageId::Certificates
+                }
                 PageId::Clients => PageId::Etcd,
                 page => page,
             })

@@ -50,6 +50,8 @@ pub struct State {
     pub form: Form,
     /// Part of the default token, so that it differs from an older cluster's with the same name.
     year: Option<i16>,
+    /// Whether the purpose is more than the default, so that nothing else is proposed.
+    pub(super) has_purpose: bool,
 }
 
 impl Default for State {
@@ -64,7 +66,7 @@ impl Default for State {
             Field::path("Release from", ""),
             Field::new("Backups", &BackupPolicy::default().schedule),
         ];
-        Self { form: Form::new(1, fields), year: None }
+        Self { form: Form::new(1, fields), year: None, has_purpose: false }
     }
 }
 
@@ -92,7 +94,9 @@ impl State {
             }
         };
         let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
-        if !purpose::current(self).is_some_and(Application::is_kubernetes) {
+        if purpose::is_lab(self) {
+            etcd.settings.clear();
+        } else if !purpose::current(self).is_some_and(Application::is_kubernetes) {
             let (flag, value) = AUTO_COMPACTION;
             etcd.settings.insert(flag.to_owned(), value.to_owned());
         }
@@ -167,6 +171,10 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
 /// See [`State::etcd`].
 pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String> {
     let mut etcd = cx.answers.etcd.etcd()?;
+    if purpose::is_lab(&cx.answers.etcd) {
+        return Ok(etcd);
+    }
+
     let has_flag = etcd.version.map_or_else(
         || machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
         |version| version >= side_ports::PEER_NAME_SINCE,
@@ -190,14 +198,20 @@ pub fn predict_ids(cx: &Context) -> Option<Identity> {
 
 /// Saves the cluster, or shows the first validation error.
 pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
+    if cx.answers.certificates.on_nodes.is_fetching {
+        return Vec::new();
+    }
+
     let folder = cx.answers.etcd.folder().to_owned();
     let answers = cluster(cx)
         .and_then(|cluster| Ok((section(cx, &cluster)?, cluster, certificates::source(cx)?)));
     match answers.and_then(|answers| Ok((answers, clients::policy(cx)?))) {
         Ok(((etcd, cluster, source), firewall)) => {
+            cx.answers.certificates.on_nodes.is_fetching = matches!(source, Source::OnNodes(_));
+            let is_lab = purpose::is_lab(&cx.answers.etcd);
             let used_for = purpose::current(&cx.answers.etcd);
             let answers =
-                Box::new(NewCluster { cluster, etcd, used_for, firewall, folder, source });
+                Box::new(NewCluster { cluster, etcd, used_for, is_lab, firewall, folder, source });
             vec![Effect::Job(Job::Save { answers, move_aside: false })]
         }
         Err(message) => {
@@ -209,6 +223,9 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
 
 /// What Enter does on the wizard's last page.
 pub(crate) fn describe_saving(cx: &Context) -> String {
+    if cx.answers.certificates.on_nodes.is_fetching {
+        return "Copying the certificates and keys to this computer.".to_owned();
+    }
     let folder = cx.answers.etcd.folder().trim_end_matches('/');
     format!("Enter saves {folder}/cluster.toml, then checks the machines.")
 }
@@ -229,6 +246,7 @@ pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
 }
 
 pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> Vec<Effect> {
+    cx.answers.certificates.on_nodes.is_fetching = false;
     match result {
         Ok(file) => {
             cx.menu_choice = Some(MenuItem::NewCluster(file));
@@ -242,7 +260,7 @@ pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> 
 
 /// Updates the fields and surveys that depend on the edited field.
 pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
-    let State { form, year } = &mut cx.answers.etcd;
+    let State { form, year, .. } = &mut cx.answers.etcd;
     match index {
         // Folder and token follow the name until the user changes them.
         NAME_FIELD => {

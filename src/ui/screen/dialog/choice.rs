@@ -24,6 +24,8 @@ pub enum Choice {
     MoveAside,
     /// Write the file that a remedy proposes.
     Write,
+    /// Fetch the certificates that are on the nodes.
+    UseCertificates,
     /// Stop members one by one, until there is no quorum.
     StopOneByOne,
     InjectFault(&'static Exercise),
@@ -61,6 +63,7 @@ impl Choice {
             Self::OtherFolder => "Choose another folder",
             Self::MoveAside => "Rename the old file, and save mine",
             Self::Write => "Write it and try again",
+            Self::UseCertificates => "Use them",
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => &fault.title,
             Self::Surprise => "Surprise me",

@@ -41,6 +41,9 @@ pub(crate) fn page_index(page: PageId) -> Option<usize> {
 }
 
 pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
+    if page == PageId::Certificates {
+        cx.answers.certificates.on_nodes.has_seen_access = cx.page == PageId::Access;
+    }
     cx.page = page;
     if page == PageId::Access {
         return access::open(cx);

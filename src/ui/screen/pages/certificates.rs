@@ -1,6 +1,7 @@
-//! The page for certificates: your own from a folder, or new ones that quorate creates.
+//! The page for certificates: your own from the nodes or a folder, or new ones that quorate creates.
 
 mod actions;
+mod found;
 pub(crate) mod view;
 
 use ratatui::buffer::Buffer;
@@ -8,7 +9,7 @@ use ratatui::buffer::Buffer;
 use crate::{
     event::words::number,
     ui::screen::{
-        Context, Destination, Effect, Exit, KeyHint, Page,
+        Context, Effect, Exit, KeyHint, Page,
         answers::certificates::{
             CHECKS, Choice, Focus, Folder, count_problems, current_focus, focus_order,
             folder_contents, read,
@@ -26,8 +27,15 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct Certificates;
 
+fn shows_nodes(cx: &Context) -> bool {
+    cx.answers.certificates.on_nodes.is_shown()
+}
+
 impl Page for Certificates {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        if shows_nodes(cx) {
+            return found::key_hints(&cx.answers.certificates.on_nodes);
+        }
         if cx.answers.certificates.form.editing() {
             return vec![
                 KeyHint::new(&[Command::Enter], "read it"),
@@ -66,6 +74,9 @@ impl Page for Certificates {
     }
 
     fn status_line(&self, cx: &Context) -> String {
+        if shows_nodes(cx) {
+            return found::status_line(&cx.answers.certificates.on_nodes);
+        }
         if cx.answers.certificates.form.editing() {
             return "The folder with the files from your CA. Tab completes the name.".to_owned();
         }
@@ -110,12 +121,15 @@ impl Page for Certificates {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        if shows_nodes(cx) {
+            return found::handle_command(cx, command);
+        }
         let items = focus_order(cx);
         let columns = folder_contents(cx).map_or(0, |contents| contents.columns.len());
         let focused = current_focus(cx);
         let state = &mut cx.answers.certificates;
         match command {
-            Command::Back => return vec![Effect::Open(Destination::Previous)],
+            Command::Back => return actions::back(cx),
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Retry => return read(cx),
             Command::Left if matches!(focused, Focus::Row(_)) => {
@@ -139,6 +153,9 @@ impl Page for Certificates {
     }
 
     fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        if shows_nodes(cx) {
+            return found::select(&mut cx.answers.certificates.on_nodes, index);
+        }
         let index = index.min(focus_order(cx).len().saturating_sub(1));
         let was_selected = mouse::select(&mut cx.answers.certificates.focus_index, index);
         cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
@@ -146,26 +163,44 @@ impl Page for Certificates {
     }
 
     fn enter_changes_machines(&self, cx: &Context) -> bool {
+        if shows_nodes(cx) {
+            return false;
+        }
         matches!(current_focus(cx), Focus::Row(_) | Focus::Choice(Choice::Request))
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        if shows_nodes(cx) {
+            return found::draw(cx, theme, parts.body, buf);
+        }
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
+        if shows_nodes(cx) {
+            return "Certificates and keys".to_owned();
+        }
         view::title(cx)
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        if shows_nodes(cx) {
+            return sidebar::paragraphs(writer, &found::WHY.map(str::to_owned));
+        }
         sidebar::paragraphs(writer, &view::sidebar_lines(cx));
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
+        if shows_nodes(cx) {
+            return None;
+        }
         Some(&mut cx.answers.certificates.form)
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
+        if shows_nodes(cx) {
+            return LetterKeys::Command;
+        }
         cx.answers.certificates.form.letter_keys()
     }
 

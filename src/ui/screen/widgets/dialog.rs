@@ -17,7 +17,7 @@ use crate::{
         host_keys::fingerprint_command,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     },
-    ui::screen::{Dialog, DialogKind, Model, input::mouse::Target, operations},
+    ui::screen::{Dialog, DialogKind, Model, input::mouse::Target, operations, other_ca},
 };
 
 const MAX_WIDTH: u16 = 60;
@@ -127,6 +127,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
             ],
         ),
+        Dialog::Choose { kind: DialogKind::OtherCa(offer), .. } => other_ca::question(offer),
         Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
         Dialog::Choose { kind: DialogKind::Exam { nodes, .. }, .. } | Dialog::Input { kind: DialogKind::Exam { nodes, .. }, .. } => exam_text(model, nodes),
         Dialog::Choose { kind: DialogKind::InjectFault(_), .. } => (

@@ -16,7 +16,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
         return;
     };
     let used_for = etcd::purpose::current(&cx.answers.etcd);
+    let is_lab = etcd::purpose::is_lab(&cx.answers.etcd);
     let firewall = clients::policy(cx).ok().flatten();
-    let file = Spec { firewall, used_for, ..Spec::new(cluster, settings) }.to_toml();
+    let file = Spec { firewall, used_for, is_lab, ..Spec::new(cluster, settings) }.to_toml();
     cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);
 }

@@ -177,6 +177,10 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         let machines = capitalize(&all(total, "machine"));
         notes.push((verdict, format!("{machines} will run etcd {version}{remark}")));
     }
+    if purpose::is_lab(&cx.answers.etcd) {
+        let message = "This is the lab's cluster. For real use, change \"Used for\".";
+        notes.push((Verdict::Ok, message.to_owned()));
+    }
     if let Some(reason) = package_obstacle(cx) {
         notes.push((Verdict::Ok, format!("{reason}, etcd has to be an upstream release.")));
     }

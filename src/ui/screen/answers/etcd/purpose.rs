@@ -1,57 +1,126 @@
-//! The application that the cluster is for. It determines the proposed etcd version, and whether
-//! etcd or the application compacts the history.
+//! What the cluster is for: an application, or the lab. That determines the proposed etcd version,
+//! token and backups, and whether etcd or the application compacts the history.
 
-use super::{PURPOSE_FIELD, State, VERSION_FIELD, version};
+use super::{
+    BACKUPS_FIELD, NAME_FIELD, PURPOSE_FIELD, State, TOKEN_FIELD, VERSION_FIELD, proposed_token,
+    version,
+};
 use crate::{
-    cluster::{EtcdVersion, kubeadm},
+    cluster::{EtcdVersion, backup::BackupPolicy, kubeadm},
     logic::spec::Application,
     ui::screen::{Context, PageId, input::keymap::Command},
 };
 
 /// The field's text for an application that quorate does not know.
 pub const OTHER: &str = "other";
+const LAB: &str = "lab";
+const LAB_TOKEN: &str = "etcd-cluster-0";
 
-/// In the order shown on the page.
-pub(crate) fn choices() -> Vec<Option<Application>> {
-    Application::WITH_DATA.map(Some).into_iter().chain([None]).collect()
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Lab,
+    Application(Application),
+    Other,
 }
 
+impl Purpose {
+    /// In the order shown on the page.
+    pub(crate) fn all() -> Vec<Self> {
+        let applications = Application::WITH_DATA.map(Self::Application);
+        [Self::Lab].into_iter().chain(applications).chain([Self::Other]).collect()
+    }
+
+    pub(crate) fn of(state: &State) -> Self {
+        let text = state.form.text(PURPOSE_FIELD);
+        Self::all().into_iter().find(|purpose| purpose.id() == text).unwrap_or(Self::Other)
+    }
+
+    pub(crate) fn title(self) -> String {
+        match self {
+            Self::Lab => "Lab".to_owned(),
+            Self::Application(application) => application.to_string(),
+            Self::Other => "Other".to_owned(),
+        }
+    }
+
+    fn id(self) -> &'static str {
+        match self {
+            Self::Lab => LAB,
+            Self::Application(application) => application.id(),
+            Self::Other => OTHER,
+        }
+    }
+
+    /// The text that this purpose proposes for each field that depends on it.
+    fn proposals(self, state: &State) -> [(usize, String); 3] {
+        // Debian's etcd is too old for kubeadm. Debian 12's also cannot raise the revision in a
+        // restore, which the other applications' watches rely on.
+        let version = match self {
+            Self::Application(_) => version::RECOMMENDED,
+            Self::Lab | Self::Other => version::PACKAGE,
+        };
+        let (token, backups) = if self == Self::Lab {
+            (LAB_TOKEN.to_owned(), String::new())
+        } else {
+            (
+                proposed_token(state.form.text(NAME_FIELD), state.year),
+                BackupPolicy::default().schedule,
+            )
+        };
+        [(VERSION_FIELD, version.to_owned()), (TOKEN_FIELD, token), (BACKUPS_FIELD, backups)]
+    }
+}
+
+/// The chosen application, if quorate knows it.
 pub fn current(state: &State) -> Option<Application> {
-    state
-        .form
-        .text(PURPOSE_FIELD)
-        .parse()
-        .ok()
-        .filter(|known| Application::WITH_DATA.contains(known))
+    match Purpose::of(state) {
+        Purpose::Application(application) => Some(application),
+        Purpose::Lab | Purpose::Other => None,
+    }
+}
+
+pub fn is_lab(state: &State) -> bool {
+    Purpose::of(state) == Purpose::Lab
 }
 
 pub(crate) fn is_choosing(cx: &Context) -> bool {
     cx.page == PageId::Etcd && cx.answers.etcd.form.focus == PURPOSE_FIELD
 }
 
-/// Handles Left and Right on the purpose row; returns whether the command was used. The version
-/// follows until the user chooses another one.
+/// Handles Left and Right on the purpose row; returns whether the command was used.
 pub(crate) fn choose(state: &mut State, command: Command) -> bool {
-    let choices = choices();
-    let before = current(state);
+    let choices = Purpose::all();
+    let before = Purpose::of(state);
     let index = choices.iter().position(|choice| *choice == before).unwrap_or_default();
     let index = match command {
         Command::Left => index.saturating_sub(1),
         Command::Right => index + 1,
         _ => return false,
     };
-    let chosen = choices.get(index).copied().unwrap_or(before);
-    state.form.set(PURPOSE_FIELD, chosen.map_or(OTHER, Application::id));
-    if state.form.text(VERSION_FIELD) == proposed_version(before) {
-        state.form.set(VERSION_FIELD, proposed_version(chosen));
-    }
+    set(state, choices.get(index).copied().unwrap_or(before));
     true
 }
 
-/// Debian's etcd is too old for kubeadm. Debian 12's also cannot raise the revision in a restore,
-/// which the other applications' watches rely on.
-fn proposed_version(purpose: Option<Application>) -> &'static str {
-    if purpose.is_some() { version::RECOMMENDED } else { version::PACKAGE }
+/// Preselects the lab, which leaves nothing to fill in, unless the user has decided already.
+pub(crate) fn propose_lab(cx: &mut Context) {
+    let state = &mut cx.answers.etcd;
+    if !state.has_purpose {
+        set(state, Purpose::Lab);
+        state.form.focus = state.form.fields.len();
+        version::avoid_package(cx);
+    }
+}
+
+/// The other fields follow, except for those that the user has changed.
+fn set(state: &mut State, purpose: Purpose) {
+    let before = Purpose::of(state).proposals(state);
+    for ((field, old), (_, new)) in before.into_iter().zip(purpose.proposals(state)) {
+        if state.form.text(field) == old {
+            state.form.set(field, &new);
+        }
+    }
+    state.form.set(PURPOSE_FIELD, purpose.id());
+    state.has_purpose = true;
 }
 
 /// Describes the etcd version and the history compaction that result from the chosen application.
@@ -67,6 +136,9 @@ pub(crate) fn describe(state: &State, release: Option<EtcdVersion>) -> String {
         }
         Some(application) => {
             format!("{etcd}, with one hour of history: {application} never discards any.")
+        }
+        None if is_lab(state) => {
+            format!("{etcd}, with only the lab's settings, lessons and a report.")
         }
         None => format!("{etcd}, with one hour of history."),
     }
@@ -99,7 +171,7 @@ mod tests {
     fn a_chosen_version_outlives_a_change_of_purpose() {
         let mut state = State::default();
         state.form.set(VERSION_FIELD, "3.5.36");
-        for _ in choices() {
+        for _ in Purpose::all() {
             choose(&mut state, Command::Right);
         }
         assert_eq!(state.form.text(VERSION_FIELD), "3.5.36");

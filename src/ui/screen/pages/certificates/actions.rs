@@ -5,7 +5,9 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Job,
         answers::{
-            certificates::{Choice, Focus, focus_order, folder_contents, read, source},
+            certificates::{
+                Choice, Focus, clear_folder, focus_order, folder_contents, on_nodes, read, source,
+            },
             etcd,
         },
     },
@@ -17,6 +19,15 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     let line: String = line.chars().filter(|c| !c.is_control()).collect();
     cx.answers.certificates.form.set(0, &line);
     read(cx)
+}
+
+/// Returns to the certificates on the nodes, unless a folder has taken their place.
+pub(super) fn back(cx: &mut Context) -> Vec<Effect> {
+    if cx.answers.certificates.on_nodes.has_found_any && folder_contents(cx).is_none() {
+        clear_folder(cx);
+        return on_nodes::start(cx, None);
+    }
+    vec![Effect::Open(Destination::Previous)]
 }
 
 pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
@@ -36,11 +47,8 @@ pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
             cx.answers.certificates.form.begin();
         }
         Focus::Choice(Choice::Generate) => {
-            cx.answers.certificates.form.set(0, "");
-            let effects = read(cx);
-            (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) =
-                (focus_order(cx).len() - 1, 1);
-            return effects;
+            cx.answers.certificates.on_nodes.turn_off();
+            clear_folder(cx);
         }
         Focus::Button => match source(cx) {
             Ok(_) => return vec![Effect::Open(Destination::Next)],

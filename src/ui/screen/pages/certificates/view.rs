@@ -9,7 +9,7 @@ use crate::{
         Context,
         answers::certificates::{
             CHECKS, Choice, Focus, Folder, count_problems, current_focus, explained_cell,
-            focus_order, folder_contents,
+            focus_order, folder_contents, on_nodes,
         },
         input::mouse::Target,
         widgets::{
@@ -42,11 +42,11 @@ const NO_FOLDER_HELP: [&str; 2] = [
 const NEW_FILES: [(&str, &str); 4] = [
     ("ca.pem", "the CA's certificate; every node gets it"),
     ("ca-key.pem", "signs certificates; stays on this computer"),
-    ("kubernetes.pem", "the members' certificate; every node gets it"),
+    ("kubernetes.pem", "the members' certificate, for any application"),
     ("kubernetes-key.pem", "its private key; every node gets it"),
 ];
 /// The longest row of [`NEW_FILES`], in cells.
-const NEW_FILES_WIDTH: usize = 67;
+const NEW_FILES_WIDTH: usize = 68;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let has = |choice| focus_order(cx).contains(&Focus::Choice(choice));
@@ -92,15 +92,27 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.blank();
     }
     match &cx.answers.certificates.folder {
-        Folder::Unset => draw_new_files(theme, writer),
+        Folder::Unset => {
+            draw_empty_search(cx, theme, writer);
+            draw_new_files(theme, writer);
+        }
         Folder::Reading(_) => writer.message(theme.running(), "reading every file"),
-        Folder::Failed(_, error) => writer.message(theme.error(), error.as_str()),
+        Folder::Failed(_, error) => {
+            writer.message(theme.error(), error.as_str());
+            draw_empty_search(cx, theme, writer);
+        }
         Folder::Read(_, contents) => {
             table(cx, contents, theme, writer);
             writer.blank();
             draw_explanation(cx, contents, writer);
             writer.overflow_hint(theme.more("w"));
         }
+    }
+}
+
+fn draw_empty_search(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    if let Some(sentence) = on_nodes::describe_empty_search(cx) {
+        writer.wrapped("", "", &sentence, theme.dim);
     }
 }
 

@@ -13,7 +13,9 @@ use crate::{
         answers::{
             etcd::{
                 Machine, PURPOSE_FIELD, SOURCE_FIELD, SurveyState, SurveySummary, VERSION_FIELD,
-                VersionChoice, machines, notes, predict_ids, purpose, version,
+                VersionChoice, machines, notes, predict_ids,
+                purpose::{self, Purpose},
+                version,
             },
             nodes,
         },
@@ -37,7 +39,7 @@ const VERSION_WIDTH: usize = 10;
 const DESCRIPTIONS: [&str; 8] = [
     "what you call the cluster",
     "the folder for cluster.toml",
-    "unique to this cluster",
+    "a word that tells clusters apart",
     "on its own disk if possible",
     "",
     "",
@@ -93,17 +95,12 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn purposes(cx: &Context, theme: &Theme) -> Values {
-    let chosen = purpose::current(&cx.answers.etcd);
+    let (all, chosen) = (Purpose::all(), Purpose::of(&cx.answers.etcd));
     let is_selected = cx.answers.etcd.form.focus == PURPOSE_FIELD;
-    let spans = purpose::choices().into_iter().map(|choice| {
-        let title =
-            choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
-        inline_choice(title, choice == chosen, is_selected, theme)
-    });
-    (
-        spans.collect(),
-        purpose::choices().iter().position(|choice| *choice == chosen).unwrap_or_default(),
-    )
+    let spans = all
+        .iter()
+        .map(|choice| inline_choice(choice.title(), *choice == chosen, is_selected, theme));
+    (spans.collect(), all.iter().position(|choice| *choice == chosen).unwrap_or_default())
 }
 
 fn versions(cx: &Context, theme: &Theme) -> Values {
@@ -234,6 +231,16 @@ pub(super) fn is_release_field(cx: &Context) -> bool {
 
 /// Sidebar text on which etcd suits the application, and where to get it.
 pub(super) fn release_help(cx: &Context) -> Vec<String> {
+    if purpose::is_lab(&cx.answers.etcd) {
+        return vec![
+            "The lab installs the distribution's package, with the token etcd-cluster-0. quorate adds \
+             no backups, compaction or metrics port, so your settings can match the handout."
+                .to_owned(),
+            String::new(),
+            "Each step has a lesson, and you can do it by hand. At the end, you get a report.".to_owned(),
+        ];
+    }
+
     let purpose = purpose::current(&cx.answers.etcd);
     let for_kubeadm = [
         format!(

@@ -96,7 +96,8 @@ fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room
     let count = cx.machine_count();
     let (machines, losses) = (capitalize(&number(count)), number(fault_tolerance(count)));
     let text = format!(
-        "{machines} machines become one etcd cluster that survives the loss of any {losses}."
+        "etcd is a small database that keeps the same data on several machines. {machines} of them \
+         survive the loss of any {losses}."
     );
     tagline.wrapped("", "", &text, theme.strong);
     writer.take(has_room.into());
@@ -155,7 +156,7 @@ fn menu_line(
         }
         MenuItem::Practice => ("Practice on this computer", machines.as_str(), "~2 min"),
         MenuItem::OwnServers => {
-            ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min")
+            ("Set up your own servers", "or your course's machines, over SSH", "~5 min")
         }
         MenuItem::Import => {
             ("Open an existing cluster", "from one SSH login; changes nothing", "~1 min")
@@ -304,9 +305,9 @@ fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mu
 }
 
 const OWN_SERVERS_HELP: [&str; 4] = [
-    "Their addresses, and SSH access; quorate uses your SSH config and agent.",
+    "The addresses of 3, 5 or 7 machines. quorate uses your SSH config and agent.",
     "Root access, directly or with sudo. Debian or Ubuntu with systemd.",
-    "Certificates: your own, or quorate creates them.",
+    "Certificates: quorate finds those of an earlier lab, or creates new ones.",
     "To start over: `quorate reset` moves data and files aside, and keeps the packages.",
 ];
 const IMPORT_HELP: [&str; 2] = [

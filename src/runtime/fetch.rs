@@ -1,0 +1,87 @@
+//! Fetches certificates and keys from the nodes. Changes no node.
+//!
+//! Certificates are public, and are read at once. A key leaves its node only in [`with_keys`], which
+//! needs the user's consent.
+
+#[warn(clippy::disallowed_methods)] // pure
+pub mod offer;
+pub mod search;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::collections::BTreeMap;
+
+use zeroize::Zeroizing;
+
+use crate::{
+    cluster::{Login, Member, MemberName, Secret},
+    logic::survey,
+    pki::{Set, pem},
+    runtime::engine::{Connector, Node, NodeError},
+};
+
+/// An RSA key of 16,384 bits has 13 KB.
+const MAX_KEY_BYTES: usize = 64 << 10;
+
+/// PEM, by the file name that it gets on this computer.
+pub type Certificates = BTreeMap<String, Vec<u8>>;
+
+/// A private key that is still on its node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteKey {
+    pub member: Member,
+    /// As the user or etcd's settings name it.
+    pub path: String,
+    /// Where the node finds it, which differs in a container.
+    pub(crate) source: String,
+    /// The local file names of the certificate and the key.
+    pub(crate) files: [String; 2],
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum FetchError {
+    #[error("{}: {}", .0.node, .0.failure)]
+    Node(#[from] NodeError),
+    #[error("{path} on {member} is not the key of that member's certificate")]
+    WrongKey { member: MemberName, path: String },
+}
+
+pub fn without_keys(certificates: &Certificates) -> Set {
+    certificates.iter().fold(Set::default(), |set, (name, pem)| set.with(name, pem.clone()))
+}
+
+/// Copies the `keys` from their nodes into memory. `login` applies unless a member overrides it.
+///
+/// # Errors
+/// If a node cannot be reached, or a key does not belong to its certificate.
+pub fn with_keys(
+    certificates: &Certificates,
+    keys: &[RemoteKey],
+    connector: &dyn Connector,
+    login: &Login,
+) -> Result<Set, FetchError> {
+    let mut set = without_keys(certificates);
+    for RemoteKey { member, path, source, files: [certificate_name, key_name] } in keys {
+        let member = Member { login: member.login.or(login), ..member.clone() };
+        let key = download_key(&mut Node::connect(connector, &member)?, source)?;
+
+        if !certificates.get(certificate_name).is_some_and(|chain| pem::is_key_of(&key, chain)) {
+            return Err(FetchError::WrongKey { member: member.name, path: path.clone() });
+        }
+        set = set.with_key(key_name, key);
+    }
+    Ok(set)
+}
+
+fn download_key(node: &mut Node, path: &str) -> Result<Secret, NodeError> {
+    // Allocate once: growing the buffer would leave part of the key in freed memory.
+    let mut bytes = Zeroizing::new(Vec::with_capacity(MAX_KEY_BYTES));
+    node.download(&survey::read_pem(path, "PRIVATE KEY"), &mut |part| {
+        let fits = bytes.len() + part.len() <= MAX_KEY_BYTES;
+        if fits {
+            bytes.extend(part);
+        }
+        fits
+    })?;
+    Ok(Secret::new(pem::normalize(&bytes)))
+}

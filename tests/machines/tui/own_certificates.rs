@@ -1,0 +1,122 @@
+//! A student arrives with the certificates of the previous lab.
+
+use std::{fs, process::Command};
+
+use crate::support::{
+    lab::Lab,
+    university::{PASSWORD, University, log_in, press_each},
+};
+
+const ENTER: &str = "\r";
+const DOWN: &str = "\x1b[B";
+const RIGHT: &str = "\x1b[C";
+const LEFT: &str = "\x1b[D";
+
+/// From the review, where guided mode is selected.
+const RUN_ALL: [(&str, &str); 4] = [
+    ("Enter guided", LEFT),
+    ("▸ Run all steps", ENTER),
+    ("▸ Cancel", DOWN),
+    ("▸ Change them", ENTER),
+];
+
+/// The variables that the lab sets, without `ETCD_`, in alphabetical order.
+const LAB_SETTINGS: &str = "ADVERTISE_CLIENT_URLS CERT_FILE CLIENT_CERT_AUTH DATA_DIR \
+    INITIAL_ADVERTISE_PEER_URLS INITIAL_CLUSTER INITIAL_CLUSTER_STATE INITIAL_CLUSTER_TOKEN KEY_FILE \
+    LISTEN_CLIENT_URLS LISTEN_PEER_URLS NAME PEER_CERT_FILE PEER_CLIENT_CERT_AUTH PEER_KEY_FILE \
+    PEER_TRUSTED_CA_FILE TRUSTED_CA_FILE";
+
+/// Runs a script in the student's home on this computer, with a line of their key in `$KEY`.
+fn at_home(university: &University<'_>, script: &str) -> String {
+    let key = university.original("kubernetes-key.pem");
+    let mut shell = Command::new("sh");
+    shell.env_clear().env("KEY", key.lines().nth(10).expect("a long key"));
+    let output = shell.current_dir(university.home()).args(["-c", script]).output();
+    String::from_utf8_lossy(&output.expect("sh starts").stdout).trim().to_owned()
+}
+
+fn files_with_key(university: &University<'_>) -> String {
+    at_home(university, r#"grep -rlF -e "$KEY" ."#)
+}
+
+fn assert_key_is_kept_private(university: &University<'_>) {
+    assert_eq!(files_with_key(university), "./icc-etcd/kubernetes-key.pem");
+    assert_eq!(at_home(university, "stat -c %a icc-etcd/kubernetes-key.pem"), "600");
+
+    let staged = at_home(university, "git init -q && git add icc-etcd && git diff --cached");
+    assert!(staged.contains("BEGIN CERTIFICATE") && !staged.contains("PRIVATE KEY"), "{staged}");
+}
+
+pub(crate) fn twenty_keys_lead_from_a_students_files_to_the_member_table(lab: &Lab) {
+    let university = University::prepare(lab);
+    let mut session = university.start(&[], (80, 24));
+    let keys = university.walk_to_review(&mut session) + press_each(&mut session, &RUN_ALL);
+    session.wait_longer("Your cluster is up.", 18);
+    for node in lab.nodes() {
+        let is_its_row = |row: &str| row.contains(node) && row.contains(&lab.address(node));
+        session.wait_until("the member table", 1, |screen| screen.lines().any(is_its_row));
+    }
+    assert!(keys <= 20, "{keys} keys");
+    session.press("q");
+    assert_eq!(session.wait_for_exit().0, 0);
+
+    university.assert_serves_with_own_ca();
+    assert_key_is_kept_private(&university);
+    assert!(fs::read_to_string(university.file()).expect("a file").contains("used_for = \"lab\""));
+
+    let running = lab.run_on_all(
+        "cd /proc/$(systemctl show --value -p MainPID etcd); readlink exe\n\
+         tr '\\0' '\\n' <environ | sed -n 's/^ETCD_INITIAL_CLUSTER_TOKEN=//p'\n\
+         tr '\\0' '\\n' <environ | sed -n 's/^ETCD_\\([^=]*\\)=.*/\\1/p' | LC_ALL=C sort | xargs\n\
+         systemctl list-timers --all | grep -e etcd -e quorate || true\n",
+    );
+    for (node, found) in running {
+        assert_eq!(found, format!("/usr/bin/etcd\netcd-cluster-0\n{LAB_SETTINGS}"), "{node}");
+    }
+}
+
+pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {
+    let university = University::prepare(lab);
+    let mut session = university.start(&[], (80, 24));
+    university.walk_to_certificates(&mut session);
+    session.press("q");
+    session.wait_for_exit();
+
+    // The draft has no passwords, so it leads through Access.
+    let mut session = university.start(&[], (80, 24));
+    session.wait_for("Continue icc-etcd");
+    session.choose(DOWN, "▸ Continue icc-etcd");
+    session.press(ENTER);
+    log_in(&mut session);
+    for (folder, title) in
+        [("icc-etcd-2:~", "on icc-etcd-2"), ("/home/stud", "the same on all three")]
+    {
+        let typed = format!("{folder}{ENTER}");
+        press_each(
+            &mut session,
+            &[("▸ Use them", RIGHT), ("▸ Choose a folder", ENTER), ("▸ Folder", &typed)],
+        );
+        session.wait_for(&format!("/home/stud · {title}"));
+    }
+    session.choose(RIGHT, "▸ Create a new CA");
+    session.press(ENTER);
+    session.wait_for("[Lab]");
+    session.choose(DOWN, "▸ Continue");
+    session.press(ENTER);
+
+    press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
+    session.wait_for("Do it by hand");
+    session.choose(RIGHT, "▸ Do it by hand");
+    session.press(ENTER);
+    let copy = "sudo mkdir -p /etc/etcd && sudo cp ca.pem kubernetes*.pem /etc/etcd/\r";
+    let password = format!("{PASSWORD}{ENTER}");
+    press_each(&mut session, &[(":~$", copy), ("password for", &password)]);
+    session.wait_for("These are from another CA. Use them?");
+    assert_eq!(files_with_key(&university), "");
+
+    press_each(&mut session, &[("▸ Cancel", DOWN), ("▸ Use them", ENTER)]);
+    press_each(&mut session, &RUN_ALL);
+    session.wait_longer("Your cluster is up.", 18);
+    university.assert_serves_with_own_ca();
+    assert_key_is_kept_private(&university);
+}
