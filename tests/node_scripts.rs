@@ -75,10 +75,11 @@ const LEGACY: [&str; 3] = [
     include_str!("../src/logic/render/shell_script/verify.sh"),
 ];
 
-const CHANGE_KINDS: [ChangeKind; 33] = {
+const CHANGE_KINDS: [ChangeKind; 34] = {
     use ChangeKind as Kind;
     [
         Kind::SetUp,
+        Kind::EndAttempt,
         Kind::PrepareTls,
         Kind::MoveToTls,
         Kind::HaltTlsMove,
@@ -245,6 +246,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     let etcd = &inputs.etcd;
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
     scripts.add("readiness", [survey::readiness::script(cluster, member, facts)]);
+    scripts.add("attempt", [survey::attempt::script(cluster, facts)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
     scripts.add("query", [local_etcd::query_local(facts), survey::process::script()]);
     let settings = [("ETCD_CERT_FILE".to_owned(), "/etc/etcd/a b.pem".to_owned())].into();

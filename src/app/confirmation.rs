@@ -15,6 +15,8 @@ pub enum Confirmation {
     NewCa,
     Restore,
     EnableTls,
+    /// Starting over ends a cluster that may have keys.
+    EndCluster,
     /// The machines may be broken for a course.
     Disposable,
     Reset {
@@ -45,6 +47,9 @@ impl Confirmation {
     pub fn for_plan(view: &RunView) -> Option<Self> {
         if view.is_restore() {
             return Some(Self::Restore);
+        }
+        if view.ends_used_cluster() {
+            return Some(Self::EndCluster);
         }
         if view.tls_cost().is_some() {
             return Some(Self::EnableTls);
@@ -79,6 +84,11 @@ impl Confirmation {
                 "Move the cluster to TLS?",
                 "All members stop. Afterwards, clients need the new URLs, the CA and a certificate.",
                 "move to TLS",
+            ),
+            Self::EndCluster => (
+                "End the earlier cluster?",
+                "Its clients lose it, and the new cluster starts empty. Its data is renamed.",
+                "start over",
             ),
             Self::Disposable => (
                 "Use them for a course?",
@@ -146,7 +156,7 @@ impl Confirmation {
         let advice = match self {
             Self::Plan => format!("to approve the plan, use {flag}"),
             Self::NewCa => format!("give the clients the new CA, then use {flag}"),
-            Self::Restore | Self::EnableTls => format!("use --confirm {name}"),
+            Self::Restore | Self::EnableTls | Self::EndCluster => format!("use --confirm {name}"),
             Self::Disposable => {
                 return format!(
                     "the cluster file says that its machines are disposable, so a course may destroy \
@@ -218,7 +228,7 @@ mod tests {
     #[test]
     fn only_the_clusters_name_confirms_a_dangerous_change() {
         let name = "prod".parse().unwrap();
-        for asked in [NewCa, Restore, EnableTls, Disposable, Reset { nodes: 3 }] {
+        for asked in [NewCa, Restore, EnableTls, EndCluster, Disposable, Reset { nodes: 3 }] {
             let typed = |answer: &str| asked.require(&name, None, |_| Some(answer.to_owned()));
             assert!(typed(" prod ").is_ok());
             for wrong in ["", "go", "yes", "Prod", "prod2"] {

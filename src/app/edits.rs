@@ -14,6 +14,7 @@ use super::{
         renewal::{self, Renewal, RenewalError, RenewedFiles},
     },
     cluster_file::{self, LoadedCluster},
+    kept_version,
     launch::{LaunchError, needed_certificates, open_renewed_vault},
     releases::missing_archive,
     user_files::read_text,
@@ -115,6 +116,23 @@ impl PendingEdits {
         Ok(())
     }
 
+    /// Edits the file as the run's `--keep-version` asks, and gives the run the result.
+    pub(crate) fn keep_version(
+        &self,
+        loaded: &mut LoadedCluster,
+        config: &mut RunConfig,
+    ) -> Result<()> {
+        let Some(version) = config.request.consents.keep_version else { return Ok(()) };
+        let (before, current) = self.read(&mut self.lock())?;
+        let after = kept_version::edit(&before, &current.etcd, version)
+            .failed_to("edit the cluster file")?;
+        self.edit_text(before, after, None)?;
+
+        loaded.spec.etcd = self.load()?.spec.etcd;
+        config.vault = self.open_vault(loaded)?;
+        Ok(())
+    }
+
     /// Gives a run the certificates that it needs and the folder lacks.
     pub(crate) fn add_certificates(
         &self,
@@ -144,6 +162,10 @@ impl PendingEdits {
     pub(crate) fn is_empty(&self) -> bool {
         let edits = self.lock();
         edits.text.is_none() && edits.renewals.is_empty()
+    }
+
+    pub(crate) fn has_certificates(&self) -> bool {
+        !self.lock().renewals.is_empty()
     }
 
     /// Writes all edits, or none. Returns the paths of the new certificates and keys.

@@ -165,12 +165,18 @@ pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Resul
     Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
 }
 
+/// The nodes as a plan shows them: without an earlier attempt that has to end first.
+pub(crate) struct AssessedNodes {
+    pub surveys: BTreeMap<MemberName, SurveyedNode>,
+    pub assessment: Assessment,
+}
+
 /// Surveys all nodes, and assesses the cluster that is on them.
 pub(crate) fn survey_nodes(
     loaded: &LoadedCluster,
     files: &PlanFiles,
     connector: &SshConnector,
-) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
+) -> Result<(BTreeMap<MemberName, SurveyedNode>, AssessedNodes)> {
     let (node_files, vault, lock) =
         (&files.node_files, files.vault.as_deref(), lock_file::open(loaded)?);
     let known = lock.as_ref().and_then(|lock| lock.read());
@@ -192,6 +198,10 @@ pub(crate) fn survey_nodes(
         now_unix: jiff::Timestamp::now().as_second(),
         rules: Rules::ALL,
     };
-    let assessment = Assessment::new(inputs, &mut surveys);
-    Ok((surveys, assessment))
+
+    let mut planned = surveys.clone();
+    let assessment = Assessment::new(inputs, &mut planned);
+    // An exported script cannot start over, so it gets the inputs for the nodes as they are.
+    Assessment::as_found(inputs, &mut surveys);
+    Ok((surveys, AssessedNodes { surveys: planned, assessment }))
 }

@@ -39,6 +39,7 @@ pub(crate) struct Run {
     /// The user has agreed to the changes in advance, such as with `--yes`.
     is_approved: bool,
     waits_at_plan: bool,
+    creates_first_ca: bool,
     write_failures: Receiver<Error>,
     recorder: JoinHandle<Result<(Ended, Option<RunLog>)>>,
 }
@@ -84,6 +85,7 @@ impl Run {
         // A cluster's first CA is written only once the nodes have shown that they have none.
         let enables_tls = config.request.operation.kind() == OperationKind::EnableTls;
         let first_ca = (enables_tls && !edits.is_empty()).then(|| FirstCa::new(edits.clone()));
+        let creates_first_ca = enables_tls && edits.has_certificates();
         config.approved &= first_ca.is_none();
         let failure = if config.approved { edits.write().err() } else { None };
         config.approved &= failure.is_none();
@@ -100,7 +102,15 @@ impl Run {
         let recorder = thread::Builder::new()
             .name("log".to_owned())
             .spawn(move || record(engine, claim, first_ca, &sender))?;
-        let run = Self { commands, gate, is_approved, waits_at_plan, write_failures, recorder };
+        let run = Self {
+            commands,
+            gate,
+            is_approved,
+            waits_at_plan,
+            creates_first_ca,
+            write_failures,
+            recorder,
+        };
         Ok((run, records))
     }
 
@@ -122,6 +132,10 @@ impl Run {
     /// What the user has to confirm before the plan in `view` starts, if anything.
     pub(crate) fn confirmation(&self, view: &RunView) -> Option<Confirmation> {
         if self.is_approved { None } else { Confirmation::for_plan(view) }
+    }
+
+    pub(crate) fn creates_first_ca(&self) -> bool {
+        self.creates_first_ca
     }
 
     /// Writes the pending files before the user has answered, and returns the new certificates'

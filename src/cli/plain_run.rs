@@ -95,6 +95,8 @@ pub(crate) fn run_engine<W: Write>(
     reporter: &mut Reporter<W>,
 ) -> Result<Ended> {
     let edits = PendingEdits::new(&loaded.file);
+    let loaded = &mut loaded.clone();
+    edits.keep_version(loaded, &mut config)?;
     edits.add_certificates(loaded, &mut config)?;
     let claim = Claim::new(loaded, &config, None)?;
     let (run, records) = Run::start(config, connector, edits, claim)?;
@@ -124,7 +126,7 @@ pub(crate) fn run_engine<W: Write>(
 /// Starts the plan in `view`, after the confirmation that it needs.
 fn answer_plan(global: &GlobalArgs, name: &ClusterName, run: &Run, view: &RunView) -> Result<()> {
     // The clients can be prepared with the first certificates, even if the user stops here.
-    if view.tls_cost().is_some() {
+    if view.tls_cost().is_some() && run.creates_first_ca() {
         let Some(written) = run.write_pending_files() else { return Ok(()) };
         if !written.is_empty() {
             let paths: Vec<_> = written.iter().map(|path| path.display().to_string()).collect();

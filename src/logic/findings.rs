@@ -23,15 +23,20 @@ pub mod catalog;
 pub mod diagnosis;
 mod fix;
 pub mod journal;
+mod keep;
 mod key;
 mod pattern;
 pub mod shell;
 
 pub use self::{
     catalog::{Explanation, Tag, explain, has_tag, ids, nearest},
-    diagnosis::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, UNKNOWN_CLUSTER, Wording, found},
+    diagnosis::{
+        ADOPTED_VALUE, AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, UNKNOWN_CLUSTER, Wording,
+        found,
+    },
     fix::Fix,
     journal::{journal, scan_terminal},
+    keep::{Keep, KeptVersion},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},
 };
 pub use crate::finding_values as values;

@@ -19,6 +19,7 @@ mod reconnect;
 mod restore;
 mod rules;
 mod situation;
+mod start_over;
 mod state;
 mod stop;
 mod tls_move;
@@ -39,6 +40,7 @@ pub use self::{
     reconciler::{Decision, Reconciler, Round},
     rules::{Rule, Rules},
     situation::{Situation, placeholder_id, voters},
+    start_over::{AttemptNode, Content},
     state::State,
 };
 

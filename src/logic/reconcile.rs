@@ -21,6 +21,7 @@ mod rehearsal;
 mod restart_member;
 mod restore;
 mod round;
+pub mod start_over;
 mod takeover;
 mod tasks;
 mod tls_move;
@@ -28,6 +29,7 @@ mod unfinished;
 
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
+use self::start_over::EarlierAttempt;
 pub use self::{
     advice::Advice,
     approval::Approval,
@@ -131,6 +133,8 @@ impl Inputs<'_> {
 pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
     pub existing: Option<Arc<ExistingCluster>>,
+    /// Has to end before the setup. All other fields then describe the nodes without it.
+    pub attempt: Option<EarlierAttempt>,
     pub firewalls: Arc<FirewallPlan>,
     pub applications: Vec<ClientStatus>,
     pub observed: Observed,
@@ -162,8 +166,16 @@ pub struct Assessment {
 
 impl Assessment {
     /// Interprets the surveys. Also adds the existing cluster and the firewall rules to each node's
-    /// inputs, as its tasks depend on them.
+    /// inputs, as its tasks depend on them, and removes an earlier attempt from its facts.
     pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
+        match EarlierAttempt::detect(inputs, all) {
+            Some(attempt) => attempt.assess(inputs, all),
+            None => Self::as_found(inputs, all),
+        }
+    }
+
+    /// Like [`Self::new`], for a caller that cannot start over.
+    pub fn as_found(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
         let locked = inputs.known.map(|known| known.cluster);
         let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
         let restored = RestoreRecord::latest(inputs.cluster, all, locked).cloned();
@@ -219,6 +231,7 @@ impl Assessment {
             v2_api: V2Api::of_cluster(all.values()),
             restored,
             now_unix: inputs.now_unix,
+            attempt: None,
             existing,
             firewalls,
             rules: inputs.rules,

@@ -19,6 +19,7 @@ pub(crate) mod recover;
 pub mod request;
 pub mod reset;
 pub mod start;
+pub mod start_over;
 pub(crate) mod switch;
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,6 @@
 //! The read-only script that collects a node's current state.
 
+pub mod attempt;
 mod data_dir;
 pub mod endpoint;
 pub mod facts;
@@ -21,6 +22,7 @@ pub mod response;
 pub mod restrictions;
 pub mod route;
 pub mod settings;
+pub mod starter;
 pub mod tools;
 pub mod wal;
 
@@ -102,6 +104,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .include(route::FUNCTION)
         .include(settings::READ_SETTINGS)
         .include(process::FUNCTIONS)
+        .include(starter::FUNCTIONS)
         .include(wal::HAS_NO_DATA)
         .include(TLS_PROGRESS)
         .include(layout::profile_is_managed())

@@ -144,6 +144,7 @@ mod support {
 }
 
 mod tui {
+    pub(crate) mod attempts;
     pub(crate) mod by_hand;
     pub(crate) mod checklist;
     pub(crate) mod clients;

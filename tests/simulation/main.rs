@@ -108,6 +108,11 @@ fn a_takeover_finishes_after_any_interruption() {
 }
 
 #[test]
+fn promise_11_starting_over_takes_no_cluster_with_keys_for_an_empty_one() {
+    assert_histories_pass(&[], Ending::StartOver, sample(0..1_000));
+}
+
+#[test]
 fn a_move_to_tls_loses_no_write_and_its_advice_ends_with_tls() {
     assert_histories_pass(&[], Ending::MoveToTls, sample(0..1_000));
 }
@@ -211,7 +216,7 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::AcceptNewCaFirst => (&["new CA"], 0),
         Rule::DeadLeaveFirst => (&["is emptied", "grows"], 1),
         Rule::OpenFirewallsForMove => (&[], 99),
-        Rule::LiftRestrictionFirst => (&[], 0),
+        Rule::LiftRestrictionFirst | Rule::ReadStoppedAttempt => (&[], 0),
         Rule::AdmitSourceAddresses | Rule::MoveNewestData | Rule::KeepWrittenCluster => (&[], 1),
     }
 }
@@ -228,6 +233,7 @@ fn without_any_one_rule_a_history_ends_badly() {
             Rule::LiftRestrictionFirst => {
                 Ending::Pair([Feature::ClosedPeerPort, Feature::CompanyCa])
             }
+            Rule::ReadStoppedAttempt => Ending::StartOver,
             _ => Ending::Up,
         };
         let fails = |seed, rules| history::run(seed, script, ending, rules, false).is_err();

@@ -19,6 +19,7 @@ pub(crate) mod operator;
 pub(crate) mod pairs;
 pub(crate) mod random;
 pub(crate) mod restore;
+pub(crate) mod start_over;
 pub(crate) mod survey;
 pub(crate) mod tls_move;
 pub(crate) mod world;

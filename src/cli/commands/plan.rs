@@ -76,22 +76,23 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         writeln!(io::stderr(), "quorate: {what} {} {note}", path.display())?;
     }
     let node_files = &files.node_files;
-    let (surveys, assessment, basis) = if args.live {
+    let (surveys, assessed, basis) = if args.live {
         let connector =
             ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), args.accept_new_host_keys);
-        let (surveys, assessment) = survey_nodes(&loaded, &files, &connector)?;
-        (surveys, Some(assessment), Basis::Surveyed)
+        let (surveys, assessed) = survey_nodes(&loaded, &files, &connector)?;
+        (surveys, Some(assessed), Basis::Surveyed)
     } else {
         (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(PlanFormat::Sh) {
         shell_script::as_sh_through(loaded.jump.as_deref(), cluster, node_files, &surveys, basis)
     } else {
-        let mut plan = PlanText::new(cluster, node_files, &surveys, basis)
+        let surveys = assessed.as_ref().map_or(&surveys, |nodes| &nodes.surveys);
+        let mut plan = PlanText::new(cluster, node_files, surveys, basis)
             .for_cluster(&argument)
             .used_for(loaded.used_for);
-        if let Some(assessment) = &assessment {
-            plan = plan.with_changes(node_files, &surveys, assessment, assessment.plan());
+        if let Some(assessment) = assessed.as_ref().map(|nodes| &nodes.assessment) {
+            plan = plan.with_changes(node_files, surveys, assessment, assessment.plan());
         }
         if args.save {
             let (file, plan_id) = (files.save(&loaded, &plan)?, plan.number());

@@ -23,7 +23,10 @@ use crate::{
         plain_run::{load_cluster, plain_connector, run_plain_with},
     },
     cluster::{ClusterId, MemberName},
-    logic::steps::{Consents, Operation, Request, request::Defragment},
+    logic::{
+        findings::KeptVersion,
+        steps::{Consents, Operation, Request, request::Defragment},
+    },
     runtime::engine::{RunConfig, connector::ssh::SshConnector},
     ui::{interactive, plain::ask, terminal},
 };
@@ -47,6 +50,9 @@ pub(crate) struct UpArgs {
     /// Confirm with the cluster's name that its machines are disposable, as its file says
     #[arg(long, value_name = "NAME")]
     pub disposable: Option<String>,
+    /// Confirm with the cluster's name, even if starting over ends a cluster with keys
+    #[arg(long, value_name = "NAME")]
+    pub confirm: Option<String>,
 }
 
 // The consents of `up`, `recover`, `restore` and `enable-tls`. A doc comment would replace each command's summary.
@@ -58,6 +64,9 @@ pub(crate) struct ConsentArgs {
     /// Look after the existing cluster with this ID, which was not set up from the cluster file
     #[arg(long, value_name = "ID")]
     pub adopt: Option<ClusterId>,
+    /// Write the adopted cluster's etcd version, or `package`, into the cluster file
+    #[arg(long, value_name = "VERSION", requires = "adopt")]
+    pub keep_version: Option<KeptVersion>,
     /// Apply this file even though another copy of it has changed the cluster since
     #[arg(long)]
     pub accept_older_file: bool,
@@ -66,6 +75,7 @@ pub(crate) struct ConsentArgs {
 impl ConsentArgs {
     pub(super) fn add_to(&self, consents: &mut Consents) {
         consents.move_aside.extend(self.move_aside.iter().cloned());
+        consents.keep_version = self.keep_version;
         (consents.adopt, consents.accept_older_file) = (self.adopt, self.accept_older_file);
     }
 }
@@ -110,12 +120,18 @@ pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Re
     args.consents.add_to(consents);
     consents.remove.clone_from(&args.remove);
     let loaded = load(global, &args.target, consents)?;
+    if let Some(given) = &args.confirm {
+        Confirmation::EndCluster
+            .require(&loaded.cluster.name, Some(given), |_| None)
+            .map_err(app::Error::from)?;
+        consents.ends_used_cluster = true;
+    }
     if request.operation == Operation::Apply {
         confirm_disposable(global, &loaded, args.disposable.as_deref())?;
     }
     let (loaded, mut config) = configure(loaded, request)?;
     config.reviewed = args.plan.as_ref().map(|plan_id| Arc::new(reviewed_plan(&loaded, plan_id)));
-    config.approved = global.yes;
+    config.approved = global.yes || args.confirm.is_some();
     let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
     launch(global, &loaded, config, args.accept_new_host_keys, connector)
 }

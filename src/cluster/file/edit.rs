@@ -23,6 +23,8 @@ pub(crate) enum Edit<'a> {
         version: &'a str,
         source: &'a str,
     },
+    /// Selects the distribution's package instead of a release.
+    Package,
     /// An empty `value` removes the setting.
     Setting {
         flag: &'a str,
@@ -57,6 +59,7 @@ impl Edit<'_> {
             Self::RemoveMember(name) => remove_member(&mut document, name),
             Self::Certificates(paths) => set_certificates(root, paths),
             Self::Release { version, source } => set_release(root, version, source),
+            Self::Package => remove_release(root),
             Self::Setting { flag, value } => set_setting(root, flag, value),
             Self::Clients(list) => set_sources(root, "clients", list),
             Self::Metrics(list) if list.is_empty() && !has_metrics(root) => None,
@@ -155,6 +158,12 @@ fn set_release(root: &mut Table, version: &str, source: &str) -> Option<()> {
         set(etcd, "source", source.into());
     }
     Some(())
+}
+
+fn remove_release(root: &mut Table) -> Option<()> {
+    let etcd = child_table(root, "etcd")?;
+    etcd.remove("source");
+    etcd.remove("version").map(drop)
 }
 
 fn set_setting(root: &mut Table, flag: &str, value: &str) -> Option<()> {

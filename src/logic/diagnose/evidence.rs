@@ -48,6 +48,8 @@ pub struct Evidence {
     pub lacks_log: bool,
     /// The process is stopped by a signal, or its cgroup is frozen.
     pub is_suspended: bool,
+    /// The unit has no process, but an etcd is running.
+    pub runs_outside_unit: bool,
     /// systemd's last job for the unit was a start. If etcd is down, nobody has stopped it since.
     pub was_started: bool,
     /// systemd keeps restarting etcd. The log is that of the last start that has ended.
@@ -118,6 +120,7 @@ impl Evidence {
                 "fatal" => evidence.fatal = Some(rest.to_owned()),
                 "log" => evidence.log.push(rest.to_owned()),
                 "process" => evidence.is_suspended = rest.starts_with(['T', 't']),
+                "outside" => evidence.runs_outside_unit = true,
                 "earlier" => evidence.earlier_log.push(rest.to_owned()),
                 "ended" => evidence.ended_secs = rest.parse().ok(),
                 "data" if rest == "none" => evidence.lacks_data = true,

@@ -18,6 +18,8 @@ pub(super) enum Symptom {
     BadUnit,
     Masked,
     Inactive,
+    /// The unit is stopped, but something else has started etcd.
+    OutsideUnit,
     Failed,
     /// etcd is starting, and waits for a quorum.
     Activating,
@@ -35,6 +37,7 @@ impl Symptom {
             Self::Unknown => Key::NO_ANSWER,
             Self::BadUnit => Key::NO_ANSWER_BAD_UNIT,
             Self::Masked | Self::Inactive => Key::NO_ANSWER_INACTIVE,
+            Self::OutsideUnit => Key::NO_ANSWER_OUTSIDE_UNIT,
             Self::Failed => {
                 return found(Key::NO_ANSWER_FAILED, node, values!(reason = reason, ago = ago));
             }
@@ -53,7 +56,7 @@ impl Symptom {
     /// The finding for a member that did not start.
     pub(super) fn start_failed(self, name: &MemberName) -> Diagnosis {
         let key = match self {
-            Self::Unknown => Key::START_FAILED,
+            Self::Unknown | Self::OutsideUnit => Key::START_FAILED,
             Self::BadUnit => Key::START_FAILED_BAD_UNIT,
             Self::Masked | Self::Inactive => Key::START_FAILED_INACTIVE,
             Self::Failed => Key::START_FAILED_FAILED,
@@ -109,6 +112,7 @@ pub(super) fn diagnose(
     };
     match evidence.state() {
         UnitState::Unknown => report(Symptom::Unknown),
+        UnitState::Stopped if evidence.runs_outside_unit => report(Symptom::OutsideUnit),
         UnitState::Stopped if evidence.has_bad_unit() => report(Symptom::BadUnit),
         UnitState::Stopped if evidence.is_masked() => report(Symptom::Masked),
         UnitState::Stopped => report(Symptom::Inactive),
@@ -144,6 +148,9 @@ pub fn down_cause(name: &MemberName, evidence: &Evidence) -> Option<DownCause> {
     let (diagnosis, can_start) = match (observed_cause(name, evidence), evidence.state()) {
         (Some(cause), _) => (cause, false),
         (_, UnitState::Active | UnitState::Unknown) => return None,
+        (_, UnitState::Stopped) if evidence.runs_outside_unit => {
+            (no_answer(Key::NO_ANSWER_OUTSIDE_UNIT), false)
+        }
         (_, UnitState::Stopped | UnitState::Failed) if evidence.lacks_data => {
             (no_answer(Key::NO_ANSWER_NO_DATA), false)
         }
@@ -198,6 +205,11 @@ mod tests {
                 &format!("unit ActiveState=failed\nunit Result=signal\nended 7300\n{killed}"),
                 "etcd was killed 2 h ago",
                 true,
+            ),
+            (
+                "unit ActiveState=inactive\ndata none\noutside unit",
+                "etcd is running outside etcd.service",
+                false,
             ),
             (&format!("{failed}\ndata none"), "etcd's data is gone", false),
             (

@@ -132,6 +132,7 @@ const FILES: &[&str] = &[
     include_str!("../../../assets/findings/seen.toml"),
     include_str!("../../../assets/findings/firewall.toml"),
     include_str!("../../../assets/findings/existing.toml"),
+    include_str!("../../../assets/findings/attempt.toml"),
     include_str!("../../../assets/findings/tls_move.toml"),
     include_str!("../../../assets/findings/ports.toml"),
     include_str!("../../../assets/findings/change.toml"),

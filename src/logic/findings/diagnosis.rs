@@ -21,6 +21,8 @@ pub const UNKNOWN_CLUSTER: &str = "CLUSTER";
 pub const AGAIN_VALUE: &str = "again";
 /// The same, or `quorate up` if that command has no flags for consents. A remedy appends one.
 pub const CONSENTING_VALUE: &str = "consenting";
+/// The value with the ID that the run was given with `--adopt`.
+pub const ADOPTED_VALUE: &str = "adopted";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diagnosis {
@@ -275,12 +277,21 @@ impl Diagnosis {
         {
             values.push((name.to_owned(), Fix::Up.command(cluster)));
         }
-        values.extend(self.named_fixes.first().map(|fix| {
-            let added =
-                self.value(placeholder::consenting).and_then(|command| fix.added_to(command));
-            ("fix".to_owned(), added.unwrap_or_else(|| fix.command(cluster)))
-        }));
+        if let Some(fix) = self.named_fixes.first() {
+            values.push(("fix".to_owned(), self.command_of(fix, cluster)));
+        }
         values
+    }
+
+    /// The command line of `fix`, with the run's consents that it needs too.
+    fn command_of(&self, fix: &Fix, cluster: &str) -> String {
+        if let Some(added) = self.value(placeholder::consenting).and_then(|run| fix.added_to(run)) {
+            return added;
+        }
+        match self.value_by_name(ADOPTED_VALUE) {
+            Some(id) if fix.takes_adopt() => format!("{} --adopt {id}", fix.command(cluster)),
+            _ => fix.command(cluster),
+        }
     }
 }
 

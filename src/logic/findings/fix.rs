@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Keep;
 use crate::cluster::MemberName;
 
 /// The source of both the command in a remedy and the button on the screen.
@@ -20,6 +21,13 @@ pub enum Fix {
     MoveAside {
         nodes: Vec<MemberName>,
     },
+    /// End an earlier attempt on these nodes, and set the cluster up.
+    StartOver {
+        nodes: Vec<MemberName>,
+        /// The attempt is known to have no keys.
+        is_unused: bool,
+    },
+    Keep(Keep),
     /// `file` is quoted for a shell. `gone` has names or IDs, also those that were left out before.
     RestoreWithout {
         file: String,
@@ -42,6 +50,7 @@ pub(super) enum FixKind {
     EnableTls,
     TakeOver,
     MoveAside,
+    StartOver,
     RestoreWithout,
     RecoverWithout,
 }
@@ -58,6 +67,7 @@ impl FixKind {
             Self::EnableTls => Fix::EnableTls,
             Self::TakeOver => Fix::TakeOver { nodes },
             Self::MoveAside => Fix::MoveAside { nodes },
+            Self::StartOver => Fix::StartOver { nodes, is_unused: false },
             Self::RestoreWithout => {
                 Fix::RestoreWithout { file: "FILE".to_owned(), gone: Vec::new() }
             }
@@ -70,6 +80,11 @@ impl Fix {
     /// Whether it is a run of `up` with the user's consent to replace files or data.
     pub fn is_consent(&self) -> bool {
         matches!(self, Self::TakeOver { .. } | Self::MoveAside { .. })
+    }
+
+    /// Whether its command needs `--adopt` for a cluster that the folder does not know yet.
+    pub(super) fn takes_adopt(&self) -> bool {
+        !matches!(self, Self::Renew | Self::Compact | Self::StartOver { .. } | Self::Keep(_))
     }
 
     /// The members that the fix does without.
@@ -96,7 +111,13 @@ impl Fix {
             }
             Self::EnableTls => format!("quorate enable-tls {cluster}"),
             Self::Compact => format!("quorate defrag {cluster} --compact"),
-            Self::TakeOver { nodes } | Self::MoveAside { nodes } => {
+            Self::Keep(keep) => {
+                let verb = if keep.needs_tls { Self::EnableTls } else { Self::Up };
+                format!("{} --adopt {}{}", verb.command(cluster), keep.cluster, keep.flags())
+            }
+            Self::TakeOver { nodes }
+            | Self::MoveAside { nodes }
+            | Self::StartOver { nodes, .. } => {
                 format!("quorate up {cluster}{}", repeat_flag("--move-aside", nodes))
             }
         }
@@ -109,7 +130,7 @@ impl Fix {
     }
 }
 
-fn repeat_flag(flag: &str, nodes: &[impl ToString]) -> String {
+pub(super) fn repeat_flag(flag: &str, nodes: &[impl ToString]) -> String {
     let mut names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
     names.extend(nodes.is_empty().then(|| "NODE".to_owned()));
     format!(" {flag} {}", names.join(&format!(" {flag} ")))

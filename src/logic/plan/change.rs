@@ -31,6 +31,10 @@ pub struct Change {
 #[serde(rename_all = "snake_case")]
 pub enum ChangeKind {
     SetUp,
+    /// Before a setup, stop an etcd that no client has written to, and rename its data.
+    EndAttempt,
+    /// The same for an etcd that may have keys. It takes a stronger confirmation.
+    EndUsedCluster,
     /// Start exactly a quorum of a stopped cluster, or let its members reach each other again.
     StartQuorum,
     /// Start one member that has its data.
@@ -109,6 +113,10 @@ pub enum Action {
     Install,
     /// Stop etcd, and rename a data directory that no member needs.
     MoveAside,
+    /// Note where an earlier attempt has its data, and stop its etcd for good.
+    StopAttempt,
+    /// Rename that attempt's data and settings.
+    MoveAttemptAside,
     /// Let etcd use its key and its data directory.
     SetPermissions,
     /// Create the directory that a takeover moves the data to.
@@ -198,6 +206,11 @@ impl ChangeKind {
         matches!(self, Self::JoinAsLearner | Self::JoinAsVoter | Self::FinishJoin)
     }
 
+    /// Whether the change ends an earlier attempt.
+    pub fn starts_over(self) -> bool {
+        matches!(self, Self::EndAttempt | Self::EndUsedCluster)
+    }
+
     /// Whether the change affects only the firewall.
     pub fn is_firewall(self) -> bool {
         matches!(self, Self::OpenFirewall | Self::CloseFirewall)
@@ -277,6 +290,8 @@ impl ChangeKind {
             Self::SetUp => &[&[
                 WriteCaFiles, WriteCertificates, Install, SetPermissions, WriteBootstrapSettings, ConfigureEtcdctl, Start,
             ]],
+            // Only the data of a stopped etcd proves that no client has written.
+            Self::EndAttempt | Self::EndUsedCluster => &[&[Action::StopAttempt], &[Action::MoveAttemptAside]],
             Self::StartQuorum | Self::Start => &[&[
                 RollBack, WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, Rehearse,
                 WriteMemberSettings, Start,

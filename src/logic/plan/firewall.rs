@@ -41,6 +41,7 @@ pub(super) fn open_before(
     next: &Result<Option<Change>, Reason>,
 ) -> Option<Change> {
     let helps = match next {
+        Ok(Some(change)) if change.kind.starts_over() => false,
         Ok(Some(change)) => change.kind != ChangeKind::SetUp && !change.kind.settles_tls_move(),
         // A cluster that already has TLS is left as it is.
         Ok(None) => situation.request.tls != Some(TlsRequest::Asked),

@@ -56,7 +56,9 @@ pub fn plan(situation: Situation<'_>) -> Plan {
         match next(now) {
             Ok(None) => return Plan { changes, blocker: None },
             Ok(Some(change)) if change.kind == ChangeKind::SetUp => {
-                return Plan { changes: vec![change], blocker: None };
+                changes.retain(|earlier| earlier.kind.starts_over());
+                changes.push(change);
+                return Plan { changes, blocker: None };
             }
             Ok(Some(change)) if change.kind == ChangeKind::Restore => {
                 changes.extend(whole_restore(now, change));
@@ -221,6 +223,7 @@ impl Forecast<'_> {
             Action::MoveAside if change.kind == ChangeKind::StopOldCluster => {
                 self.observed.serving_old_data.clear();
             }
+            Action::MoveAttemptAside => self.observed.attempt.clear(),
             Action::FinishRestore => {
                 // Alarms are cleared only until the first node has the final record.
                 self.observed.corrupt &= self.observed.restore.take().is_none();

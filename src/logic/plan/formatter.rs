@@ -33,6 +33,8 @@ impl<'a> PlanFormatter<'a> {
         let accepts = change.ca_stage == CaStage::AcceptBoth;
         match change.kind {
             ChangeKind::SetUp => format!("Set up a new cluster on {nodes}"),
+            ChangeKind::EndAttempt => format!("End the unused etcd on {nodes}"),
+            ChangeKind::EndUsedCluster => format!("End a cluster that may have keys, on {nodes}"),
             ChangeKind::StartQuorum => {
                 format!("Bring back a quorum first, with the newest data: {nodes}")
             }

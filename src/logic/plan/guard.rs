@@ -8,7 +8,7 @@ use super::{
     restore,
     rules::Rule,
     situation::{Situation, voters},
-    tls_move,
+    start_over, tls_move,
     version::with_release,
 };
 use crate::cluster::{MemberId, quorum};
@@ -17,6 +17,7 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
     match change.kind {
         ChangeKind::Restore => return restore::check(situation),
         ChangeKind::StopOldCluster | ChangeKind::FinishRestore => return Ok(()),
+        kind if kind.starts_over() => return start_over::check(situation, change),
         kind if kind.moves_to_tls() && tls_move::has_begun(situation) => return Ok(()),
         kind if kind.moves_to_tls() => return tls_move::check(situation),
         _ => {}

@@ -16,7 +16,7 @@ use super::{
     reconnect, restore,
     rules::Rule,
     situation::{Situation, voters},
-    state,
+    start_over, state,
     state::State,
     tls_move,
     version::with_release,
@@ -34,6 +34,7 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         return Ok(None);
     };
     if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore)
+        || change.kind.starts_over()
         || change.kind.is_firewall()
         || change.kind.moves_to_tls()
     {
@@ -85,6 +86,9 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         }
         State::New if situation.request.needs_cluster => return Err(Reason::NoCluster),
         State::New => {
+            if let Some(change) = start_over::change(situation)? {
+                return Ok(Some(change));
+            }
             Change::for_nodes(ChangeKind::SetUp, (0..situation.observed.nodes.len()).collect())
         }
         State::Lost if situation.request.recover => {

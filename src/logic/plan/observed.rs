@@ -1,6 +1,6 @@
 //! The planner's input: the result of one read-only pass over all nodes and members.
 
-use super::firewall::Firewalls;
+use super::{firewall::Firewalls, start_over::AttemptNode};
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 
 /// A node's zero-based index in the cluster file.
@@ -56,6 +56,9 @@ pub struct Observed {
     /// The nodes that still serve data which an unfinished restore replaces.
     pub serving_old_data: Vec<NodeIndex>,
     pub firewalls: Firewalls,
+    /// The nodes with an earlier attempt that has to end before the setup. All other fields then
+    /// describe the nodes without it.
+    pub attempt: Vec<AttemptNode>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

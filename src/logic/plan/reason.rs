@@ -34,6 +34,12 @@ pub enum Reason {
     /// Neither `cluster.lock` nor the cluster file identifies this cluster, so the user must
     /// confirm it.
     ConfirmCluster(ClusterId),
+    /// An earlier attempt is in the way, and the user has not agreed to end it, or cannot.
+    EarlierAttempt,
+    /// The stopped attempt has more data than the user has confirmed.
+    AttemptWritten,
+    /// Something has started the attempt's etcd again.
+    AttemptRestarted(NodeIndex),
     DuplicateMember {
         node: NodeIndex,
         other: NodeIndex,

@@ -177,6 +177,11 @@ impl Reconciler {
         &self.finished
     }
 
+    /// Whether the plan ends with a setup that has not begun.
+    pub fn awaits_setup(&self) -> bool {
+        self.permits.iter().any(|permit| permit.kind == ChangeKind::SetUp)
+    }
+
     /// Whether a stop now would not harm the cluster.
     pub fn can_stop(&self, is_in_round: bool) -> bool {
         let committed = self.current.iter().filter(|(change, begun)| change.is_committed(*begun));

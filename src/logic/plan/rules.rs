@@ -104,6 +104,9 @@ rules! {
     /// A move to TLS is rolled back only if the new cluster has stored no write. Otherwise, that
     /// write is lost.
     KeepWrittenCluster,
+    /// An earlier attempt's data is read again once it has stopped. Otherwise, a cluster that has
+    /// just got its first key is ended as an empty one.
+    ReadStoppedAttempt,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

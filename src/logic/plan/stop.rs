@@ -22,6 +22,7 @@ impl Action {
                 | Self::StartAlone
                 | Self::Start
                 | Self::StopOldMember
+                | Self::StopAttempt
                 | Self::HaltNewMember
                 | Self::RestoreOldMember
                 | Self::KeepNewMember

@@ -81,6 +81,7 @@ fn healthy() -> Observed {
         restore: None,
         unrecorded_restore: Vec::new(),
         firewalls: Firewalls::default(),
+        attempt: Vec::new(),
         serving_old_data: Vec::new(),
     }
 }

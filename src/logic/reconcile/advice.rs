@@ -2,7 +2,7 @@
 //! just been tried.
 
 use crate::logic::{
-    findings::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, FindingId, Fix, Key},
+    findings::{ADOPTED_VALUE, AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, FindingId, Fix, Key},
     plan::ChangeKind,
     steps::{Operation, Request},
 };
@@ -46,6 +46,9 @@ impl Advice<'_> {
             diagnosis.values.push((name.to_owned(), request.command(self.cluster)));
         }
         diagnosis
+            .values
+            .extend(rest.consents.adopt.map(|id| (ADOPTED_VALUE.to_owned(), id.to_string())));
+        diagnosis
     }
 
     /// The request that continues the run. A finished recovery, restore or move to TLS continues as
@@ -82,6 +85,15 @@ mod tests {
             let remedy = remedy(operation, found(Key::OLDER_FILE, None, values!()));
             assert!(remedy.contains(command), "{remedy}");
         }
+    }
+
+    #[test]
+    fn the_next_command_adopts_the_same_cluster() {
+        let mut request = Request::default();
+        request.consents.adopt = Some("cdf818194e3a8c32".parse().unwrap());
+        let advice = Advice { cluster: "c", request: &request, finished: Vec::new() };
+        let remedy = advice.adapt(found(Key::NO_TLS, None, values!())).finding().remedy;
+        assert!(remedy.contains("quorate enable-tls c --adopt cdf818194e3a8c32"), "{remedy}");
     }
 
     #[test]

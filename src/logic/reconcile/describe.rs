@@ -48,6 +48,7 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
                 .extract_if(.., |difference| removes(change, &node.facts, difference))
                 .collect();
             removed.extend(reasons(member, node, change, plan, removed.is_empty()));
+            removed.extend(replaced_member(cluster, &node.facts, change.kind));
             removed.extend(firewall::differences(&member.name, node, change, plan));
             for difference in removed {
                 merge(
@@ -159,6 +160,21 @@ fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Diff
     members
         .map(|new| Difference::new(Subject::Member, None, Some(new.address.peer_url())))
         .collect()
+}
+
+/// The unit that a takeover stops, and the data that it renames.
+fn replaced_member(cluster: &Cluster, facts: &Facts, kind: ChangeKind) -> Vec<Difference> {
+    let mut differences = Vec::new();
+    if matches!(kind, ChangeKind::TakeOver | ChangeKind::MoveToTls)
+        && let Some(unit) = facts.process.as_ref().and_then(|process| process.unit.clone())
+    {
+        differences.push(Difference::new(Subject::OldUnit, Some(unit), None));
+    }
+    if kind == ChangeKind::MoveToTls {
+        let dir = facts.data_dir(cluster).display().to_string();
+        differences.push(Difference::new(Subject::OldData, Some(dir), None));
+    }
+    differences
 }
 
 /// What a change does besides removing differences from the file. `needs_reason` is set if nothing

@@ -9,7 +9,7 @@ use super::{
     Assessment, Inputs, KnownCluster, divergence, file_version,
     observe::{Observer, damage},
     refusal::{needs_version, refusal},
-    restore, unfinished,
+    restore, start_over, unfinished,
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
@@ -50,7 +50,10 @@ pub fn findings(
     }
     findings
         .extend(nodes().filter_map(|(m, node)| restore::missed_restore(assessment, &m.name, node)));
-    if !changes {
+    findings.extend(start_over::findings::starters(assessment, surveys, plan));
+    if changes {
+        findings.extend(start_over::findings::cost(inputs, assessment, surveys, plan));
+    } else {
         let timers =
             nodes().filter_map(|(m, node)| Some((&m.name, node.facts.backup_timer.as_ref()?)));
         findings.extend(timers.filter_map(|(node, timer)| timer.warning(node, inputs.now_unix)));
@@ -126,6 +129,7 @@ pub fn reason(
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
     let special = || match reason {
         Reason::ConfirmCluster(_) => Some(unknown_cluster(existing?)),
+        Reason::EarlierAttempt => start_over::findings::refusal(assessment, surveys),
         Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
         Reason::IncompatibleVersion(has) => {
             Some(incompatible_version(surveys, has, assessment.observed.target_version?))
@@ -301,8 +305,9 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     } else {
         Key::FOREIGN_ETCD
     };
-    let finding =
-        found(key, Some(&member.name), values!(cluster = running.cluster, dir = dir.display()));
+    let stop = facts.stop_command();
+    let values = values!(cluster = running.cluster, dir = dir.display(), stop = stop);
+    let finding = found(key, Some(&member.name), values);
     let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
     let mut evidence = vec![format!("its members: {}", names.join(", "))];
     evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));

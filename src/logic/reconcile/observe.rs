@@ -22,7 +22,7 @@ use crate::{
         script::task_name,
         steps::{
             ExistingCluster, Operation, OperationKind, Role, SurveyedNode, configure::env_file,
-            members::placeholder_url, request::Defragment,
+            members::placeholder_url, request::Defragment, start_over::has_token,
         },
         survey::{
             Facts,
@@ -74,6 +74,7 @@ impl<'a> Observer<'a> {
             unrecorded_restore: self.indexes(|member| self.pending_snapshot(member).is_some()),
             serving_old_data: self.indexes(|member| self.serves_old_data(member)),
             firewalls: firewall::observe(self.inputs.cluster, self.surveys),
+            attempt: Vec::new(),
         }
     }
 
@@ -296,16 +297,12 @@ impl<'a> Observer<'a> {
             self.inputs.request.consents.adopt,
             self.restored().map(|record| record.cluster),
         ];
-        // The token is chosen when a cluster is set up, and no other cluster should have it.
-        let has_token = |facts| {
-            env_file::value(facts, "ETCD_INITIAL_CLUSTER_TOKEN")
-                == Some(self.inputs.cluster.token.as_str())
-        };
         // The settings may have stayed while the disk changed. A restore replaces that data, so it
         // does not trust the token against `cluster.lock`.
         let trusts_token =
             self.inputs.request.operation.snapshot().is_none() || self.inputs.known.is_none();
-        let is_ours = trusts_token && self.nodes().any(|(_, facts)| has_token(facts));
+        let is_ours =
+            trusts_token && self.nodes().any(|(_, facts)| has_token(self.inputs.cluster, facts));
         self.lock().is_none() && !expected.contains(&self.cluster()) && !is_ours
     }
 

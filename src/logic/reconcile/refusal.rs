@@ -48,6 +48,13 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::ConfirmCluster(id) => {
             found(Key::UNKNOWN_CLUSTER, None, values!(cluster = id, members = UNKNOWN))
         }
+        Reason::EarlierAttempt => {
+            found(Key::EARLIER_ATTEMPT_UNREADABLE, None, values!(nodes = UNKNOWN))
+        }
+        Reason::AttemptWritten => plain(Key::ATTEMPT_CHANGED),
+        Reason::AttemptRestarted(node) => {
+            found(Key::ATTEMPT_CHANGED_RESTARTED, node_name(node), values!())
+        }
         Reason::DuplicateMember { node, other } => {
             let dir = cluster.data_dir.display();
             let values = values!(other = subject(other), id = UNKNOWN, dir = dir);

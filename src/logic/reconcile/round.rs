@@ -29,7 +29,9 @@ pub fn assignments(
 ) -> Option<BTreeMap<MemberName, Assignment>> {
     let existing = assessment.existing.as_ref();
     let change = &round.change;
-    let replaces_cluster = change.kind == ChangeKind::Restore || change.kind.moves_to_tls();
+    let replaces_cluster = change.kind == ChangeKind::Restore
+        || change.kind.moves_to_tls()
+        || change.kind.starts_over();
     if existing.is_none() && !replaces_cluster && !change.kind.is_firewall() {
         return None;
     }
@@ -79,10 +81,9 @@ pub fn assignments(
             round.actions.iter().copied().filter(|action| change.applies(*action, *index));
         let name = &cluster.members.get(*index)?.name;
         let mut node_assignment = assignment(actions.collect());
-        // A firewall change alone records no file version, which would mark the node as set up by
-        // quorate.
+        // These changes record no file version, which would mark the node as set up by quorate.
         let is_set_up = surveys.get(name).is_some_and(|node| node.facts.was_set_up());
-        if change.kind.is_firewall() && !is_set_up {
+        if change.kind.starts_over() || change.kind.is_firewall() && !is_set_up {
             node_assignment.file = None;
         }
         Some((name.clone(), node_assignment))

@@ -20,6 +20,7 @@ use crate::{
             defragment, firewall,
             install::{self, tarball},
             recover, start,
+            start_over::Teardown,
         },
     },
 };
@@ -128,6 +129,10 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
             assignment.run_unix.iter().map(|at| defragment::task(node, *at)).collect()
         }
         Action::MoveAside => configure::move_foreign_data(node).into_iter().collect(),
+        Action::StopAttempt => vec![Teardown::new(node.cluster, node.facts).stop()],
+        Action::MoveAttemptAside => {
+            vec![Teardown::new(node.cluster, node.facts).move_aside(node.cluster)]
+        }
         Action::SetPermissions => configure::permissions(node).into(),
         Action::CreateDataDir => {
             node.moves_data_from().map(|_| data_dir::create(node.cluster)).into_iter().collect()

@@ -4,6 +4,7 @@ mod combined_faults;
 mod decisions;
 mod firewall;
 mod observation;
+mod start_over;
 
 use std::collections::BTreeSet;
 

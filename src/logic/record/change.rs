@@ -66,6 +66,10 @@ pub enum Subject {
         key: String,
     },
     DataDir,
+    /// The old value names the unit that a takeover stops.
+    OldUnit,
+    /// The old value names the data that a move to TLS renames.
+    OldData,
     /// An entry of the member list. The values are its peer URL.
     Member,
     /// etcd and its backup timer on the machine of a member that leaves.
@@ -152,6 +156,8 @@ impl fmt::Display for Difference {
             Subject::BackupSetting { key } if key == "after" => write!(f, "`after` runs `{new}`"),
             Subject::BackupSetting { key } => write!(f, "{key} {old} → {new}"),
             Subject::DataDir => write!(f, "data_dir {old} → {new}"),
+            Subject::OldUnit => write!(f, "stops {old}"),
+            Subject::OldData => write!(f, "renames the data in {old}"),
             Subject::Member if self.new.is_none() => write!(f, "removes {old}"),
             Subject::Member => write!(f, "adds {new}"),
             Subject::FormerMember => f.write_str("disables etcd and its backup timer there"),

@@ -23,7 +23,7 @@ use crate::{
     logic::{
         findings::Diagnosis,
         plan::{ChangeKind, Plan, Round},
-        reconcile::{self, Assessment, tasks},
+        reconcile::{self, Assessment, start_over::EarlierAttempt, tasks},
         record::change::{Cost, Difference, Subject},
         script::{Script, Task, task_name},
         steps::{
@@ -174,6 +174,10 @@ impl<'a> PlanText<'a> {
         assessment: &Assessment,
         plan: Plan,
     ) -> Self {
+        if let Some(attempt) = &assessment.attempt {
+            return self.after_attempt(attempt);
+        }
+
         let cluster = self.cluster;
         let replaces_cluster = plan.has(ChangeKind::Restore) || assessment.is_in_tls_move();
         if self.existing.is_none() && !replaces_cluster || plan.has(ChangeKind::SetUp) {
@@ -211,6 +215,23 @@ impl<'a> PlanText<'a> {
             plan,
         };
         Self { changes: Some(changes), ..self }
+    }
+
+    /// Adds the step that ends an earlier attempt, right after preflight.
+    fn after_attempt(mut self, attempt: &EarlierAttempt) -> Self {
+        let cluster = self.cluster;
+        let mut stops = Vec::new();
+        let mut moves = Vec::new();
+        for part in &attempt.parts {
+            let Some(member) = cluster.member(&part.name) else { continue };
+            stops.push((member, part.teardown.stop()));
+            moves.push((member, part.teardown.move_aside(cluster)));
+            let paths = part.teardown.renamed().into_iter();
+            self.moved_aside.extend(paths.map(|path| format!("{path} on {}", member.name)));
+        }
+
+        self.steps.insert(1, (Step::Reset, [stops, moves].concat()));
+        self
     }
 
     /// The changes to an existing cluster, one line each.
@@ -438,7 +459,7 @@ impl<'a> PlanText<'a> {
             .map(|(task, nodes)| {
                 let id = task.id.to_string();
                 let line = format!("    {id:<27} {}{}\n", task.title, self.node_suffix(nodes));
-                let same = tasks.iter().filter(|(_, t)| t.id == task.id);
+                let same = tasks.iter().filter(|(_, t)| t.id == task.id && t.title == task.title);
                 line + &if show_scripts { self.scripts(same) } else { String::new() }
             })
             .collect()
@@ -520,6 +541,7 @@ fn step_summary(step: Step) -> &'static str {
     match step {
         Step::Preflight => "read-only; changes start only when all nodes are ready",
         Step::Verify => "checks every member; writes through one, reads through another",
+        Step::Reset => "ends the earlier etcd, if you agree to start over",
         Step::Start => "all members together",
         _ => "on all nodes in parallel",
     }

@@ -4,7 +4,7 @@ use super::RunView;
 use crate::{
     event::{Ended, Finding, Intent},
     logic::{
-        findings::{FindingId, placeholder},
+        findings::{FindingId, Key, placeholder},
         steps::OperationKind,
     },
 };
@@ -38,6 +38,29 @@ impl RunView {
     /// finding. Its evidence has the outage, and what clients must change.
     pub fn tls_cost(&self) -> Option<&Finding> {
         self.findings.iter().find(|finding| finding.id == FindingId::TlsOutage)
+    }
+
+    /// What a setup does with an earlier etcd. Its evidence has each unit, process and path.
+    pub fn replacement_cost(&self) -> Option<&Finding> {
+        self.findings.iter().find(|finding| finding.id == FindingId::ReplacesEtcd)
+    }
+
+    /// Whether the plan ends an earlier attempt before the setup's first step.
+    pub fn starts_over(&self) -> bool {
+        self.has_replacement_cost(Key::REPLACES_ETCD_UNUSED) || self.ends_used_cluster()
+    }
+
+    pub fn ends_used_cluster(&self) -> bool {
+        self.has_replacement_cost(Key::REPLACES_ETCD_USED)
+    }
+
+    fn has_replacement_cost(&self, key: Key) -> bool {
+        self.replacement_cost().is_some_and(|cost| self.diagnosis(cost).is(key))
+    }
+
+    /// Whether the machines have an earlier attempt, instead of the file's cluster.
+    pub fn has_earlier_attempt(&self) -> bool {
+        self.findings.iter().any(|finding| finding.id == FindingId::EarlierAttempt)
     }
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.

@@ -74,6 +74,8 @@ pub const MIN_FREE_KIB: u64 = 300 << 10;
 /// quorate's state directory on a node. It has the files staged for a configuration change, the
 /// files that such a change has replaced, and the version of the last applied cluster file.
 pub const STATE_DIR: &str = "/var/lib/quorate-node";
+/// Lists an earlier attempt's data directories, from its stop until they are renamed.
+pub const ATTEMPT_NOTE: &str = "/var/lib/quorate-node/attempt";
 
 /// Exists during an exam, and keeps the files of the node's real member until the exam ends.
 pub const EXAM_DIR: &str = "/var/lib/quorate-exam";

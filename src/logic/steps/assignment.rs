@@ -78,6 +78,7 @@ pub fn step_of(action: Action) -> Step {
         | Action::StartNewMember
         | Action::RestoreOldMember
         | Action::KeepNewMember => Step::Start,
+        Action::StopAttempt | Action::MoveAttemptAside => Step::Reset,
         _ if action.is_request() => Step::Members,
         _ => Step::Configure,
     }

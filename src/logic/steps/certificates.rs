@@ -41,7 +41,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
         directory,
         public_file(step, task_name::CA, "Copy ca.pem", CA, &node.files.ca, node.facts),
     ];
-    if node.facts.etcd_runs() && node.facts.installed.is_some() && !node.facts.is_foreign() {
+    if node.facts.is_unit_started() && node.facts.installed.is_some() && !node.facts.is_foreign() {
         tasks.push(replace_pair(node));
     } else {
         tasks.extend([

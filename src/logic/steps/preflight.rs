@@ -300,7 +300,11 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
             state.to_owned(),
             format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
         ],
-        ..node_finding(node, key, values!(owner = owner, dir = dir))
+        ..node_finding(
+            node,
+            key,
+            values!(owner = owner, dir = dir, stop = node.facts.stop_command()),
+        )
     })
 }
 
@@ -409,8 +413,7 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
     let mut present = Vec::from_iter(node.facts.is_in_exam.then(|| "an exam".to_owned()));
     present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
-    let runs = node.facts.etcd_runs() || node.facts.process.is_some();
-    present.extend(runs.then(|| NodeSeen::RUNS.to_owned()));
+    present.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
     present.extend(node.facts.data.map(|data| match (node.foreign_data(), data) {
         (None, _) => "this cluster's data".to_owned(),
         _ if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) => {

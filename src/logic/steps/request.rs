@@ -9,7 +9,10 @@ use serde::{Deserialize, Serialize};
 use super::backup::snapshot::Snapshot;
 use crate::{
     cluster::{ClusterId, MemberName},
-    logic::script::quote,
+    logic::{
+        findings::{Keep, KeptVersion},
+        script::quote,
+    },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -76,6 +79,11 @@ pub struct Consents {
     pub remove: Vec<String>,
     /// The ID of an unknown running cluster that the user has confirmed.
     pub adopt: Option<ClusterId>,
+    /// The etcd that this cluster runs. It replaces the version in the cluster file.
+    pub keep_version: Option<KeptVersion>,
+    /// The user has given the cluster's name in advance, so starting over may end a cluster with
+    /// keys. No advised command repeats this.
+    pub ends_used_cluster: bool,
     /// Members whose machines are off for good: names or IDs.
     pub gone: Vec<String>,
     /// Apply this file although another copy of it has changed the cluster since.
@@ -88,10 +96,23 @@ impl From<Operation> for Request {
     }
 }
 
+impl From<Keep> for Request {
+    fn from(Keep { cluster, needs_tls, nodes, version }: Keep) -> Self {
+        let mut consents =
+            Consents { adopt: Some(cluster), keep_version: version, ..Consents::default() };
+        if needs_tls {
+            return Self { operation: Operation::EnableTls, consents };
+        }
+        consents.move_aside.extend(nodes);
+        Self { operation: Operation::Apply, consents }
+    }
+}
+
 impl Request {
     /// The command line that makes this request. `cluster` is quoted for a shell.
     pub fn command(&self, cluster: &str) -> String {
-        let Consents { move_aside, remove, adopt, gone, accept_older_file } = &self.consents;
+        let Consents { move_aside, remove, adopt, keep_version, gone, accept_older_file, .. } =
+            &self.consents;
         let mut words = vec![match &self.operation {
             Operation::Apply => format!("up {cluster}"),
             Operation::Restart { .. } => format!("restart {cluster}"),
@@ -114,6 +135,7 @@ impl Request {
             words.extend(values.iter().map(|value| format!("{flag} {}", quote(value))));
             words.extend(move_aside.iter().map(|node| format!("--move-aside {node}")));
             words.extend(adopt.map(|id| format!("--adopt {id}")));
+            words.extend(keep_version.map(|version| format!("--keep-version {version}")));
             words.extend(accept_older_file.then(|| "--accept-older-file".to_owned()));
         }
         format!("quorate {}", words.join(" "))

@@ -9,6 +9,7 @@ use std::{
 use openssl::base64::decode_block;
 
 use super::{
+    attempt::Attempt,
     endpoint::Url,
     firewall::Firewall,
     inspect::Inspection,
@@ -21,7 +22,7 @@ use crate::{
     event::{TaskId, observation::KnownMember, words::capitalize},
     logic::{
         plan::{Access, CertificateState, TlsProgress, Trust},
-        script::layout,
+        script::{layout, quote},
         survey::{
             gateway_user::GatewayUser,
             obstacles::{LocalUnit, Obstacles, Override},
@@ -142,6 +143,8 @@ pub struct Facts {
     pub backup_schedule: Option<InstalledSchedule>,
     pub process: Option<Process>,
     pub inspection: Inspection,
+    /// Read only before a first setup.
+    pub attempt: Option<Attempt>,
     /// The tasks of a member that are not done, with the output of their probes. `None`: not
     /// probed.
     pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
@@ -627,8 +630,32 @@ impl Facts {
         if self.os_version == "0" { name } else { format!("{name} {}", self.os_version) }
     }
 
-    /// Whether etcd is running or about to.
+    /// Whether etcd has a process, whatever has started it.
     pub fn etcd_runs(&self) -> bool {
+        self.process.is_some() || self.active_pid().is_some()
+    }
+
+    /// The command that stops the node's etcd, and nothing else.
+    pub fn stop_command(&self) -> String {
+        match &self.process {
+            Some(Process { unit: None, pid, .. }) => format!("kill {pid}"),
+            Some(Process { unit: Some(unit), .. }) if unit != process::UNIT => {
+                format!("systemctl stop {}", quote(unit))
+            }
+            _ => "systemctl stop etcd".to_owned(),
+        }
+    }
+
+    /// Whether etcd has its own network or files, or runs in no service and no login session.
+    pub fn may_be_in_container(&self) -> bool {
+        self.process.as_ref().is_some_and(|process| {
+            let has_no_unit = process.unit.is_none() && process.shared_unit.is_none();
+            has_no_unit || process.has_private_network || self.data_dir_is_private()
+        })
+    }
+
+    /// Whether systemd runs `etcd.service`, or keeps trying to.
+    pub fn is_unit_started(&self) -> bool {
         let state = self.unit.get("ActiveState").map(String::as_str);
         matches!(state, Some("active" | "activating" | "reloading"))
     }

@@ -1,6 +1,6 @@
 //! Node configuration that can prevent etcd from being installed or started.
 
-use super::{readiness::Readiness, restrictions::Restrictions};
+use super::{readiness::Readiness, restrictions::Restrictions, starter::Starter};
 
 /// The obstacles that the survey found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -9,6 +9,8 @@ pub struct Obstacles {
     pub overridden: Vec<Override>,
     /// The unit file in `/etc/systemd/system`, if any.
     pub unit: Option<LocalUnit>,
+    /// Looked for only until quorate has configured the node.
+    pub starters: Vec<Starter>,
     /// The mode of `/usr/bin/etcd`, if it is not executable.
     pub not_executable: Option<String>,
     /// Packages held with `apt-mark hold`.
@@ -77,6 +79,7 @@ impl Obstacles {
             ("oldunit", ["ours"]) => self.unit = Some(LocalUnit::Managed),
             ("oldunit", ["fits"]) => self.unit = Some(LocalUnit::Compatible),
             ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),
+            ("starter", _) => self.starters.extend(Starter::parse(fields)),
             ("notexecutable", [mode]) => self.not_executable = Some((*mode).to_owned()),
             ("hold", [package]) => self.held.push((*package).to_owned()),
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),

@@ -15,7 +15,10 @@ use crate::{
 pub const UNIT: &str = "etcd.service";
 
 /// Defines the shell functions `find_etcd` and `describe_process`.
-pub(super) const FUNCTIONS: &str = include_str!("process.sh");
+pub(super) const FUNCTIONS: &str = concat!(include_str!("is_etcd.sh"), include_str!("process.sh"));
+
+/// Defines the shell function `is_etcd PID`.
+pub(crate) const IS_ETCD: &str = include_str!("is_etcd.sh");
 
 /// The part of the survey that `Process::parse` reads.
 pub fn script() -> Script {
@@ -34,7 +37,7 @@ pub struct Process {
     pub executable: String,
     /// The systemd service that runs only this process; `None` for a container, for example.
     pub unit: Option<String>,
-    /// Another program's service that contains the process, such as `ssh.service`. Never stop it.
+    /// A login session, or another program's service, that contains the process. Never stop it.
     pub shared_unit: Option<String>,
     /// Keyed by variable name, such as `ETCD_NAME`.
     pub settings: BTreeMap<String, String>,

@@ -1,8 +1,3 @@
-is_etcd() {
-  exe=$(readlink "/proc/$1/exe") || return 1
-  case ${exe##*/} in etcdctl* | etcdutl*) return 1 ;; etcd*) ;; *) return 1 ;; esac
-}
-
 shares_network() { [ "/proc/$1/ns/net" -ef /proc/self/ns/net ]; }
 
 # Corrects $main if a script or a container runtime has started etcd, or if it has other ports. An
@@ -58,8 +53,14 @@ is_own_unit() {
 describe_process() {
   [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ] || return 1
   while read -r line; do
-    case $line in */system.slice/*.service) ;; *) continue ;; esac
-    if is_own_unit "${line##*/}"; then echo "process-unit ${line##*/}"; else echo "process-shared-unit ${line##*/}"; fi
+    case $line in
+      */system.slice/*.service)
+        if is_own_unit "${line##*/}"; then echo "process-unit ${line##*/}"; else echo "process-shared-unit ${line##*/}"; fi ;;
+      # A login session, unless it is a user's container.
+      */user.slice/*.scope | */user.slice/*.service)
+        [ ! "/proc/$main/root" -ef / ] || echo "process-shared-unit ${line##*/}" ;;
+      *) continue ;;
+    esac
     break
   done <"/proc/$main/cgroup"
   started=$({

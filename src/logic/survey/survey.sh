@@ -172,7 +172,13 @@ survey_restrictions
 grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
   timeout 2 getent ahosts localhost >/dev/null || echo "nolocalhost"
 [ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 200q
-profile_is_managed && echo "ours /etc/profile.d/etcdctl.sh"
+if profile_is_managed; then
+  echo "ours /etc/profile.d/etcdctl.sh"
+else
+  find_starters "$(readlink -m /etc/rc.local)" /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/*tabs/* \
+    /etc/supervisor/*.conf /etc/supervisor/conf.d/*.conf /etc/supervisord.conf /etc/supervisord.d/*.ini \
+    /etc/systemd/system/multi-user.target.wants/*.service /etc/systemd/system/default.target.wants/*.service
+fi
 [ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
 for f in /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/etcdutl; do

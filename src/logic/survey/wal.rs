@@ -1,6 +1,9 @@
 //! Parses the start of etcd's write-ahead log (WAL), to identify the data of a stopped member.
 
-use crate::cluster::{ClusterId, MemberId};
+use crate::{
+    cluster::{ClusterId, MemberId},
+    logic::plan::Content,
+};
 
 /// Defines `has_no_data DIR`, which succeeds if `DIR` has no member's data. An etcd that was
 /// rejected at startup leaves no WAL, no snapshot and an empty four-page database.
@@ -11,12 +14,30 @@ pub const HAS_NO_DATA: &str = include_str!("has_no_data.sh");
 
 /// Parses the member and cluster IDs from the hex-encoded first 256 bytes of the WAL.
 pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
-    let digits = |offset: usize| u8::from_str_radix(hex.get(offset..offset + 2)?, 16).ok();
-    let bytes: Vec<u8> = (0..hex.len() / 2).map_while(|i| digits(i * 2)).collect();
+    let bytes = decode_hex(hex);
     let mut log = Records(&bytes);
     let (_, data) = log.by_ref().find(|(kind, _)| *kind == METADATA)?;
     let ids = decode_message(data);
     Some((MemberId(number_field(&ids, 1)?), ClusterId(number_field(&ids, 2)?)))
+}
+
+/// Decodes up to the first character that is no hex digit.
+pub(super) fn decode_hex(hex: &str) -> Vec<u8> {
+    let digits = |offset: usize| u8::from_str_radix(hex.get(offset..offset + 2)?, 16).ok();
+    (0..hex.len() / 2).map_while(|i| digits(i * 2)).collect()
+}
+
+/// What a member has stored, judging by the start of its WAL.
+pub(super) fn content(bytes: &[u8]) -> Content {
+    // The entries `{2: term}` that list the first members have term 1. Any other is a leader's.
+    let is_from_leader =
+        |(kind, data)| kind == ENTRY && number_field(&decode_message(data), 2) > Some(1);
+    match has_client_writes(bytes) {
+        Some(true) => Content::Written,
+        Some(false) if Records(bytes).any(is_from_leader) => Content::Empty,
+        Some(false) if Records(bytes).any(|(kind, _)| kind == METADATA) => Content::NeverQuorate,
+        _ => Content::Unreadable,
+    }
 }
 
 /// Whether a client has ever written to the cluster, judging by the start of the WAL. Returns
@@ -66,20 +87,23 @@ impl<'a> Iterator for Records<'a> {
 /// changes, empty entries, or requests `{2: "PUT", 3: "/0/…"}`, which have dedicated fields since
 /// 3.6 (etcd `api/etcdserverpb/raft_internal.proto`).
 fn is_client_write(entry: &[u8]) -> bool {
-    /// The request's ID and header, cluster version, member attributes, downgrade.
-    const INTERNAL_FIELDS: [u64; 5] = [1, 100, 1300, 1301, 1302];
+    /// The request's ID and header, cluster version, member attributes, downgrade; and the
+    /// questions about alarms and authentication that a health check sends through the log.
+    const INTERNAL_FIELDS: [u64; 7] = [1, 100, 1300, 1301, 1302, 10, 1013];
     let entry = decode_message(entry);
     // Since 3.7, fields with the value 0 are omitted.
     if number_field(&entry, 1).unwrap_or_default() != 0 {
         return false;
     }
     let request = decode_message(bytes_field(&entry, 4).unwrap_or_default());
-    let is_membership = |request: &[(u64, Field<'_>)]| {
-        bytes_field(request, 3).is_some_and(|p| p.starts_with(b"/0/"))
+    let is_internal = |request: &[(u64, Field<'_>)]| {
+        // Before 3.5, a health check is a quorum read of the v2 API.
+        bytes_field(request, 2) == Some(b"QGET".as_slice())
+            || bytes_field(request, 3).is_some_and(|p| p.starts_with(b"/0/"))
     };
     let wrapped = bytes_field(&request, 2).map(decode_message).unwrap_or_default();
-    !is_membership(&request)
-        && !is_membership(&wrapped)
+    !is_internal(&request)
+        && !is_internal(&wrapped)
         && request.iter().any(|(tag, _)| !INTERNAL_FIELDS.contains(tag))
 }
 

@@ -87,6 +87,7 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
         ChangeKind::JoinAsVoter | ChangeKind::FinishJoin => "Join",
         ChangeKind::Promote => "Promote",
         ChangeKind::Start | ChangeKind::SetUp => "Start",
+        ChangeKind::EndAttempt | ChangeKind::EndUsedCluster => "Start over",
         ChangeKind::StartQuorum => "Start a quorum",
         ChangeKind::Restart | ChangeKind::MoveData | ChangeKind::TakeOver => "Restart",
         ChangeKind::Upgrade => "Upgrade",

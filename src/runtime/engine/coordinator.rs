@@ -7,6 +7,7 @@ mod drill;
 mod output;
 mod reconcile;
 mod remedy;
+mod start_over;
 mod stop;
 
 use std::{
@@ -417,6 +418,8 @@ impl Coordinator {
         } else if self.run.all_ended(Step::Preflight) && !stop {
             if reconciles {
                 self.review_changes(&overview);
+            } else if overview.assessment.attempt.is_some() {
+                self.decide_before_setup(&overview.plan);
             } else {
                 self.run.phase = Phase::Steps;
             }

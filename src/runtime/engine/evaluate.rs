@@ -19,7 +19,7 @@ use crate::{
         connect::{client_network, members_ca::MembersCa},
         findings::{self, Diagnosis, FindingId, Fix, Key, Tag, values},
         plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
-        reconcile::{self, Assessment, Inputs, KnownCluster},
+        reconcile::{self, Assessment, Inputs, KnownCluster, start_over},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
         script::quote,
@@ -49,7 +49,17 @@ impl Overview {
             config.vault.spec().firewall.as_ref(),
             config.vault.node_files(),
         );
-        let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut surveys);
+        let inputs = inputs(config, known.as_ref(), &digest);
+
+        // A check can verify any cluster that serves with TLS, even one that is not adopted.
+        let serves = |SurveyedNode { facts, .. }: &SurveyedNode| {
+            facts.running.as_ref().is_some_and(|etcd| etcd.quorum) && !facts.lacks_tls()
+        };
+        let assessment = if !config.is_mutating() && surveys.values().any(serves) {
+            Assessment::as_found(inputs, &mut surveys)
+        } else {
+            Assessment::new(inputs, &mut surveys)
+        };
         Self { plan: assessment.plan(), surveys, assessment, known }
     }
 
@@ -229,7 +239,20 @@ pub fn before_run(
         found.retain(|f| f.id() != FindingId::RemovedMember && f.id() != FindingId::NotAMember);
     }
     complete_consents(&mut found);
-    (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
+    found.extend(unconfirmed_end(config, plan));
+
+    let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
+    start_over::findings::merge_consents(&mut found);
+    (expiry, found)
+}
+
+/// Refuses a run that would end a cluster with keys, and that nobody will be asked about.
+fn unconfirmed_end(config: &RunConfig, plan: &Plan) -> Option<Diagnosis> {
+    let is_confirmed = !config.approved || config.request.consents.ends_used_cluster;
+    if is_confirmed || !plan.has(ChangeKind::EndUsedCluster) {
+        return None;
+    }
+    Some(findings::found(Key::START_OVER_UNCONFIRMED, None, values!(name = config.cluster.name)))
 }
 
 /// The findings that make all others pointless, if there are any.

@@ -56,7 +56,8 @@ impl NextRun {
             starts_over: false,
             is_up: false,
             is_from_cluster_page: false,
-            command_consents: request.consents.clone(),
+            // A later repair must not undo an upgrade in the file.
+            command_consents: Consents { keep_version: None, ..request.consents.clone() },
             is_approved_setup: approved && intent == Intent::Up,
             request,
         }
@@ -99,6 +100,13 @@ impl NextRun {
             // The Cluster page needs a new verdict.
             Exit::Back if self.is_from_cluster_page && !succeeded => self.check(),
             Exit::Repair => self.change(self.apply_request()),
+            // The answer to a refused setup still belongs to the wizard, and Esc returns there.
+            Exit::Requested
+                if self.is_refused_setup(ended) && request.consents != Consents::default() =>
+            {
+                self.change(request);
+                self.is_from_cluster_page = false;
+            }
             Exit::Requested => self.change(request),
             Exit::Back => return ControlFlow::Break(NextAction::Back { is_up: self.is_up }),
             Exit::Saved => return ControlFlow::Break(NextAction::Exit(app::Exit::Success)),
@@ -108,6 +116,10 @@ impl NextRun {
             }
         }
         ControlFlow::Continue(())
+    }
+
+    fn is_refused_setup(&self, ended: Option<Ended>) -> bool {
+        ended == Some(Ended::Refused) && !self.is_up && !self.is_from_cluster_page
     }
 
     /// A check compares the cluster with its file, whatever the last run was asked to do.

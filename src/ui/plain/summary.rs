@@ -79,6 +79,9 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     if state.stopping {
         return format!("The check of {name} was stopped.");
     }
+    if state.has_earlier_attempt() {
+        return format!("{name} is not set up yet, and an earlier etcd is in the way: see above.");
+    }
     if answered == 0 && state.nodes.iter().all(is_fresh) {
         return format!("{name} is not set up yet. To set it up: {up}");
     }

@@ -144,7 +144,10 @@ pub fn describe_changes(cx: &Context) -> String {
         };
         (*done > 0).then(|| format!("{label} on {done} of {total}"))
     };
-    let parts: Vec<_> = changed.iter().filter_map(describe).collect();
+    let mut parts: Vec<_> = changed.iter().filter_map(describe).collect();
+    if run.starts_over() && run.changed(Step::Reset).next().is_some() {
+        parts.insert(0, "the earlier etcd was stopped".to_owned());
+    }
     let files = match parts.as_slice() {
         [] if changed.is_empty() => "nothing so far".to_owned(),
         [] => "no step is complete".to_owned(),

@@ -9,41 +9,34 @@ const LONE: &str = "\
 printf 'ETCD_NAME=\"lone\"\\nETCD_DATA_DIR=\"/var/lib/etcd\"\\n' >>/etc/default/etcd
 systemctl start etcd
 ETCDCTL_API=3 etcdctl --endpoints http://localhost:2379 put kept yes
-ETCDCTL_API=3 etcdctl --endpoints http://localhost:2379 endpoint status -w json
 ";
-
-/// A 64-bit ID after that key in etcdctl's JSON, as etcd's tables write it.
-fn id(json: &str, key: &str) -> String {
-    let (_, rest) = json.split_once(&format!("\"{key}\":")).expect("that ID");
-    let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
-    format!("{:x}", digits.parse::<u64>().expect("a number"))
-}
 
 pub(crate) fn promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside(
     lab: &Lab,
 ) {
-    let json = lab.run_on(NODE, LONE);
-    let (cluster, member) = (id(&json, "cluster_id"), id(&json, "member_id"));
-    let whose = format!("{NODE} has the data of member {member} of cluster {cluster}");
+    lab.run_on(NODE, LONE);
     let file = lab.file();
     let up = |more: &[&str]| lab.quorate(&[&["up", &file, "--plain", "--yes"], more].concat());
 
     let before = lab.fingerprints();
-    // Somebody uses it: nothing suggests to move its data away.
-    let running = format!("{NODE} runs an etcd that belongs to another cluster, {cluster}");
-    let refused = up(&[]);
-    refused.assert_exit(3).assert_prints(&running);
-    assert!(!refused.output().contains("--move-aside"), "{}", refused.output());
+    let running = format!("A cluster with 1 key is already on {NODE}");
+    up(&[]).assert_exit(3).assert_prints(&running);
     up(&["--move-aside", "icc-etcd-3"]).assert_exit(3).assert_prints(&running);
+    up(&["--move-aside", NODE]).assert_exit(3).assert_prints("--confirm practice");
     assert_eq!(lab.fingerprints(), before, "while it runs");
     lab.run_on(NODE, "systemctl stop etcd\n");
     let before = lab.fingerprints();
-    up(&[]).assert_exit(3).assert_prints(&whose).assert_prints(&format!("--move-aside {NODE}"));
+    up(&[])
+        .assert_exit(3)
+        .assert_prints("clients have written to")
+        .assert_prints(&format!("--move-aside {NODE}"));
     assert_eq!(lab.fingerprints(), before, "while it is stopped");
 
     lab.run_on(NODE, "systemctl start etcd\n");
     let inode = lab.run_on(NODE, "stat -c %i /var/lib/etcd/member\n");
-    up(&["--move-aside", NODE]).assert_exit(0).assert_prints("practice is healthy");
+    up(&["--move-aside", NODE, "--confirm", "practice"])
+        .assert_exit(0)
+        .assert_prints("practice is healthy");
     let newest = "$(ls -d /var/lib/etcd.2*Z | tail -1)";
     assert_eq!(lab.run_on(NODE, &format!("stat -c %i {newest}/member\n")), inode);
     let settings = lab.run_on(NODE, "cat $(ls -d /etc/default/etcd.2*Z | tail -1)\n");

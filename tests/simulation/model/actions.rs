@@ -20,7 +20,7 @@ use super::{
     features, firewall, foreign,
     names::{PLACEHOLDERS, cluster_id, host, members_of, release_of},
     operator::{Operator, RunOutcome, View},
-    restore, tls_move,
+    restore, start_over, tls_move,
     world::{Address, Files, MachineIndex, Owner, Settings, Unit, World},
 };
 
@@ -175,6 +175,8 @@ impl RoundRunner<'_> {
                 machine.release = assignment.version.map_or(machine.release, release_of);
                 (machine.installed, machine.owner) = (true, Owner::Quorate);
             }
+            Action::StopAttempt => start_over::stop(world, node),
+            Action::MoveAttemptAside => start_over::move_aside(world, operator, node),
             Action::MoveAside => move_aside(world, node),
             Action::Rehearse => {
                 let is_due = assignment.kind.stages_files()

@@ -13,7 +13,7 @@ use super::{
     operator::{Operator, RunOutcome},
     pairs::{self, Feature},
     random::Random,
-    restore, tls_move,
+    restore, start_over, tls_move,
     world::{Log, Machine, Settings, World},
 };
 
@@ -39,6 +39,8 @@ pub(crate) enum Ending {
     Takeover,
     /// The same, and it has no TLS.
     MoveToTls,
+    /// The same, and the operator has a new folder, and wants a new cluster.
+    StartOver,
     Expiry,
     /// Applications are connected, and the cluster gets a new CA or other members.
     Applications,
@@ -70,6 +72,7 @@ pub(crate) fn run(
             | Ending::Takeover
             | Ending::MoveToTls
             | Ending::Expiry
+            | Ending::StartOver
             | Ending::Applications
             | Ending::Pair(_)
     );
@@ -108,6 +111,7 @@ pub(crate) fn run(
             Ending::Firewalls => firewall::history(&mut world, &mut operator),
             Ending::Takeover => foreign::history(&mut world, &mut operator),
             Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
+            Ending::StartOver => start_over::history(&mut world, &mut operator),
             Ending::Expiry => expiry::history(&mut world, &mut operator),
             Ending::Applications => applications::history(&mut world, &mut operator),
             Ending::Pair(pair) => pairs::history(&mut world, &mut operator, pair),

@@ -22,7 +22,7 @@ use super::{
     firewall,
     members::Members,
     names::{self, member_name, members_of, release_of},
-    restore,
+    restore, start_over,
     world::{Address, Unit, World},
 };
 
@@ -74,6 +74,7 @@ pub(crate) struct Report {
     pub(crate) advice: String,
     pub(crate) finished: Vec<ChangeKind>,
     pub(crate) costs: Vec<Diagnosis>,
+    pub(crate) has_asked_for_name: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -215,8 +216,15 @@ impl Operator {
             restore::check_start(world, self);
         }
         firewall::read_plan(world, cluster, &view, &plan);
-        if plan.has(ChangeKind::SetUp) {
-            return self.set_up(world, cluster, &view, &plan);
+        self.report.has_asked_for_name = plan.has(ChangeKind::EndUsedCluster);
+        if view.assessment.attempt.is_some() {
+            // A client may write while the user reads the plan.
+            if world.random.one_in(6) {
+                start_over::write(world);
+            }
+            view = self.assess(world, cluster);
+        } else if plan.has(ChangeKind::SetUp) {
+            return self.set_up(world, cluster, &view, &plan.changes[0]);
         }
         if self.reads_output {
             let nodes =
@@ -236,6 +244,9 @@ impl Operator {
             let decision = reconciler.decide(view.assessment.situation());
             self.report.finished = reconciler.finished().iter().map(|change| change.kind).collect();
             match decision {
+                Decision::Run(round) if round.change.kind == ChangeKind::SetUp => {
+                    return self.set_up(world, cluster, &view, &round.change);
+                }
                 Decision::Run(round) => {
                     let assignments = assignments(cluster, &view.assessment, &view.surveys, &round);
                     let assignments = &assignments.ok_or(RunOutcome::Blocked(Reason::NoQuorum))?;
@@ -289,9 +300,9 @@ impl Operator {
         world: &mut World,
         cluster: &Cluster,
         view: &View,
-        plan: &Plan,
+        change: &Change,
     ) -> Result<RunOutcome, RunOutcome> {
-        let (change, actions) = (&plan.changes[0], ChangeKind::SetUp.rounds()[0]);
+        let actions = ChangeKind::SetUp.rounds()[0];
         let round = &Round { change: change.clone(), actions, nodes: change.nodes.clone() };
         let stage = |name: &MemberName| (name.clone(), Assignment::new(change, actions.to_vec()));
         let assignments = &view.surveys.keys().map(stage).collect();
@@ -363,6 +374,11 @@ impl Operator {
         match reason {
             Reason::ConfirmCluster(id) if world.is_ours(id) => {
                 request.consents.adopt.replace(id).is_none()
+            }
+            Reason::EarlierAttempt if request.consents.move_aside.is_empty() => {
+                let names = cluster.members.iter().map(|member| member.name.clone());
+                request.consents.move_aside.extend(names);
+                true
             }
             Reason::Damaged(node) => {
                 request.consents.move_aside.insert(cluster.members[node].name.clone())

@@ -27,7 +27,7 @@ use super::{
     features, firewall, foreign,
     names::{RELEASES, SAMPLE, address_of, cluster_id, data_dir, host, member_id, member_list},
     operator::Operator,
-    tls_move,
+    start_over, tls_move,
     world::{Machine, MachineIndex, Query, Settings, Unit, World},
 };
 
@@ -81,6 +81,7 @@ impl Operator {
             self.examine(world, node, &mut facts);
             firewall::survey(world, node, &self.file, &mut facts);
             foreign::disguise(world, node, &mut facts);
+            facts.attempt = start_over::survey(world, node);
             tls_move::add_progress(&world.machines[node], &mut facts);
             if facts.owner().is_some() {
                 let known = self.known.as_ref();

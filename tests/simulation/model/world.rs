@@ -133,6 +133,8 @@ pub(crate) struct Machine {
     /// Which directory has the data.
     pub(crate) data_dir: u8,
     pub(crate) owner: Owner,
+    /// A run has stopped an earlier attempt here, and has not renamed its data yet.
+    pub(crate) has_attempt_note: bool,
     pub(crate) tls_move: Option<MoveRecord>,
 }
 

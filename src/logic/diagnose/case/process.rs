@@ -42,6 +42,9 @@ impl Case<'_> {
         if self.state.findings.iter().any(|finding| finding.id == FindingId::CaExpired) {
             return None;
         }
+        if self.state.has_earlier_attempt() {
+            return None;
+        }
         let mut earlier = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
         if earlier.any(|f| has_tag(&f.id, Tag::ExplainsOutage)) {
             return None;
@@ -65,6 +68,7 @@ impl Case<'_> {
             .evidence
             .extend(evidence.selinux_denial.iter().map(|line| format!("SELinux: {line}")));
         Some(match evidence.state() {
+            UnitState::Stopped if evidence.runs_outside_unit => finding,
             UnitState::Stopped if !evidence.has_bad_unit() => {
                 self.explain_stop(name, evidence, finding, reason.is_some())
             }

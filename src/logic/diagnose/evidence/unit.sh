@@ -9,6 +9,10 @@ ended=$(property InactiveEnterTimestampMonotonic)
 [ "${ended:-0}" = 0 ] || echo "ended $((${now%.*} - ended / 1000000))"
 if has_no_data "$data"; then echo 'data none'; elif [ ! -d "$data/member/wal" ]; then echo 'data no-log'; fi
 [ "$pid" = 0 ] || sed -n 's/^State:[[:space:]]*/process /p' "/proc/$pid/status"
+# An etcd from a shell, cron or another unit may have the ports.
+if [ "$pid" = 0 ] && grep -qsE '^ *[0-9]+: [0-9A-F]+:094[BC] [0-9A-F:]+ 0A' /proc/net/tcp /proc/net/tcp6; then
+  ! grep -qsx etcd /proc/[0-9]*/comm || echo 'outside unit'
+fi
 
 # What systemd was last asked to do, and the units that keep etcd from running.
 job=$(journalctl --boot UNIT=etcd.service JOB_TYPE=start JOB_TYPE=stop -n 1 --quiet -o export)

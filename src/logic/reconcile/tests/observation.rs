@@ -28,7 +28,7 @@ fn fields(world: &mut World) -> Fields {
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
         has_member_list target_version downgrade corrupt agreeing access lacking_root_user space unmounted restore
-        unrecorded_restore serving_old_data; nodes reports firewalls);
+        unrecorded_restore serving_old_data attempt; nodes reports firewalls);
     add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_after_removal);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
@@ -127,6 +127,7 @@ fn cases() -> Vec<Case> {
         case("Observed.cluster", other_cluster, Some(ClusterId(9))),
         case("Observed.bootstrap_id", |w| w.cluster.members.truncate(3), world_of(3, |_| ()).id),
         case("Observed.unconfirmed", other_cluster, true),
+        case("Observed.attempt", |w| super::start_over::try_on_first(w, plan::Content::Empty), [plan::AttemptNode { node: 0, content: plan::Content::Empty, is_running: true }]),
         case("Observed.lock", |w| w.known = None, NONE),
         case("Observed.has_member_list", |w| w.stop(1..=5), false),
         case("Observed.older_file", World::change_elsewhere, true),

@@ -128,8 +128,9 @@ pub fn trial_download(
     facts: &Facts,
     inputs: &NodeInputs,
 ) -> Option<Script> {
-    let version =
-        missing_release(cluster, facts, inputs).filter(|v| facts.foreign_release() != Some(*v))?;
+    // A takeover copies the running programs. An earlier attempt has stopped by then.
+    let copied = facts.foreign_release().filter(|_| facts.attempt.is_none());
+    let version = missing_release(cluster, facts, inputs).filter(|v| copied != Some(*v))?;
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
     let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
     let variables =

@@ -19,6 +19,7 @@ impl Coordinator {
         }
         match command {
             RunCommand::Go => {
+                self.recheck_unused_etcd();
                 self.run.let_all_run(&self.config);
                 self.emit_approval();
             }

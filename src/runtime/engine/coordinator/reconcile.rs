@@ -129,6 +129,9 @@ impl Coordinator {
             return true;
         }
         let Some(overview) = self.assess_or_survey_again() else { return true };
+        if self.is_before_setup() {
+            return self.continue_toward_setup(overview);
+        }
         if let Some(known) = overview.assessment.new_lock() {
             self.write_lock(Some(known.clone()));
         }
@@ -185,7 +188,7 @@ impl Coordinator {
                 self.run.observe();
             }
             Decision::Stop(reason) if !reason.is_symptom() => self.stop_changes(&overview, reason),
-            Decision::Stop(_) | Decision::Done => self.run.begin_verification(),
+            Decision::Stop(_) | Decision::Done => self.run.begin_steps(Phase::Verifying),
         }
         self.overview = Some(overview);
     }
@@ -233,7 +236,7 @@ impl Coordinator {
         self.emit_all(change_report::entries(remaining, voters));
     }
 
-    fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
+    pub(super) fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
         self.emit(overview.explain(&self.config, reason));
         self.run.stopping = true;
     }
@@ -250,6 +253,9 @@ impl Coordinator {
 
     /// Who serves and what was done, for a run that did not finish.
     pub(super) fn summary(&self) -> Option<Diagnosis> {
+        if self.is_before_setup() {
+            return None;
+        }
         let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
         let (finished, current) = (reconciler.finished(), reconciler.current());
         // The rollback's own finding says who serves.

@@ -11,12 +11,13 @@ use crate::{
     event::{Intent, TaskId},
     logic::{
         plan::Rules,
-        reconcile::{self, KnownCluster},
+        reconcile::{self, KnownCluster, start_over},
         script::Task,
         side_ports,
         steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},
         survey::{
             self, Facts,
+            attempt::{self, Attempt},
             inspect::{self, Inspection},
             listener,
         },
@@ -132,6 +133,7 @@ impl Examination<'_> {
         facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
         if matches!(self.intent, Intent::Up | Intent::Check) {
             facts.gateway_users = gateway_user::find(host, self.files, facts)?;
+            facts.attempt = self.read_attempt(host, facts, inputs)?;
         }
         // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {
@@ -164,6 +166,22 @@ impl Examination<'_> {
             facts.remote_members = others.iter().filter_map(answer).collect();
         }
         Ok(())
+    }
+
+    fn read_attempt(
+        &self,
+        host: &mut dyn Host,
+        facts: &Facts,
+        inputs: &NodeInputs,
+    ) -> Result<Option<Attempt>, HostError> {
+        if !start_over::is_possible(&inputs.request, self.known)
+            || !attempt::has_traces(facts)
+            || start_over::is_known_member(self.cluster, facts)
+        {
+            return Ok(None);
+        }
+        let output = run_one(host, &attempt::script(self.cluster, facts))?;
+        Ok(Attempt::parse(&output, facts))
     }
 
     /// Adds the hash of a serving member's data to its facts.

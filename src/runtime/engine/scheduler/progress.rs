@@ -300,7 +300,7 @@ impl RunProgress {
         let none_serves = !self.nodes.values().filter_map(|p| p.surveyed.as_ref()).any(serves);
         let lacks_quorum =
             |existing: &Arc<ExistingCluster>| existing.members.is_none() || none_serves;
-        let is_running = |node: &SurveyedNode| node.facts.etcd_runs();
+        let is_running = |node: &SurveyedNode| node.facts.is_unit_started();
         let nodes = self.nodes.iter().filter(|(_, p)| p.surveyed.as_ref().is_some_and(is_running));
         let voters = nodes.filter(|(name, _)| !self.has_moved(config, name)).count();
         let is_electing =
@@ -333,7 +333,9 @@ impl RunProgress {
         // A member whose address has changed cannot respond until it is restarted.
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
             let is_starting = |SurveyedNode { facts, .. }: &mut SurveyedNode| {
-                facts.etcd_runs() && facts.running.is_none() && facts.inspection.failures.is_empty()
+                facts.is_unit_started()
+                    && facts.running.is_none()
+                    && facts.inspection.failures.is_empty()
             };
             if existing.role(name).entry().is_some()
                 && progress.surveyed.take_if(is_starting).is_some()

@@ -91,9 +91,9 @@ impl RunProgress {
         self.let_all_run(config);
     }
 
-    /// After the last change, all nodes are probed and verified.
-    pub(crate) fn begin_verification(&mut self) {
-        self.phase = Phase::Verifying;
+    /// After the last change, all nodes go through the steps: to verify a cluster, or to set it up.
+    pub(crate) fn begin_steps(&mut self, phase: Phase) {
+        self.phase = phase;
         for progress in self.nodes.values_mut() {
             progress.ended.retain(|step, _| *step == Step::Preflight);
             progress.busy_ms = 0;

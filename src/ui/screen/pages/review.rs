@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 use super::PageId;
 use crate::{
     app::confirmation::Confirmation,
-    event::{Intent, Severity},
+    event::{Intent, Severity, Step},
     logic::{
         findings::{Tag, has_tag},
         script::layout,
@@ -198,6 +198,9 @@ impl Page for Review {
                 ReviewAction::RunAll if cx.mode == RunMode::Live => {
                     cx.dialogs.push_front(Dialog::start_run());
                 }
+                ReviewAction::Guided if cx.run.starts_over() => {
+                    cx.dialogs.push_front(Dialog::start_run());
+                }
                 ReviewAction::RunAll | ReviewAction::Verify => return start_run(),
                 ReviewAction::Guided => {
                     return vec![Effect::Open(Destination::Page(PageId::Guided))];
@@ -258,7 +261,7 @@ impl Page for Review {
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
         if choice == Choice::StartRun && self.selected(cx) == ReviewAction::Guided {
-            return vec![Effect::Open(Destination::Page(PageId::Guided))];
+            return start_guided(cx);
         }
         if choice == Choice::StartRun {
             return start_run();
@@ -303,6 +306,16 @@ fn save(cx: &Context) -> Vec<Effect> {
 
 fn leave() -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Quit)]
+}
+
+/// An earlier attempt ends first. The run is then ready again, which opens the first lesson.
+fn start_guided(cx: &Context) -> Vec<Effect> {
+    if !cx.run.starts_over() {
+        return vec![Effect::Open(Destination::Page(PageId::Guided))];
+    }
+    let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let command = RunCommand::RunUntil { nodes, step: Step::Preflight };
+    vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(command)]
 }
 
 fn start_run() -> Vec<Effect> {

@@ -28,6 +28,9 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         {
             return vec![Effect::Open(Destination::Page(PageId::Cluster))];
         }
+        RunEvent::Ready if model.run.went && model.run.starts_over() => {
+            return vec![Effect::Open(Destination::Page(PageId::Guided))];
+        }
         RunEvent::Ready => {
             exercise::on_surveyed(model);
             model.select_busy_node();

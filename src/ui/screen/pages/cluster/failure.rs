@@ -4,9 +4,9 @@ pub(super) mod view;
 
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, Remedy, Step},
+    event::{Ended, Intent, Remedy, Step, observation::NodeSeen},
     logic::{
-        findings::Fix,
+        findings::{Fix, Keep},
         run_view::{
             Repair,
             cluster::{ClusterHealth, MemberState},
@@ -38,6 +38,10 @@ pub struct FailurePanel {
 /// The recovery actions, in display order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailureAction {
+    /// Review a plan that ends an earlier attempt, and sets the cluster up.
+    StartOver,
+    /// Review a plan that makes that attempt the file's cluster.
+    Keep,
     /// Issue new certificates in place of expired ones, and see the plan that copies them.
     Renew,
     /// See the plan that makes the cluster match its file.
@@ -100,7 +104,13 @@ impl FailurePanel {
         // If the failed run was itself the move to TLS, Retry repeats it, so do not offer the move
         // twice.
         let enables_tls = can_enable_tls(cx) && cx.request.operation != Operation::EnableTls;
+        let is_attempt_unused = fixes.iter().find_map(|fix| match fix {
+            Fix::StartOver { is_unused, .. } if rerun => Some(*is_unused),
+            _ => None,
+        });
         let offers = [
+            (is_attempt_unused == Some(true), FailureAction::StartOver),
+            (rerun && keep_offer(cx).is_some(), FailureAction::Keep),
             (enables_tls, FailureAction::EnableTls),
             (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
             (
@@ -120,6 +130,7 @@ impl FailurePanel {
         }
         // These actions give up data or a member. They come after Retry, so that Enter alone does
         // not choose them.
+        actions.extend((is_attempt_unused == Some(false)).then_some(FailureAction::StartOver));
         actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
         actions.extend(replaceable_node(cx).map(|_| FailureAction::Replace));
         if rerun && request_without_gone_members(cx).is_some() {
@@ -137,7 +148,9 @@ impl FailurePanel {
         actions.push(FailureAction::Leave);
         // Undoing a setup resets the cluster, which would destroy one that existed before the run.
         let is_setup = !cx.run.has_existing_cluster() && cx.run.final_state().is_none();
-        if is_up_run && is_setup && cx.run.went && cx.capabilities.rerun {
+        // The same goes for an earlier attempt that is still there.
+        let has_begun = cx.run.replacement_cost().is_none() || !cx.run.changed_steps().is_empty();
+        if is_up_run && is_setup && has_begun && cx.run.went && cx.capabilities.rerun {
             actions.push(FailureAction::UndoAll);
         }
         actions
@@ -168,9 +181,13 @@ impl FailurePanel {
                 vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
             }
             Some(FailureAction::Repair) => repair(cx),
-            Some(FailureAction::EnableTls) => cx.start(Operation::EnableTls),
-            Some(FailureAction::Recover) => cx.start(Operation::Recover),
+            Some(FailureAction::EnableTls) => start_on_same_cluster(cx, Operation::EnableTls),
+            Some(FailureAction::Recover) => start_on_same_cluster(cx, Operation::Recover),
             Some(FailureAction::Compact) => cx.start(COMPACT),
+            Some(FailureAction::StartOver) => start_with_move_aside(cx, start_over_nodes),
+            Some(FailureAction::Keep) => {
+                keep_offer(cx).map_or_else(Vec::new, |keep| cx.start(keep))
+            }
             Some(FailureAction::TakeOver) => start_with_move_aside(cx, takeover_nodes),
             Some(FailureAction::MoveAside) => start_with_move_aside(cx, move_aside_nodes),
             Some(FailureAction::LeaveOut) => {
@@ -224,6 +241,10 @@ impl FailurePanel {
 impl FailurePanel {
     /// Reassures the user, unless an existing cluster has lost members.
     pub(super) fn status_line(cx: &Context) -> String {
+        if cx.run.has_earlier_attempt() {
+            return "The earlier etcd stays as it is until you confirm a plan.".to_owned();
+        }
+
         let cluster = cx.cluster();
         let up = cluster.up();
         let total = cluster.voters().count();
@@ -249,6 +270,11 @@ impl FailurePanel {
             ClusterHealth::Unknown if !cx.run.was_running && cx.run.has_intent(Intent::Up) => {}
             _ => return "Nothing changes until you say go.".to_owned(),
         }
+
+        let has_process = cx.run.nodes.iter().flat_map(|node| &node.seen).any(NodeSeen::runs);
+        if cx.run.ended.is_some() && (up > 0 || has_process) {
+            return "etcd keeps running. Nothing changes until you say go.".to_owned();
+        }
         let activity =
             if cx.run.ended.is_some() { "Nothing is running." } else { "The others wait." };
         format!("{activity} You have all the time you want.")
@@ -263,6 +289,8 @@ impl FailurePanel {
                 | FailureAction::Recover
                 | FailureAction::Compact
                 | FailureAction::TakeOver
+                | FailureAction::StartOver
+                | FailureAction::Keep
                 | FailureAction::MoveAside
                 | FailureAction::Replace
                 | FailureAction::LeaveOut,
@@ -375,6 +403,24 @@ fn takeover_nodes(fix: Fix) -> Vec<MemberName> {
 
 pub(super) fn move_aside_nodes(fix: Fix) -> Vec<MemberName> {
     if let Fix::MoveAside { nodes } = fix { nodes } else { Vec::new() }
+}
+
+fn start_over_nodes(fix: Fix) -> Vec<MemberName> {
+    if let Fix::StartOver { nodes, .. } = fix { nodes } else { Vec::new() }
+}
+
+fn keep_offer(cx: &Context) -> Option<Keep> {
+    cx.run
+        .fixes()
+        .into_iter()
+        .find_map(|fix| if let Fix::Keep(keep) = fix { Some(keep) } else { None })
+}
+
+/// Starts another operation, with the `--adopt` that this run had.
+fn start_on_same_cluster(cx: &mut Context, operation: Operation) -> Vec<Effect> {
+    let mut request = Request::from(operation);
+    request.consents.adopt = cx.request.consents.adopt;
+    cx.start(request)
 }
 
 /// Repeats the request with `--move-aside` for the nodes that the run's fixes name.

@@ -138,6 +138,7 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         let machines = if lines.is_empty() { "any machine" } else { "the other machines" };
         lines.push(format!("quorate has found nothing that it would change on {machines}.").into());
     } else if cx.run.changes.is_empty() && !cx.run.has_existing_cluster() {
+        lines.extend(earlier_etcd(cx, theme, width, max_rows / 2));
         for (label, text) in step_changes(cx) {
             lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
         }
@@ -160,6 +161,18 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
     lines.extend(warnings::lines(&warnings, "", theme, (width, rows)));
     if !cx.run.has_nothing_to_do() && lines.len() + wrap(&deleted).count() <= max_rows {
         lines.extend(wrap(&deleted));
+    }
+    lines
+}
+
+/// What the setup stops and renames on each node. If that does not fit, the sidebar has it.
+fn earlier_etcd(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec<Line<'static>> {
+    let nodes = cx.run.replacement_cost().into_iter().flat_map(|cost| &cost.evidence);
+    let mut lines: Vec<_> =
+        nodes.flat_map(|node| hanging(theme.muted("· "), node, width)).collect();
+    if lines.len() > max_rows {
+        lines.truncate(max_rows.saturating_sub(1));
+        lines.push("  … w lists all that is stopped and renamed".into());
     }
     lines
 }
@@ -228,7 +241,9 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         None => "etcd-server, etcd-client; apt's lists are fetched first".to_owned(),
     };
     let total = cx.run.nodes.len();
-    let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
+    let is_replaced = cx.run.replacement_cost().is_some();
+    let stopped: Vec<_> =
+        surveys().filter(|s| is_replaced || !s.runs()).map(|s| s.node.as_str()).collect();
     let start = match (stopped.as_slice(), total - stopped.len()) {
         ([], 1..) => "already running; will restart only for changed settings".to_owned(),
         ([one], 1..) => format!("will start on {one}; running on the others"),
@@ -393,6 +408,9 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     let describe = |p: &Problem| [format!("{} {}", p.message, p.remedy), String::new()];
     let mut lines: Vec<_> = unchecked.iter().flat_map(describe).collect();
     lines.extend(warnings::paragraphs(&cx.run.findings));
+    if let Some(cost) = cx.run.replacement_cost().filter(|_| cx.overlay == Some(Overlay::Why)) {
+        lines.extend(cost.evidence.iter().cloned().chain([String::new()]));
+    }
     // List the changes only in the overlay. A sidebar is beside the page, which already shows them.
     if cx.overlay == Some(Overlay::Why) && !cx.run.changes.is_empty() {
         let numbered = cx.run.changes.rows().iter().zip(1..);

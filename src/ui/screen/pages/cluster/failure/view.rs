@@ -3,7 +3,7 @@
 
 use ratatui::text::Line;
 
-use super::{FailureAction, FailurePanel, move_aside_nodes};
+use super::{FailureAction, FailurePanel, keep_offer, move_aside_nodes};
 use crate::{
     event::Step,
     logic::{
@@ -142,7 +142,15 @@ fn describe_problem(
     let safe_to_leave = text::wrap(&safe_to_leave, width, "", "").into_iter();
     let safe_to_leave: Vec<_> = safe_to_leave.map(|row| (String::new(), row)).collect();
     let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
-    if others + remedy.len() + 2 > available {
+    // The choices below are the remedy for an earlier attempt.
+    let is_offered = problem.is_some_and(|f| f.id == FindingId::EarlierAttempt)
+        && cx.capabilities.rerun
+        && cx
+            .run
+            .fixes()
+            .iter()
+            .any(|fix| matches!(fix, Fix::StartOver { is_unused: true, .. } | Fix::Keep(_)));
+    if is_offered || others + remedy.len() + 2 > available {
         remedy.clear();
     }
     let max_rows = available.saturating_sub(others + remedy.len());
@@ -183,6 +191,13 @@ fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Row> 
 
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
     let (title, text) = match action {
+        FailureAction::StartOver => {
+            ("Start over".to_owned(), "deletes nothing; shows the plan first")
+        }
+        FailureAction::Keep if keep_offer(cx).is_some_and(|keep| keep.needs_tls) => {
+            ("Keep it".to_owned(), "with its data and version; adds TLS")
+        }
+        FailureAction::Keep => ("Keep it".to_owned(), "with its data and version"),
         FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
         FailureAction::EnableTls => operations::label(&Operation::EnableTls),
         FailureAction::Recover => operations::label(&Operation::Recover),

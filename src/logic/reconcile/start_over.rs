@@ -1,0 +1,208 @@
+//! Finds an earlier attempt that has to end before the first setup.
+//!
+//! The surveys are then replaced with a forecast of the nodes without it. This way, preflight and
+//! the plan show the setup that follows, and all obstacles come in one list.
+
+pub mod findings;
+mod keep;
+
+use std::{collections::BTreeMap, path::Path};
+
+use super::{Assessment, Inputs, KnownCluster};
+use crate::{
+    cluster::{Cluster, ClusterId, Identity, MemberName},
+    logic::{
+        findings::Keep,
+        plan::{AttemptNode, Content},
+        steps::{
+            ExistingCluster, Operation, Request, SurveyedNode,
+            configure::env_file,
+            start_over::{Teardown, has_token},
+        },
+        survey::{Facts, facts::RunningEtcd, obstacles::LocalUnit, process::Process},
+    },
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// An etcd on the file's machines that neither the folder nor quorate knows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EarlierAttempt {
+    /// In the order of the cluster file.
+    pub parts: Vec<Part>,
+    /// The cluster that most nodes belong to, if there is one.
+    cluster: Option<ClusterId>,
+    /// Set if the planner can take that cluster over.
+    keep: Option<Keep>,
+    /// The number of keys, if the nodes have only one cluster with keys, and it has reported them.
+    keys: Option<usize>,
+    /// The names of its members on machines that are not in the file.
+    other_members: Vec<String>,
+}
+
+/// An earlier attempt on one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Part {
+    pub name: MemberName,
+    pub teardown: Teardown,
+    pub(super) observed: AttemptNode,
+    process: Option<Process>,
+}
+
+/// Whether the run could start over at all.
+pub fn is_possible(request: &Request, known: Option<&KnownCluster>) -> bool {
+    request.operation == Operation::Apply && request.consents.adopt.is_none() && known.is_none()
+}
+
+/// Whether the node is or was a member of the file's cluster, or of another one of quorate's.
+pub fn is_known_member(cluster: &Cluster, facts: &Facts) -> bool {
+    let has_joined = env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE") == Some("existing");
+    let is_configured = facts.was_set_up() || has_token(cluster, facts);
+    is_configured && (facts.data.is_some() || has_joined)
+        || facts.tls_move.is_some()
+        || facts.restored.is_some()
+        || facts.is_in_exam
+        || facts.owner().is_some_and(|(_, id)| id == Identity::predict(cluster).cluster)
+}
+
+impl EarlierAttempt {
+    pub(super) fn detect(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Self> {
+        let cluster = inputs.cluster;
+        let nodes = || surveys.values().map(|node| &node.facts);
+        let content = nodes().filter_map(|facts| Some(facts.attempt.as_ref()?.content)).max()?;
+        if !is_possible(inputs.request, inputs.known)
+            || nodes().any(|facts| is_known_member(cluster, facts))
+        {
+            return None;
+        }
+        // Its runtime would start a container again, and has its data.
+        if content != Content::Kubernetes && nodes().any(Facts::may_be_in_container) {
+            return None;
+        }
+        let existing = ExistingCluster::detect(cluster, surveys, None).map(|existing| existing.id);
+        if existing.is_none() && nodes().all(is_replaced_by_setup) {
+            return None;
+        }
+
+        let parts = cluster.members.iter().enumerate().filter_map(|(node, member)| {
+            let facts = &surveys.get(&member.name)?.facts;
+            let teardown = Teardown::new(cluster, facts);
+            let content = match &facts.attempt {
+                Some(attempt) => attempt.content,
+                None if teardown.renames_settings || facts.is_unit_started() => {
+                    Content::NeverQuorate
+                }
+                None => return None,
+            };
+            Some(Part {
+                name: member.name.clone(),
+                teardown,
+                observed: AttemptNode { node, content, is_running: facts.process.is_some() },
+                process: facts.process.clone(),
+            })
+        });
+        Some(Self {
+            parts: parts.collect(),
+            cluster: existing,
+            keep: existing.and_then(|id| keep::offer(inputs, surveys, id)),
+            keys: key_count(surveys),
+            other_members: other_members(surveys),
+        })
+    }
+
+    /// Assesses the nodes as they will be once the attempt has ended.
+    pub(super) fn assess(self, inputs: Inputs<'_>, surveys: &mut Surveys) -> Assessment {
+        for part in &self.parts {
+            if let Some(node) = surveys.get_mut(&part.name) {
+                forecast(inputs.cluster, &part.teardown, &mut node.facts);
+            }
+        }
+
+        let mut assessment = Assessment::as_found(inputs, surveys);
+        assessment.observed.attempt = self.parts.iter().map(|part| part.observed).collect();
+        assessment.attempt = Some(self);
+        assessment
+    }
+
+    fn content(&self) -> Content {
+        self.parts.iter().map(|part| part.observed.content).max().unwrap_or(Content::Unreadable)
+    }
+}
+
+/// Whether the setup's own tasks deal with the node: it has no etcd, an unused one in the package's
+/// unit, or only data that is not in the way.
+fn is_replaced_by_setup(facts: &Facts) -> bool {
+    let Some(attempt) = &facts.attempt else { return true };
+    if attempt.is_ending {
+        return false;
+    }
+    if facts.process.is_none() && facts.data.is_none() && !facts.has_settings() {
+        return true;
+    }
+
+    attempt.content.is_unused()
+        && facts.obstacles.unit != Some(LocalUnit::Foreign)
+        && !facts.process.as_ref().is_some_and(Process::is_foreign)
+        && facts.running.as_ref().is_none_or(RunningEtcd::is_fresh)
+}
+
+fn key_count(surveys: &Surveys) -> Option<usize> {
+    let used = surveys.values().filter_map(|SurveyedNode { facts, .. }| {
+        let attempt = facts.attempt.as_ref().filter(|attempt| !attempt.content.is_unused())?;
+        Some((facts.owner(), attempt.keys))
+    });
+    let (owners, counts): (Vec<_>, Vec<_>) = used.unzip();
+    let owners: Vec<_> = owners.into_iter().collect::<Option<_>>()?;
+
+    // The lone members that a package starts have the same IDs on every machine.
+    let ((first_member, first_cluster), others) = owners.split_first()?;
+    if others.iter().any(|(member, cluster)| member == first_member || cluster != first_cluster) {
+        return None;
+    }
+    counts.into_iter().flatten().max()
+}
+
+fn other_members(surveys: &Surveys) -> Vec<String> {
+    let nodes = || surveys.values().map(|node| &node.facts);
+    let listed = nodes().flat_map(|facts| &facts.running).flat_map(|etcd| &etcd.members);
+    let others = listed.filter(|member| {
+        let has_run = !member.client_urls.is_empty();
+        has_run && nodes().filter_map(Facts::owner).all(|(id, _)| id != member.id)
+    });
+
+    let mut names: Vec<_> = others.map(|member| member.name.clone()).collect();
+    names.sort();
+    names.dedup();
+    names
+}
+
+/// Changes a node's facts to those after its `teardown`.
+fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
+    let pid = facts.process.as_ref().map(|process| process.pid);
+    facts.listeners.retain(|(listener, _)| Some(*listener) != pid);
+    facts.unit.retain(|key, _| !["ActiveState", "MainPID", "Result"].contains(&key.as_str()));
+    facts.inspection.failures.clear();
+
+    facts.obstacles.unrelated_files.retain(|name| {
+        !teardown.data_dirs.iter().any(|dir| Path::new(dir) == cluster.data_dir.join(name))
+    });
+    if teardown.renames_settings {
+        facts.settings_lines.clear();
+    }
+
+    *facts = Facts {
+        attempt: None,
+        process: None,
+        running: None,
+        peer_members: None,
+        remote_members: Vec::new(),
+        gateway_users: Vec::new(),
+        data: None,
+        db_bytes: None,
+        elsewhere: None,
+        previous_data_dir: None,
+        drift: None,
+        tls: None,
+        ..std::mem::take(facts)
+    };
+}

@@ -1,0 +1,251 @@
+//! Tells the user what an earlier attempt has left, and what a setup does with it.
+
+use std::collections::BTreeSet;
+
+use super::{EarlierAttempt, Part, Surveys};
+use crate::{
+    cluster::MemberName,
+    event::words::{count, list},
+    logic::{
+        findings::{Diagnosis, FindingId, Fix, Key, Variant, found, values},
+        plan::{ChangeKind, Content, Plan},
+        reconcile::{Assessment, Inputs},
+        script::{layout::LOCAL_UNIT_PATH, quote},
+        steps::{SurveyedNode, start_over::Teardown},
+        survey::{Facts, obstacles::LocalUnit, process::UNIT, starter::Starter},
+    },
+};
+
+/// The units in which a login, cron or rc.local leaves a process. They do not watch it.
+const LAUNCHERS: [&str; 11] = [
+    "atd",
+    "cloud-final",
+    "console-getty",
+    "cron",
+    "crond",
+    "getty",
+    "rc-local",
+    "serial-getty",
+    "ssh",
+    "sshd",
+    "tailscaled",
+];
+
+/// Says what is there, and offers the ways on.
+pub(in crate::logic::reconcile) fn refusal(
+    assessment: &Assessment,
+    surveys: &Surveys,
+) -> Option<Diagnosis> {
+    let attempt = assessment.attempt.as_ref()?;
+    let content = attempt.content();
+    let keys = attempt.keys.filter(|keys| *keys > 0).map(|keys| count(keys, "key"));
+    let key = match content {
+        Content::NeverQuorate => Key::EARLIER_ATTEMPT,
+        Content::Empty => Key::EARLIER_ATTEMPT_EMPTY,
+        Content::Unreadable => Key::EARLIER_ATTEMPT_UNREADABLE,
+        Content::Written if keys.is_some() => Key::EARLIER_ATTEMPT_KEYS,
+        Content::Written => Key::EARLIER_ATTEMPT_WRITTEN,
+        Content::Kubernetes => Key::EARLIER_ATTEMPT_KUBERNETES,
+    };
+    let with_content = attempt.parts.iter().filter(|part| part.observed.content == content);
+    let names: Vec<_> = with_content.map(|part| &part.name).collect();
+    let mut finding =
+        found(key, None, values!(nodes = list(&names), keys = keys.unwrap_or_default()));
+
+    if content != Content::Kubernetes {
+        finding = with_offers(finding, attempt);
+    }
+    if content == Content::NeverQuorate {
+        finding.evidence.extend(closed_firewall(assessment, surveys));
+    }
+    finding.evidence.extend(other_members(attempt));
+    finding.evidence.extend(attempt.parts.iter().map(describe_part));
+    Some(finding)
+}
+
+fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
+    let is_unused = attempt.content().is_unused();
+    let mut finding = match (&attempt.keep, attempt.cluster) {
+        (Some(keep), _) => {
+            let variant = if keep.needs_tls {
+                Variant::EARLIER_ATTEMPT_KEEP_PLAIN
+            } else {
+                Variant::EARLIER_ATTEMPT_KEEP
+            };
+            finding.with_variant(variant, values!(cluster = keep.cluster, flags = keep.flags()))
+        }
+        (None, Some(cluster)) if !is_unused => {
+            finding.with_variant(Variant::EARLIER_ATTEMPT_ADOPT, values!(cluster = cluster))
+        }
+        (None, _) => finding,
+    };
+
+    let nodes = attempt.parts.iter().map(|part| part.name.clone()).collect();
+    finding.named_fixes = vec![Fix::StartOver { nodes, is_unused }];
+    finding.named_fixes.extend(attempt.keep.clone().map(Fix::Keep));
+    finding
+}
+
+fn closed_firewall(assessment: &Assessment, surveys: &Surveys) -> Option<String> {
+    if assessment.observed.firewalls.with_missing_rules.is_empty() {
+        return None;
+    }
+    let firewall = surveys.values().find_map(|node| node.facts.firewall.as_ref())?;
+    Some(format!("{} lacks rules for etcd's ports; the setup adds them", firewall.tool))
+}
+
+fn other_members(attempt: &EarlierAttempt) -> Option<String> {
+    if attempt.other_members.is_empty() {
+        return None;
+    }
+    Some(format!("its other members may lose their quorum: {}", list(&attempt.other_members)))
+}
+
+fn describe_part(Part { name, teardown, process, .. }: &Part) -> String {
+    let state = match process {
+        Some(process) => match &process.unit {
+            Some(unit) => format!("running as {unit}"),
+            None => format!("running as process {}", process.pid),
+        },
+        None => "not running".to_owned(),
+    };
+    match teardown.data_dirs.as_slice() {
+        [] => format!("{name}: {state}, no data"),
+        dirs => format!("{name}: {state}, data in {}", list(dirs)),
+    }
+}
+
+/// Makes the consent to start over cover the files that are in the way, so that it is the only one.
+pub fn merge_consents(findings: &mut Vec<Diagnosis>) {
+    let Some(index) = findings.iter().position(|f| f.id() == FindingId::EarlierAttempt) else {
+        return;
+    };
+    let mut attempt = findings.remove(index);
+
+    if let Some(Fix::StartOver { nodes, .. }) = attempt.named_fixes.first_mut() {
+        let is_covered = |f: &mut Diagnosis| matches!(f.fixes(), [Fix::MoveAside { .. }]);
+        let mut all = BTreeSet::from_iter(std::mem::take(nodes));
+        for covered in findings.extract_if(.., is_covered) {
+            attempt.evidence.push(covered.finding().says);
+            all.extend(covered.node);
+        }
+        nodes.extend(all);
+    } else {
+        // The other findings are about a setup that must not happen.
+        findings.clear();
+    }
+    findings.insert(0, attempt);
+}
+
+/// Reports what would start another etcd on the nodes of a new cluster.
+pub(in crate::logic::reconcile) fn starters(
+    assessment: &Assessment,
+    surveys: &Surveys,
+    plan: &Plan,
+) -> Vec<Diagnosis> {
+    let attempt = assessment.attempt.as_ref();
+    if attempt.is_none() && !plan.has(ChangeKind::SetUp) {
+        return Vec::new();
+    }
+
+    let mut findings = Vec::new();
+    for (name, node) in surveys {
+        let part = attempt.and_then(|attempt| attempt.parts.iter().find(|part| part.name == *name));
+        for starter in starters_of_node(&node.facts, part) {
+            let finding = starter_finding(name, &starter);
+            // Without an attempt, nothing shows that this etcd would use the cluster's ports.
+            findings.push(if attempt.is_some() { finding } else { finding.look() });
+        }
+    }
+    findings
+}
+
+fn starters_of_node(facts: &Facts, part: Option<&Part>) -> Vec<Starter> {
+    let mut starters = facts.obstacles.starters.clone();
+    let Some(Part { teardown, process, .. }) = part else { return starters };
+    starters.retain(|found| !matches!(found, Starter::Unit(unit) if teardown.units.contains(unit)));
+
+    // Any other service may restart its etcd, or end with it.
+    if starters.is_empty()
+        && let Some(unit) = process.as_ref().and_then(|process| process.shared_unit.as_ref())
+        && let Some(service) = unit.strip_suffix(".service")
+        && !service.split('@').next().is_some_and(|name| LAUNCHERS.contains(&name))
+    {
+        starters.push(Starter::Unit(unit.clone()));
+    }
+    starters
+}
+
+fn starter_finding(name: &MemberName, starter: &Starter) -> Diagnosis {
+    let node = Some(name);
+    match starter {
+        Starter::Command { path, first, last } => {
+            let lines = if first == last { first.to_string() } else { format!("{first},{last}") };
+            found(Key::ETCD_STARTER, node, values!(path = quote(path), line = first, lines = lines))
+        }
+        Starter::Supervisor { path, line } => {
+            found(Key::ETCD_STARTER_SUPERVISOR, node, values!(path = path, line = line))
+        }
+        Starter::Unit(unit) => found(Key::ETCD_STARTER_UNIT, node, values!(unit = quote(unit))),
+    }
+}
+
+/// Names each unit and process that a setup stops, and all data that it renames.
+pub(in crate::logic::reconcile) fn cost(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    plan: &Plan,
+) -> Option<Diagnosis> {
+    if !plan.has(ChangeKind::SetUp) {
+        return None;
+    }
+
+    let attempt = assessment.attempt.as_ref();
+    let mut evidence = Vec::from_iter(attempt.and_then(other_members));
+    for (name, node) in surveys {
+        let part = attempt.and_then(|attempt| attempt.parts.iter().find(|part| part.name == *name));
+        let teardown =
+            part.map_or_else(|| replaced_by_setup(inputs, node), |part| part.teardown.clone());
+        let mut renamed = teardown.renamed();
+        if node.facts.obstacles.unit == Some(LocalUnit::Foreign) {
+            renamed.push(LOCAL_UNIT_PATH.to_owned());
+        }
+
+        let clauses: Vec<_> = [("stops", teardown.stopped()), ("renames", renamed)]
+            .iter()
+            .filter(|(_, names)| !names.is_empty())
+            .map(|(verb, names)| format!("{verb} {}", list(names)))
+            .collect();
+        if !clauses.is_empty() {
+            evidence.push(format!("{name}: {}", clauses.join("; ")));
+        }
+    }
+
+    let key = if plan.has(ChangeKind::EndUsedCluster) {
+        Key::REPLACES_ETCD_USED
+    } else if attempt.is_some() {
+        Key::REPLACES_ETCD_UNUSED
+    } else if evidence.is_empty() {
+        return None;
+    } else {
+        Key::REPLACES_ETCD
+    };
+    Some(Diagnosis { evidence, ..found(key, None, values!()) })
+}
+
+/// What the setup's own tasks stop and rename on a node.
+fn replaced_by_setup(inputs: Inputs<'_>, node: &SurveyedNode) -> Teardown {
+    let facts = &node.facts;
+    let is_other_etcd = facts.attempt.is_some() || facts.obstacles.unit == Some(LocalUnit::Foreign);
+    let mut teardown = Teardown::default();
+    if is_other_etcd && facts.is_unit_started() {
+        teardown.units.push(UNIT.to_owned());
+    }
+    if node.inputs.foreign_data(inputs.cluster, facts).is_some()
+        && facts.previous_data_dir.is_none()
+    {
+        teardown.data_dirs.push(inputs.cluster.data_dir.display().to_string());
+    }
+    teardown
+}

@@ -1,0 +1,82 @@
+//! Whatever starts an etcd on a node, other than `etcd.service`.
+
+/// Defines the shell function `find_starters`.
+pub(super) const FUNCTIONS: &str = include_str!("starter.sh");
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Starter {
+    /// A command in a crontab or in rc.local, with the numbers of its lines.
+    Command { path: String, first: u32, last: u32 },
+    /// A program in supervisor's configuration.
+    Supervisor { path: String, line: u32 },
+    /// A systemd service, by its name.
+    Unit(String),
+}
+
+impl Starter {
+    /// Parses the fields of a `starter` line.
+    pub(super) fn parse(fields: &[&str]) -> Option<Self> {
+        let [kind, first, last, path] = *fields else { return None };
+        let first = first.parse().ok()?;
+        Some(match kind {
+            "unit" => Self::Unit(path.rsplit('/').next()?.to_owned()),
+            "supervisor" => Self::Supervisor { path: path.to_owned(), line: first },
+            _ => Self::Command { path: path.to_owned(), first, last: last.parse().ok()? },
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::logic::script::node_shell;
+
+    fn starters(file: &str, content: &str) -> String {
+        let dir = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| fs::write(dir.path().join(name), text).unwrap();
+        write("start.sh", "cd /srv\nnohup ./etcd \\\n  --name a &\n");
+        write("backup.sh", "# etcd --name a\nNAME=etcd\ntar czf /a.tgz /var/lib/etcd\n");
+        write(file, &content.replace("DIR", dir.path().to_str().unwrap()));
+
+        let script = format!("{FUNCTIONS}find_starters missing ./{file}");
+        let output = node_shell().args(["-c", &script]).current_dir(&dir).output().unwrap();
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    #[test]
+    fn finds_the_lines_that_start_etcd() {
+        for (file, content, expected) in [
+            ("cron", "@reboot root /usr/local/bin/etcd", "line 1 1"),
+            ("cron", "* * * * * pgrep -x etcd || etcd >/dev/null", "line 1 1"),
+            ("cron", "@reboot tmux new -d 'etcd --config-file /a'", "line 1 1"),
+            ("cron", "\n@reboot sh DIR/start.sh;", "line 2 2"),
+            ("cron", "#!/bin/sh\netcd \\\n  --name a &\nexit 0", "line 2 3"),
+            ("supervisor.conf", "[program:etcd]\ncommand=DIR/start.sh", "supervisor 2 2"),
+            ("store.service", "[Service]\nExecStart=/opt/etcd $FLAGS", "unit 2 2"),
+        ] {
+            assert_eq!(
+                starters(file, content),
+                format!("starter {expected} ./{file}\n"),
+                "{content}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_line_that_only_mentions_etcd_starts_none() {
+        for line in [
+            "#@reboot etcd --name a",
+            "@daily etcdctl snapshot save /backup/etcd",
+            "@daily etcdutl snapshot restore a --data-dir /var/lib/etcd --name a",
+            "@reboot systemctl restart etcd",
+            "@reboot etcd /usr/bin/true",
+            "@daily journalctl -u etcd --since today",
+            "@daily DIR/backup.sh",
+        ] {
+            assert_eq!(starters("cron", line), "", "{line}");
+        }
+        assert_eq!(starters("etcd.service", "ExecStart=/usr/bin/etcd"), "");
+    }
+}

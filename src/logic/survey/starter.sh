@@ -1,0 +1,41 @@
+# runs_etcd [FILE]: whether a line has etcd as its command, or with etcd's own flags.
+runs_etcd() {
+  before='^|[;&|(]|(command|ExecStart) *=|@reboot( +[a-z]+)?|(exec|nohup|setsid|sudo|then|do) '
+  grep -Isv '^[[:space:]]*#' "$@" | grep -qE \
+    -e "($before)[[:space:]]*([^[:space:]=]*/)?etcd[[:space:]]*(\$|[&>|;\\\\]|[[:space:]]-|[[:space:]][\$])" \
+    -e "(bin/|[[:space:]\"'])etcd[[:space:]]+--?(name|data-dir|config-file|listen-|initial-|advertise-)"
+}
+
+# starts_etcd COMMAND: by itself, or through a script that it names.
+starts_etcd() {
+  case $1 in *etcd*) ! printf '%s\n' "$1" | runs_etcd || return 0 ;; esac
+  for word in $1; do
+    word=/${word#*/}
+    word=${word%%[\"\';\&|)]*}
+    [ -f "$word" ] || continue
+    [ -x "$word" ] || [ "${word%.sh}" != "$word" ] || continue
+    ! { grep -Isq etcd "$word" && runs_etcd "$word"; } || return 0
+  done
+  return 1
+}
+
+# find_starters FILE…: prints the lines that start etcd. It quotes none, as they may have secrets.
+find_starters() (
+  for file; do
+    shift
+    case $file in */etcd.service) continue ;; */rc.local) [ -x "$file" ] || continue ;; esac
+    [ ! -f "$file" ] || set -- "$@" "$file"
+  done
+  set -f
+  awk '
+    /^[ \t]*[#;]/ { next }
+    FNR == 1 || !continues { first = FNR; command = "" }
+    { continues = sub(/\\$/, ""); command = command $0 }
+    continues { next }
+    FILENAME ~ /\.service$/ { if (command ~ /^ExecStart=.*(etcd|\.sh)/) print "unit", first, FNR, FILENAME, command; next }
+    FILENAME ~ /supervisor/ { if (command ~ /^command *=/) print "supervisor", first, FNR, FILENAME, command; next }
+    command ~ /etcd|\// { print "line", first, FNR, FILENAME, command }' "$@" </dev/null |
+    while read -r kind first last file command; do
+      ! starts_etcd "$command" || echo "starter $kind $first $last $file"
+    done
+)
