@@ -185,7 +185,8 @@ impl RunView {
                 let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
                 // The etcd in an unfinished lab is the student's own, from an earlier visit.
                 let continues_lab = self.course.is_some() && self.has_no_cluster();
-                self.was_running = surveys.any(NodeSeen::runs) && !continues_lab && !self.starts_over();
+                self.was_running =
+                    surveys.any(NodeSeen::runs) && !continues_lab && !self.starts_over();
                 // The plan makes the node join, so a warning that it is not a member is noise.
                 if !self.changes.is_empty() {
                     self.state

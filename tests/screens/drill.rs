@@ -59,7 +59,7 @@ fn enter(model: &mut Model) -> Vec<Effect> {
 }
 
 /// The confirmation dialog for stopping a third member.
-fn third_stop_dialog() -> Model {
+pub(crate) fn third_stop_dialog() -> Model {
     let mut model = drill(29_000);
     assert!(
         matches!(choices(&model).as_slice(), [DrillAction::Restart(two), DrillAction::LoseQuorum(_, 2), DrillAction::End]

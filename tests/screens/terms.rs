@@ -3,7 +3,9 @@
 use crossterm::event::KeyCode;
 use quorate::{event::Step, logic::training::course::Course};
 
-use super::{HEALTHY, TO_CERTIFICATES, drill::third_stop_dialog, key, model_at, play, ui_text, words};
+use super::{
+    HEALTHY, TO_CERTIFICATES, drill::third_stop_dialog, key, model_at, play, ui_text, words,
+};
 
 /// What a student reads in a guided lab, in order.
 fn pages_of_a_lab() -> Vec<String> {

@@ -81,8 +81,10 @@ impl DrillRecord {
             let has_lost_quorum = self.state.most > fault_tolerance(members);
             let missing = if has_lost_quorum { "quorum" } else { "leader" };
             let reads = total.plain;
-            let _ =
-                writeln!(out, "While there was no {missing}, {reads} local reads still worked. Those ask only one member.");
+            let _ = writeln!(
+                out,
+                "While there was no {missing}, {reads} local reads still worked. Those ask only one member."
+            );
         }
         match self.state.checked {
             Some((written, lost)) => {
