@@ -4,6 +4,7 @@
 use std::{
     io::{self, Write},
     sync::{Arc, Mutex, PoisonError},
+    time::UNIX_EPOCH,
 };
 
 use quorate::{
@@ -28,6 +29,14 @@ use quorate::{
 /// The survey output of a fresh machine.
 const SURVEY: &str = include_str!("../src/logic/survey/samples/survey-fresh.txt");
 
+/// [`SURVEY`], with this computer's time.
+fn current_survey() -> String {
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+    let clock = format!("clock {:.9}", now.as_secs_f64());
+    let lines = SURVEY.lines().map(|line| if line.starts_with("clock ") { &clock } else { line });
+    lines.flat_map(|line| [line, "\n"]).collect()
+}
+
 struct FakeConnector;
 
 impl Connector for FakeConnector {
@@ -37,7 +46,8 @@ impl Connector for FakeConnector {
             let finding = found(Key::NO_WAY_IN, Some(&member.name), values!(reason = reason));
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
-        let host = Box::new(ScriptedHost::default().expect("survey", 0, SURVEY));
+
+        let host = Box::new(ScriptedHost::default().expect("survey", 0, &current_survey()));
         let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
         Ok(Connection { host, user, auth_method: AuthMethod::NotRequired, root })
     }

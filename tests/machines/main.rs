@@ -160,6 +160,7 @@ mod tui {
     pub(crate) mod failure;
     pub(crate) mod faults;
     pub(crate) mod guided;
+    pub(crate) mod handout;
     pub(crate) mod operator;
     pub(crate) mod other_ways;
     pub(crate) mod own_certificates;

@@ -342,13 +342,16 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     lab.assert_shows(&["▸ Shell"], &["Repair"]);
     lab.press(&[Enter]);
     lab.send(Msg::Shell(b"# ".to_vec()));
+    assert!(lab.typed.starts_with("export ETCDCTL_ENDPOINTS"), "{}", lab.typed);
+    lab.send(Msg::Shell(b"\r\n# ".to_vec()));
     lab.press(&[F(2), Char('h'), Char('h')]);
     lab.assert_shows(&["DEGRADED", "✗ no mistyped setting"], &["quorate/proof", "Verify"]);
     lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("sed -i"), "{}", lab.typed);
     lab.passed = 1;
     lab.poll(&[4]);
-    lab.send(Msg::Shell(b"\r# ".to_vec()));
+    lab.press(&[Enter]);
+    lab.send(Msg::Shell(b"\r\n# ".to_vec()));
     lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("systemctl restart"), "{}", lab.typed);
     assert_snapshot!("exercise-shell", lab.text());

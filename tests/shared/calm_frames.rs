@@ -43,9 +43,10 @@ pub(crate) fn flaws(screen: &str) -> Vec<String> {
     flaws.extend(status.map(|row| format!("cut: {row}")));
     // A frame further right is the sidebar's. The logo does not count.
     let above = page.lines().skip(1).take_while(|row| !row.chars().take(50).any(|c| c == '╭'));
-    let above = above.filter(|row| !row.contains('▀'));
+    let is_blank = |row: &str| row.chars().take(50).all(char::is_whitespace);
+    let above = above.filter(|row| !row.contains('▀') && !is_blank(row));
     if page.contains('╭') && above.count() > 2 {
-        flaws.push("more than two rows above the panels".to_owned());
+        flaws.push("more than two rows of text above the panels".to_owned());
     }
     flaws
 }

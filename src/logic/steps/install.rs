@@ -51,9 +51,9 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
         tasks.push(apt::install_packages(node.facts));
     }
 
+    // A unit that is not masked yet must not count as unmasked again.
     let mut unmask = apt::unmask_unit(Step::Install);
-    if !apt::is_installed(node.facts) && !node.is_member() {
-        // A unit that is not masked yet must not count as unmasked again.
+    if !node.is_member() {
         unmask.probe.text.push_str(apt::INSTALLED_PROBE);
     }
     tasks.push(unmask);

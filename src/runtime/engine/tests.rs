@@ -46,7 +46,8 @@ fn promise_1_the_text_is_the_command() {
     for (node, script) in world.executed.lock().unwrap().iter() {
         let internal_markers = ["survey ends", "running for", "flock", "3<>/dev/tcp/"];
         let is_internal = internal_markers.iter().any(|w| script.contains(w))
-            || script.contains(include_str!("../../logic/diagnose/evidence/process.sh"));
+            || script.contains(include_str!("../../logic/diagnose/evidence/process.sh"))
+            || script.contains(include_str!("../../logic/survey/readiness/machine.sh"));
         assert!(is_internal || sent.contains(script), "{node} ran what nobody was shown: {script}");
     }
 }
@@ -160,7 +161,7 @@ fn a_node_stopped_in_mid_job_ends_as_stopped() {
     let config = config(dir.path());
     let world = Arc::new(FakeCluster::new(&config));
     let behavior: Behavior = Arc::new(|node, script| {
-        (node.as_str() == "icc-etcd-5" && script.contains("/etc/etcd"))
+        (node.as_str() == "icc-etcd-5" && script.contains("-d /etc/etcd"))
             .then_some(Err(HostError::Cancelled))
     });
     let (state, ended) = run(config, &world, behavior, |_, _| {});

@@ -328,7 +328,7 @@ impl<W: ByteStream> Connection<W> {
         let Transport::Tls(stream) = self.stream.get_ref() else { return false };
         let certificate = stream.ssl().certificate();
         certificate
-            .is_some_and(|own| own.subject_name().entries_by_nid(Nid::COMMONNAME).count() > 0)
+            .is_some_and(|cert| cert.subject_name().entries_by_nid(Nid::COMMONNAME).count() > 0)
     }
 
     /// Like [`Self::send`]. Without an `Accept` header, etcd's gateway makes the request as its own user.

@@ -57,7 +57,7 @@ fn confirmation(goal: &str) -> &'static str {
 }
 
 /// The text of each row inside the panels, without the sidebar.
-fn rows(screen: &str) -> impl Iterator<Item = &str> {
+pub(super) fn rows(screen: &str) -> impl Iterator<Item = &str> {
     screen.lines().filter_map(|line| Some(line.strip_prefix("│ ")?.split('│').next()?.trim_end()))
 }
 

@@ -34,7 +34,7 @@ const MAX_DIAGNOSIS_TIME: Duration = Duration::from_secs(3);
 const END_TIME_FILE: &str = "/run/has-ended";
 
 /// Returns the lab's original commands for `step`, verbatim.
-fn lab_commands(step: Step) -> String {
+pub(super) fn lab_commands(step: Step) -> String {
     let code = lesson(step).lab.into_iter().find_map(|block| match block {
         Block::Code(lines) => Some(lines),
         Block::Text(_) => None,
@@ -174,7 +174,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     finish_run(session);
 }
 
-const CTRL_Y: &str = "\x19";
+pub(super) const CTRL_Y: &str = "\x19";
 /// sudo asks this user for a password only before `uptime`.
 const ADD_STUDENT: &str = "useradd -m -s /bin/bash -p '*' stud
 cp -r /root/.ssh /root/*.pem /home/stud; chown -R stud: /home/stud
@@ -289,7 +289,7 @@ fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
     session.press(&format!("{CTRL_Y}hh"));
     session.wait_longer("Correct the cause here", STEP_TIMEOUT_FACTOR);
     let screen = session.text();
-    assert!(screen.contains("File exists") && !screen.contains("is doing it"), "{screen}");
+    assert!(screen.contains("failed on icc-etcd-1") && !screen.contains("is doing it"), "{screen}");
 
     lab.run_on("icc-etcd-1", "rm /etc/etcd\n");
     session.press("\r");

@@ -2,6 +2,7 @@
 
 use std::{fs, process::Command};
 
+use super::by_hand::{answer_if_asked, select};
 use crate::support::{
     lab::Lab,
     university::{PASSWORD, University, log_in, press_each},
@@ -105,8 +106,8 @@ pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {
     session.press(ENTER);
 
     press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
-    session.wait_for("Do it by hand");
-    session.choose(RIGHT, "▸ Do it by hand");
+    select(&mut session, "Do it by hand");
+    answer_if_asked(&mut session);
     session.press(ENTER);
     let copy = "sudo mkdir -p /etc/etcd && sudo cp ca.pem kubernetes*.pem /etc/etcd/\r";
     let password = format!("{PASSWORD}{ENTER}");

@@ -151,7 +151,7 @@ impl<'a> Case<'a> {
     fn is_temporary(self, member: &Member, address: &str) -> bool {
         let facts = self.facts.get(&member.name).into_iter();
         let mut interfaces = facts.flat_map(|facts| &facts.interfaces);
-        interfaces.any(|(own, interface)| interface.is_temporary && address.parse() == Ok(*own))
+        interfaces.any(|(ip, interface)| interface.is_temporary && address.parse() == Ok(*ip))
     }
 
     /// Reports closed peer ports where a member is stuck starting. Verification misses these,

@@ -34,9 +34,10 @@ fn with_package(members: usize, content: Content) -> World {
         try_on_first(w, content);
         let etcd = running(MemberId(1), ClusterId(9), vec![entry(1, "default", "localhost")]);
         let first = w.node(1);
-        first.package = etcd.version;
-        first.installed = etcd.version;
-        first.running = Some(RunningEtcd { revision: Some(1), ..etcd });
+        let version = first.offered;
+        first.package = version;
+        first.installed = version;
+        first.running = Some(RunningEtcd { revision: Some(1), version, ..etcd });
         first.process = Some(Process { settings: BTreeMap::new(), ..etcd_process() });
     })
 }

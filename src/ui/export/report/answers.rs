@@ -95,8 +95,8 @@ impl Writing {
     /// Whether `copy` has no text that this lacks.
     pub(super) fn includes(&self, copy: &Self) -> bool {
         let is_included = |copied: &Answer| {
-            let mut same = self.answers.iter().filter(|own| own.question == copied.question);
-            same.any(|own| copied.text.is_empty() || own.text == copied.text)
+            let mut same = self.answers.iter().filter(|answer| answer.question == copied.question);
+            same.any(|answer| copied.text.is_empty() || answer.text == copied.text)
         };
         copy.answers.iter().all(is_included)
             && (copy.other.is_empty() || copy.other == self.other)

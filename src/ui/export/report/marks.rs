@@ -216,7 +216,7 @@ impl Row {
         let fingerprints = self.fingerprint.as_ref().zip(other.fingerprint.as_ref());
         self.cluster_id == other.cluster_id
             && self.first_run == other.first_run
-            && fingerprints.is_none_or(|(own, others)| own == others)
+            && fingerprints.is_none_or(|(first, second)| first == second)
     }
 
     /// `other` has the same cluster ID, and `names` has the name keys of both.

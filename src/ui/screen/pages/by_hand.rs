@@ -269,12 +269,15 @@ impl ByHand {
         !is_lost && !is_past && self.checklist(cx).is_some_and(|checklist| checklist.is_checked)
     }
 
-    /// The correction of the last command, or else the first open task's, if one line is enough.
+    /// The correction of the mistake that is shown, or else the first open task's command.
     fn next_command(&self, cx: &Context) -> Option<String> {
         if !self.has_current_results(cx) {
             return None;
         }
-        self.correction(cx).or_else(|| {
+
+        let mistake = checklist::first_mistake(self, cx);
+        let repair = mistake.and_then(|task| Feedback(&task.says).command()).map(str::to_owned);
+        self.correction(cx).or(repair).or_else(|| {
             let task = self.open_task(cx)?;
             let usual = self.checklist(cx)?.command(&task.plan.id.name);
             Feedback(&task.says).command().or(usual).map(str::to_owned)
