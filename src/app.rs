@@ -23,7 +23,7 @@ mod error;
 pub mod exercises;
 mod exit;
 pub mod importing;
-mod kept_version;
+mod kept_cluster;
 pub mod known_clusters;
 pub mod launch;
 pub mod lock_file;

@@ -14,7 +14,7 @@ use super::{
         renewal::{self, Renewal, RenewalError, RenewedFiles},
     },
     cluster_file::{self, LoadedCluster},
-    kept_version,
+    kept_cluster,
     launch::{LaunchError, needed_certificates, open_renewed_vault},
     releases::missing_archive,
     user_files::read_text,
@@ -116,19 +116,25 @@ impl PendingEdits {
         Ok(())
     }
 
-    /// Edits the file as the run's `--keep-version` asks, and gives the run the result.
-    pub(crate) fn keep_version(
+    /// Edits the file as `--keep-version` and `--keep-data-dir` ask, and gives the run the result.
+    pub(crate) fn adapt_to_kept_cluster(
         &self,
         loaded: &mut LoadedCluster,
         config: &mut RunConfig,
     ) -> Result<()> {
-        let Some(version) = config.request.consents.keep_version else { return Ok(()) };
+        let kept = &config.request.consents.kept;
+        if kept.is_empty() {
+            return Ok(());
+        }
+
         let (before, current) = self.read(&mut self.lock())?;
-        let after = kept_version::edit(&before, &current.etcd, version)
-            .failed_to("edit the cluster file")?;
+        let after =
+            kept_cluster::edit(&before, &current.etcd, kept).failed_to("edit the cluster file")?;
         self.edit_text(before, after, None)?;
 
-        loaded.spec.etcd = self.load()?.spec.etcd;
+        loaded.spec = self.load()?.spec;
+        loaded.leave_out(&config.request.consents.gone)?;
+        config.cluster = Arc::clone(&loaded.cluster);
         config.vault = self.open_vault(loaded)?;
         Ok(())
     }

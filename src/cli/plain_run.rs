@@ -96,7 +96,7 @@ pub(crate) fn run_engine<W: Write>(
 ) -> Result<Ended> {
     let edits = PendingEdits::new(&loaded.file);
     let loaded = &mut loaded.clone();
-    edits.keep_version(loaded, &mut config)?;
+    edits.adapt_to_kept_cluster(loaded, &mut config)?;
     edits.add_certificates(loaded, &mut config)?;
     let claim = Claim::new(loaded, &config, None)?;
     let (run, records) = Run::start(config, connector, edits, claim)?;

@@ -36,7 +36,7 @@ pub use self::{
     },
     fix::Fix,
     journal::{journal, scan_terminal},
-    keep::{Keep, KeptVersion},
+    keep::{Keep, KeptSettings, KeptVersion},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},
 };
 pub use crate::finding_values as values;

@@ -88,7 +88,7 @@ pub(crate) fn run_loop(
     let mut loaded = loaded.clone();
     let mut log = None;
     let edits = PendingEdits::new(&loaded.file);
-    edits.keep_version(&mut loaded, &mut config)?;
+    edits.adapt_to_kept_cluster(&mut loaded, &mut config)?;
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;

@@ -274,6 +274,8 @@ fn tui() -> Vec<Test> {
         attempts::shells_behind_firewalld => with_both_firewalls(3),
         attempts::a_guide_that_was_followed_on_one_node => bare(3),
         attempts::the_empty_package_on_the_only_machine => bare(3),
+        attempts::packages_with_edited_settings_are_kept => bare(3),
+        attempts::an_empty_cluster_from_tmux_on_all_nodes => bare(3),
         attempts::the_package_with_a_key_is_kept => bare(3),
         attempts::a_guides_cluster_of_another_version_is_kept => bare(3),
         operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),

@@ -24,7 +24,7 @@ use crate::{
     },
     cluster::{ClusterId, MemberName},
     logic::{
-        findings::KeptVersion,
+        findings::{KeptSettings, KeptVersion},
         steps::{Consents, Operation, Request, request::Defragment},
     },
     runtime::engine::{RunConfig, connector::ssh::SshConnector},
@@ -67,6 +67,9 @@ pub(crate) struct ConsentArgs {
     /// Write the adopted cluster's etcd version, or `package`, into the cluster file
     #[arg(long, value_name = "VERSION", requires = "adopt")]
     pub keep_version: Option<KeptVersion>,
+    /// Write the adopted cluster's data directory into the cluster file
+    #[arg(long, value_name = "PATH", requires = "adopt")]
+    pub keep_data_dir: Option<String>,
     /// Apply this file even though another copy of it has changed the cluster since
     #[arg(long)]
     pub accept_older_file: bool,
@@ -75,7 +78,8 @@ pub(crate) struct ConsentArgs {
 impl ConsentArgs {
     pub(super) fn add_to(&self, consents: &mut Consents) {
         consents.move_aside.extend(self.move_aside.iter().cloned());
-        consents.keep_version = self.keep_version;
+        consents.kept =
+            KeptSettings { version: self.keep_version, data_dir: self.keep_data_dir.clone() };
         (consents.adopt, consents.accept_older_file) = (self.adopt, self.accept_older_file);
     }
 }

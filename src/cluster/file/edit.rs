@@ -25,6 +25,7 @@ pub(crate) enum Edit<'a> {
     },
     /// Selects the distribution's package instead of a release.
     Package,
+    DataDir(&'a str),
     /// An empty `value` removes the setting.
     Setting {
         flag: &'a str,
@@ -60,6 +61,9 @@ impl Edit<'_> {
             Self::Certificates(paths) => set_certificates(root, paths),
             Self::Release { version, source } => set_release(root, version, source),
             Self::Package => remove_release(root),
+            Self::DataDir(dir) => {
+                child_table(root, "etcd").map(|etcd| set(etcd, "data_dir", dir.into()))
+            }
             Self::Setting { flag, value } => set_setting(root, flag, value),
             Self::Clients(list) => set_sources(root, "clients", list),
             Self::Metrics(list) if list.is_empty() && !has_metrics(root) => None,

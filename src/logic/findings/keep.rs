@@ -17,16 +17,36 @@ pub struct Keep {
     pub needs_tls: bool,
     /// The nodes of its members.
     pub nodes: Vec<MemberName>,
-    /// Set if the cluster file asks for an etcd that the members cannot take now.
-    pub version: Option<KeptVersion>,
+    pub settings: KeptSettings,
 }
 
 impl Keep {
     /// The flags beside `--adopt`, each after a space.
     pub fn flags(&self) -> String {
+        let flags = self.settings.flags();
+        if self.needs_tls { flags } else { flags + &repeat_flag("--move-aside", &self.nodes) }
+    }
+}
+
+/// The values of an adopted cluster that replace those in the cluster file, because its members
+/// cannot take the file's now.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeptSettings {
+    pub version: Option<KeptVersion>,
+    pub data_dir: Option<String>,
+}
+
+impl KeptSettings {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Each flag follows a space.
+    pub fn flags(&self) -> String {
         let version = self.version.map(|version| format!(" --keep-version {version}"));
-        let version = version.unwrap_or_default();
-        if self.needs_tls { version } else { version + &repeat_flag("--move-aside", &self.nodes) }
+        let dir = self.data_dir.as_deref().and_then(|dir| shlex::try_quote(dir).ok());
+        let dir = dir.map(|dir| format!(" --keep-data-dir {dir}"));
+        version.into_iter().chain(dir).collect()
     }
 }
 

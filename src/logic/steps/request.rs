@@ -10,7 +10,7 @@ use super::backup::snapshot::Snapshot;
 use crate::{
     cluster::{ClusterId, MemberName},
     logic::{
-        findings::{Keep, KeptVersion},
+        findings::{Keep, KeptSettings},
         script::quote,
     },
 };
@@ -79,8 +79,7 @@ pub struct Consents {
     pub remove: Vec<String>,
     /// The ID of an unknown running cluster that the user has confirmed.
     pub adopt: Option<ClusterId>,
-    /// The etcd that this cluster runs. It replaces the version in the cluster file.
-    pub keep_version: Option<KeptVersion>,
+    pub kept: KeptSettings,
     /// The user has given the cluster's name in advance, so starting over may end a cluster with
     /// keys. No advised command repeats this.
     pub ends_used_cluster: bool,
@@ -97,9 +96,8 @@ impl From<Operation> for Request {
 }
 
 impl From<Keep> for Request {
-    fn from(Keep { cluster, needs_tls, nodes, version }: Keep) -> Self {
-        let mut consents =
-            Consents { adopt: Some(cluster), keep_version: version, ..Consents::default() };
+    fn from(Keep { cluster, needs_tls, nodes, settings }: Keep) -> Self {
+        let mut consents = Consents { adopt: Some(cluster), kept: settings, ..Consents::default() };
         if needs_tls {
             return Self { operation: Operation::EnableTls, consents };
         }
@@ -111,7 +109,7 @@ impl From<Keep> for Request {
 impl Request {
     /// The command line that makes this request. `cluster` is quoted for a shell.
     pub fn command(&self, cluster: &str) -> String {
-        let Consents { move_aside, remove, adopt, keep_version, gone, accept_older_file, .. } =
+        let Consents { move_aside, remove, adopt, kept, gone, accept_older_file, .. } =
             &self.consents;
         let mut words = vec![match &self.operation {
             Operation::Apply => format!("up {cluster}"),
@@ -134,8 +132,7 @@ impl Request {
             };
             words.extend(values.iter().map(|value| format!("{flag} {}", quote(value))));
             words.extend(move_aside.iter().map(|node| format!("--move-aside {node}")));
-            words.extend(adopt.map(|id| format!("--adopt {id}")));
-            words.extend(keep_version.map(|version| format!("--keep-version {version}")));
+            words.extend(adopt.map(|id| format!("--adopt {id}{}", kept.flags())));
             words.extend(accept_older_file.then(|| "--accept-older-file".to_owned()));
         }
         format!("quorate {}", words.join(" "))

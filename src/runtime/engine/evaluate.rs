@@ -115,6 +115,9 @@ impl Overview {
             // A rollback is the plan's result, and has not happened yet.
             Reason::NotAnswering { .. } | Reason::NotReached(_) | Reason::RolledBack => true,
             Reason::ForeignData { .. } => found.iter().any(|f| f.severity == Severity::Stop),
+            Reason::QuorumDataLost => {
+                found.iter().any(|f| f.is(Key::DELETED_DATA_QUORUM) && f.severity == Severity::Stop)
+            }
             Reason::DataUnknown(Some(_)) => self.assessment.existing.is_none(),
             // A check reports the alarm, or why the member is down. These refusals would repeat that,
             // or advise a check.

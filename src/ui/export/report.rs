@@ -47,7 +47,6 @@ use crate::{
         exercises::{self, ExerciseRecord},
         runs::{self, Run},
     },
-    ui::screen::widgets::member_table::LEARNER_NOTE,
 };
 
 /// How much of a digest a report shows.
@@ -88,12 +87,6 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     }
     out.push_str(&render_summary(&runs, &work, &effort));
     out.push_str(&result::render(latest));
-    if course.is_some() && latest.state.nodes.iter().any(|node| node.member.is_some()) {
-        let _ = writeln!(
-            out,
-            "{LEARNER_NOTE} A read is linearizable if a quorum confirms that it is current.\n"
-        );
-    }
     out.push_str(&work::render_steps(&records, &work, &effort));
     out.push_str(&predictions::render(&runs));
     out.push_str(&help::render(help::uses(&records)));

@@ -5,7 +5,10 @@ use std::{ops::ControlFlow, sync::Arc};
 use crate::{
     app,
     event::{Ended, Intent},
-    logic::steps::{Consents, Operation, Request},
+    logic::{
+        findings::KeptSettings,
+        steps::{Consents, Operation, Request},
+    },
     ui::{
         screen::{Exit, OpenedFrom},
         terminal::Outcome,
@@ -57,7 +60,10 @@ impl NextRun {
             is_up: false,
             is_from_cluster_page: false,
             // A later repair must not undo an upgrade in the file.
-            command_consents: Consents { keep_version: None, ..request.consents.clone() },
+            command_consents: Consents {
+                kept: KeptSettings::default(),
+                ..request.consents.clone()
+            },
             is_approved_setup: approved && intent == Intent::Up,
             request,
         }

@@ -61,7 +61,7 @@ fn read_files(
     loaded.leave_out(gone)?;
     config.cluster = Arc::clone(&loaded.cluster);
     config.vault = edits.open_vault(loaded)?;
-    edits.keep_version(loaded, config)?;
+    edits.adapt_to_kept_cluster(loaded, config)?;
     edits.add_certificates(loaded, config)?;
     config.lock = lock_file::open(loaded)?;
     Ok(())

@@ -37,6 +37,8 @@ enum Start {
     Supervisor,
     /// Debian's package starts a cluster of one.
     Package,
+    /// The same, restarted with settings in `/etc/default/etcd`.
+    EditedPackage,
     GuideUnit,
 }
 
@@ -88,6 +90,14 @@ pub(crate) fn a_guides_cluster_of_another_version_is_kept(lab: &Lab) {
     Row { starts: &[Start::GuideUnit; 3], state: State::OneKey, keeps: true }.run(lab);
 }
 
+pub(crate) fn packages_with_edited_settings_are_kept(lab: &Lab) {
+    Row { starts: &[Start::EditedPackage; 3], state: State::OneKey, keeps: true }.run(lab);
+}
+
+pub(crate) fn an_empty_cluster_from_tmux_on_all_nodes(lab: &Lab) {
+    Row { starts: &[Start::Tmux; 3], state: State::Empty, keeps: false }.run(lab);
+}
+
 impl Start {
     fn package(self) -> Option<&'static str> {
         match self {
@@ -125,6 +135,16 @@ impl Start {
             }
             Self::Package => {
                 "apt-get -qq update; apt-get -qq install etcd-server etcd-client".to_owned()
+            }
+            Self::EditedPackage => {
+                let flags = etcd.split(" --").skip(1).filter_map(|flag| flag.split_once(' '));
+                let lines = flags.map(|(flag, value)| format!("{}={value}", variable(flag)));
+                format!(
+                    "{} </dev/null; systemctl stop etcd; rm -r /var/lib/etcd/default/member\n\
+                     {}systemctl start --no-block etcd",
+                    Self::Package.script(etcd),
+                    write("/etc/default/etcd", lines.collect::<Vec<_>>().join("\n") + "\n"),
+                )
             }
             Self::GuideUnit => {
                 let unit = format!(
@@ -177,7 +197,7 @@ impl Row {
 
         for (node, start) in self.nodes(lab).into_iter().filter(|(_, start)| *start != Start::Never)
         {
-            if start != Start::Package {
+            if !matches!(start, Start::Package | Start::EditedPackage) {
                 unpack_release(lab, node, PREVIOUS, "/usr/local/bin");
             }
             if let Some(package) = start.package() {
@@ -231,18 +251,19 @@ impl Row {
             .map(|(node, _)| format!("{node} {}\n", lab.address(node)))
             .collect();
         session.press(&format!("\x1b[200~{}\x1b[201~", rows.concat()));
-        session.wait_until("known host keys", 3, |screen| {
-            screen.matches("✓ known").count() == rows.len()
-        });
-        for page in ["Logged in to", "▸ Certificates", "▸ Name"] {
+        session
+            .wait_until("the logins", 3, |screen| screen.matches("Deb 12").count() == rows.len());
+        for page in ["Without a folder, quorate creates", "▸ Name"] {
             continue_to(session, page);
         }
 
         session.choose(DOWN, "▸ Release from");
         session.press("\r./releases\r");
         session.wait_for("./releases");
-        session.choose(DOWN, "▸ Continue");
-        session.press("\r");
+        if self.state == State::BehindFirewall {
+            continue_to(session, "▸ Clients");
+        }
+        continue_to(session, "Preflight");
     }
 
     fn read_page(&self, session: &mut Session) {
@@ -255,8 +276,10 @@ impl Row {
         session.wait_for("icc-etcd-1: running as");
 
         let page = session.text();
-        let has_units =
-            self.starts.iter().all(|start| matches!(start, Start::Package | Start::GuideUnit));
+        let has_units = self
+            .starts
+            .iter()
+            .all(|start| matches!(start, Start::Package | Start::EditedPackage | Start::GuideUnit));
         assert_eq!(page.contains("Keep it"), has_units, "{page}");
         assert_eq!(page.contains("▸ Start over"), self.state != State::OneKey, "{page}");
         assert_eq!(page.contains("firewalld"), self.state == State::BehindFirewall, "{page}");
@@ -322,6 +345,10 @@ impl Row {
             assert_eq!(lab.run_on(node, "pgrep -x etcd\n"), main_pid);
         }
     }
+}
+
+fn variable(flag: &str) -> String {
+    format!("ETCD_{}", flag.to_uppercase().replace('-', "_"))
 }
 
 fn await_script(lab: &Lab, node: &str, script: &str) {

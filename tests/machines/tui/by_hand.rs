@@ -250,10 +250,10 @@ fn use_hints_and_undo(session: &mut Session) {
             && screen.contains("done on icc-etcd-1. Checked every 2 s.")
     });
     session.press("v");
+    session.wait_for("Create /etc/etcd");
+    session.press(&DOWN.repeat(12));
+    session.wait_for("| [ -d /etc/etcd ]");
     session.wait_for("exit 1: no");
-    session.wait_for("| file=/etc/etcd/ca.pem");
-    session.press(&DOWN.repeat(3));
-    session.wait_for(r#"| [ -f "$file" ]"#);
     session.press("\x1b");
     session.wait_for("h hint");
     session.press(F2);

@@ -293,8 +293,8 @@ fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
 
     lab.run_on("icc-etcd-1", "rm /etc/etcd\n");
     session.press("\r");
-    session.wait_for("Try again");
-    session.press("r");
+    session.wait_for("▸ Try again");
+    session.press("\r");
     session.wait_longer("Run it on the other two", STEP_TIMEOUT_FACTOR);
 }
 

@@ -96,12 +96,13 @@ impl Student {
         self.run(&settings_command(lab));
         self.run("sudo mv etcd.default /etc/default/etcd");
 
-        for _ in SETTINGS.iter().filter(|(_, value)| value.contains("<%")) {
-            self.correct_setting("Puppet");
+        let (tag, colon) = ("is a tag for Puppet", "The colon before the port is missing");
+        for cause in [tag, tag, tag, colon, tag] {
+            self.correct_setting(cause);
         }
-        self.correct_setting("colon");
 
-        self.correct("etcd runs as the user etcd");
+        self.read("✓ settings as planned");
+        self.correct("it runs as the user etcd");
         self.finish_step("Start");
     }
 

@@ -94,7 +94,11 @@ fn attempt(session: &mut Session, addresses: &[String], attempts: &[Attempt<'_>]
     for (line, shown) in attempts {
         if !line.is_empty() {
             wait_for_prompt(session);
+            let shell =
+                |screen: &str| screen.split_once("╭ root@").map(|(_, rest)| rest.to_owned());
+            let before = shell(&session.text());
             session.press(&format!("{}\r", fill(line)));
+            session.wait_until("the echo", 1, |screen| shell(screen) != before);
         }
         session.wait_longer(&fill(shown), STEP_TIMEOUT_FACTOR);
         assert_eq!(session.text().contains(DONE), *shown == DONE, "{line}\n{}", session.text());

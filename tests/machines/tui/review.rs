@@ -88,6 +88,8 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     session.wait_for("./icc-etcdx");
     session.press(&format!("{DOWN}{DOWN}icc-etcdx-2026-mine\r"));
     session.wait_until("a token of one's own", 1, shows_custom_token);
+    session.choose(DOWN, "▸ Version");
+    session.choose("\x1b[C", "[Debian's package]");
     continue_to(&mut session, "▸ Run all steps");
     assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
 

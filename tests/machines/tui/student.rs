@@ -109,7 +109,7 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
         assert!(report.contains(text), "{text}\n{report}");
     }
     let settings = lab.run_on("icc-etcd-2", "cat /etc/default/etcd\n");
-    assert!(settings.contains("TOKEN=\"zo-o-neil-"), "{settings}");
+    assert!(settings.contains("TOKEN=\"zoe-o-neil-"), "{settings}");
     let file = state.path().join("report.md").display().to_string();
     fs::write(&file, &report).expect("written");
     let verdict = lab.quorate(&["report", "--verify", &file]);

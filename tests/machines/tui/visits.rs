@@ -208,7 +208,7 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
 
     wait(&mut session, "Enter start the drill");
     session.press("\r");
-    wait(&mut session, "The leader stops.");
+    wait(&mut session, "PREDICT  The leader stops.");
     session.press("1");
     wait(&mut session, "▸ yes");
     session.choose(RIGHT, "▸ Stop");

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use super::Surveys;
 use crate::{
-    cluster::ClusterId,
+    cluster::{Cluster, ClusterId},
+    event::Severity,
     logic::{
-        findings::{Keep, KeptVersion},
-        reconcile::{Assessment, Inputs, existing::serving_member, obstacle},
+        findings::{Keep, KeptSettings, KeptVersion, Key},
+        reconcile::{self, Assessment, Inputs, existing::serving_member, obstacle},
         steps::{Request, SurveyedNode},
+        survey::Facts,
     },
 };
 
@@ -26,19 +28,48 @@ pub(super) fn offer(inputs: Inputs<'_>, surveys: &Surveys, cluster: ClusterId) -
         cluster,
         needs_tls: members().any(|(_, node)| node.facts.needs_tls_move()),
         nodes: members().map(|(name, _)| name.clone()).collect(),
-        version: members().find_map(|(_, node)| version_to_keep(node)),
+        settings: KeptSettings {
+            version: members().find_map(|(_, node)| version_to_keep(node)),
+            data_dir: data_dir_to_keep(inputs.cluster, members().map(|(_, node)| &node.facts)),
+        },
     };
+    can_work(inputs, surveys, &keep).then_some(keep)
+}
 
+fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
     let request = Arc::new(Request::from(keep.clone()));
     let mut surveys = surveys.clone();
     for node in surveys.values_mut() {
         node.inputs.request = Arc::clone(&request);
-        if let Some(version) = keep.version {
+        if let Some(version) = keep.settings.version {
             Arc::make_mut(&mut node.inputs.etcd).version = version.release();
         }
     }
-    let plan = Assessment::as_found(Inputs { request: &request, ..inputs }, &mut surveys).plan();
-    plan.blocker.is_none().then_some(keep)
+
+    let inputs = Inputs { request: &request, ..inputs };
+    let assessment = Assessment::as_found(inputs, &mut surveys);
+    let plan = assessment.plan();
+    let mut findings = reconcile::findings(inputs, &assessment, &surveys, &plan, true);
+    if keep.settings.data_dir.is_some() {
+        findings.retain(|finding| !finding.is(Key::OTHER_DATA_DIR));
+    }
+    plan.blocker.is_none() && findings.iter().all(|finding| finding.severity != Severity::Stop)
+}
+
+/// The members' common data directory, if it is a package's or inside the file's. A takeover moves
+/// the data out of any other.
+fn data_dir_to_keep<'a>(
+    cluster: &'a Cluster,
+    mut members: impl Iterator<Item = &'a Facts>,
+) -> Option<String> {
+    let first = members.next()?;
+    let dir = first.data_dir(cluster);
+    if dir == cluster.data_dir || members.any(|other| other.data_dir(cluster) != dir) {
+        return None;
+    }
+
+    let stays = !first.is_foreign() || dir.starts_with(&cluster.data_dir);
+    stays.then(|| dir.display().to_string())
 }
 
 /// The member's etcd, unless the cluster file already has one of the same minor version.

@@ -101,7 +101,7 @@ fn the_offer_to_keep_a_cluster_covers_its_tls_and_its_version() {
     let refusal = reason(inputs, &assessment, &world.surveys, Reason::EarlierAttempt, None);
     let [Fix::StartOver { .. }, Fix::Keep(keep)] = refusal.fixes() else { panic!("{refusal:?}") };
     assert!(keep.needs_tls);
-    assert_eq!(keep.version, Some(KeptVersion::Package));
+    assert_eq!(keep.settings.version, Some(KeptVersion::Package));
 }
 
 #[test]

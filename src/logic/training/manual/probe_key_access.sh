@@ -3,9 +3,7 @@ if ! said=$(probe); then
   if [ -d /etc/etcd ] && id etcd >/dev/null 2>&1; then
     setpriv --reuid etcd --regid etcd --init-groups test -x /etc/etcd || mistake "$said" 'chmod 0755 /etc/etcd'
   fi
-  # Someone who has finished the settings has skipped this task.
-  [ -z "$has_settings" ] || mistake "$said
-etcd runs as the user etcd, not as root."
+  [ ! -e "$file" ] || echo 'not yet: it runs as the user etcd, not as root'
   echo "$said"
   exit 1
 fi

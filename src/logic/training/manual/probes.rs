@@ -12,7 +12,7 @@ use crate::{
             task::OUTDATED,
             task_name,
         },
-        steps::{NodeContext, configure, members, verify},
+        steps::{NodeContext, members, verify},
     },
 };
 
@@ -49,12 +49,9 @@ pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>, user: ShellUs
             let dir = quoted_data_dir(node.cluster);
             script.line(format!("refuse_file {dir}")).include(wrong_if_present(&dir))
         }
-        (Step::Configure, task_name::KEY) => script
-            .var("file", KEY)
-            .flag("has_settings", false)
-            .subshell(configure::settings(node).probe.text, ">/dev/null 2>&1 && has_settings=yes")
-            .include(include_str!("probe_key_access.sh"))
-            .include(key_owner),
+        (Step::Configure, task_name::KEY) => {
+            script.var("file", KEY).include(include_str!("probe_key_access.sh")).include(key_owner)
+        }
         // The etcdctl wrapper script is not part of the lesson, so an outdated one passes.
         (Step::Configure, task_name::ETCDCTL) => script.include(wrong_if_present(PROFILE)),
         (Step::Start, task_name::STARTED) => {

@@ -68,8 +68,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 
 const ID_WIDTH: usize = 18;
 const LEARNER: &str = "LEARNER";
-pub(crate) const LEARNER_NOTE: &str =
-    "A learner is a new member that gets the data, but has no vote yet.";
+const LEARNER_NOTE: &str = "A learner is a new member that gets the data, but has no vote yet.";
 
 /// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which
 /// a last line says. Otherwise, or if a row is too long, every member takes several rows.

@@ -95,6 +95,7 @@ pub(super) fn task_row(
     let pending = |remark: &str| row(theme.muted("·"), task, style, theme.muted(remark));
     let is_start = task.plan.id.step == Step::Start;
     let name = task.plan.id.name.as_str();
+    let is_key_access = task.plan.id.step == Step::Configure && name == task_name::KEY;
 
     if !page.has_current_results(cx) {
         return pending("not checked yet");
@@ -119,8 +120,8 @@ pub(super) fn task_row(
         row(theme.error(), task, theme.plain, theme.muted(message))
     } else if page.is_automatic(cx, task) {
         pending("quorate does this")
-    } else if name == task_name::BLANKS || feedback.command().is_some() {
-        // The task is partly done. Other probes would only deny the goal.
+    } else if name == task_name::BLANKS || is_key_access || feedback.command().is_some() {
+        // Other probes would only deny the goal.
         pending(message)
     } else {
         pending("")

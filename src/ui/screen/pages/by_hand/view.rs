@@ -238,7 +238,10 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
     let mut writer = panel.fill(theme, &mut writer, 0);
     let available = writer.width().saturating_sub(4);
     cx.scroll.draw(&mut writer, |writer| {
-        for task in page.tasks(cx) {
+        // quorate's own tasks come last.
+        let mut tasks = page.tasks(cx);
+        tasks.sort_by_key(|task| page.is_automatic(cx, task));
+        for task in tasks {
             let symbol = if task.holds { theme.ok() } else { theme.error() };
             let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
             writer.line(Line::from(vec![symbol, title]));

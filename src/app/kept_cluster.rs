@@ -1,4 +1,4 @@
-//! Edits a cluster file so that it asks for the etcd that an adopted cluster runs.
+//! Edits a cluster file so that it has the etcd version and the data directory of an adopted cluster.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,22 @@ use crate::{
         },
         kubeadm,
     },
-    logic::findings::KeptVersion,
+    logic::findings::{KeptSettings, KeptVersion},
 };
 
-/// Returns the file's `text` with the `kept` version. `etcd` is what the file has now.
-pub(super) fn edit(text: &str, etcd: &Etcd, kept: KeptVersion) -> Result<String, FileError> {
+/// Returns the file's `text` with the `kept` settings. `etcd` is what the file has now.
+pub(super) fn edit(text: &str, etcd: &Etcd, kept: &KeptSettings) -> Result<String, FileError> {
+    let mut text = text.to_owned();
+    if let Some(version) = kept.version {
+        text = set_version(&text, etcd, version)?;
+    }
+    if let Some(dir) = &kept.data_dir {
+        text = Edit::DataDir(dir).apply(&text)?;
+    }
+    Ok(text)
+}
+
+fn set_version(text: &str, etcd: &Etcd, kept: KeptVersion) -> Result<String, FileError> {
     let mut text = match kept.release() {
         None => Edit::Package.apply(text)?,
         Some(version) => {
@@ -51,7 +62,7 @@ mod tests {
                     feature-gates = \"InitialCorruptCheck=true\"\nmax-wals = 3 # ours\n";
         let etcd = kubeadm::etcd(EtcdVersion::new(3, 6, 17));
         for (kept, line) in [("package", ""), ("3.5.36", "version = \"3.5.36\"\n")] {
-            let edited = edit(text, &etcd, kept.parse().unwrap()).unwrap();
+            let edited = set_version(text, &etcd, kept.parse().unwrap()).unwrap();
             assert_eq!(edited, format!("[etcd]\n{line}[etcd.settings]\nmax-wals = 3 # ours\n"));
         }
     }
