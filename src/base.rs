@@ -2,6 +2,8 @@
 
 #[expect(clippy::disallowed_methods, reason = "writes files")]
 pub(crate) mod atomic_file;
+#[expect(clippy::disallowed_methods, reason = "reads files")]
+pub(crate) mod input_file;
 #[expect(clippy::disallowed_methods, reason = "spawns threads")]
 pub mod parallel;
 pub mod platform;

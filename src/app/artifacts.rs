@@ -8,11 +8,12 @@ use std::{
 use super::{
     Result,
     cluster_file::{CLUSTER_FILE, LoadedCluster},
-    user_files::read_text,
 };
 use crate::{
     base::{
-        atomic_file, platform,
+        atomic_file,
+        input_file::{self, FileKind},
+        platform,
         units::{TimeStyle, local_time},
     },
     logic::record::Record,
@@ -150,7 +151,11 @@ fn versions() -> String {
 fn create_or_match(path: &Path, text: &str) -> io::Result<()> {
     match atomic_file::write_new(path, text.as_bytes()) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-            if fs::read(path)? == text.as_bytes() { Ok(()) } else { Err(error) }
+            if input_file::read_start(path, text.len() as u64 + 1)? == text.as_bytes() {
+                Ok(())
+            } else {
+                Err(error)
+            }
         }
         result => result,
     }
@@ -171,7 +176,9 @@ pub(crate) fn read_saved_plan(loaded: &LoadedCluster, plan_id: &str) -> Option<S
     }
     let parent = loaded.file.parent().map(Path::to_owned);
     let mut folders = artifact_dir(loaded).ok().into_iter().chain(parent);
-    folders.find_map(|folder| read_text(&folder.join(plan_file_name(plan_id))).ok())
+    folders.find_map(|folder| {
+        input_file::read_text(&folder.join(plan_file_name(plan_id)), FileKind::PLAN).ok()
+    })
 }
 
 #[cfg(test)]

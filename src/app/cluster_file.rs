@@ -10,9 +10,10 @@ use std::{
 
 use super::{
     Result,
-    user_files::{near_match, parse_path, read_text},
+    user_files::{near_match, parse_path},
 };
 use crate::{
+    base::input_file::{FileKind, read_text},
     cluster::{Cluster, Digest, Member, MemberName, file::FileError},
     logic::{script::quote, spec::Spec},
     runtime::{history::known, practice},
@@ -214,7 +215,7 @@ pub(crate) fn read_cluster_text(path: &Path) -> Result<String> {
         }
         _ => ClusterFileError::Unreadable { path: path.to_owned(), error },
     };
-    Ok(read_text(path).map_err(explain)?)
+    Ok(read_text(path, FileKind::CLUSTER).map_err(explain)?)
 }
 
 /// Loads `text` as if it were the content of the file at `path`.

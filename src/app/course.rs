@@ -34,6 +34,8 @@ pub(crate) enum CourseRequestError {
     NoFolder(PathBuf),
     #[error("{} is a file; name the course's folder, and unpack it first if it is an archive", .0.display())]
     NotAFolder(PathBuf),
+    #[error("{} is an etcd snapshot, not a course's folder", .0.display())]
+    Snapshot(PathBuf),
     #[error("failed to open the course {}: {error}", folder.display())]
     Unreadable { folder: PathBuf, error: io::Error },
     #[error(

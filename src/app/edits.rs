@@ -17,10 +17,12 @@ use super::{
     kept_cluster,
     launch::{LaunchError, needed_certificates, open_renewed_vault},
     releases::missing_archive,
-    user_files::read_text,
 };
 use crate::{
-    base::atomic_file,
+    base::{
+        atomic_file,
+        input_file::{FileKind, read_text},
+    },
     cluster::MemberName,
     logic::spec::Spec,
     runtime::engine::{RunConfig, Vault},
@@ -207,7 +209,8 @@ impl PendingEdits {
     }
 
     fn is_outdated(&self, edits: &Edits) -> bool {
-        let is_on_disk = |text: &str| read_text(&self.file).is_ok_and(|now| now == text);
+        let is_on_disk =
+            |text: &str| read_text(&self.file, FileKind::CLUSTER).is_ok_and(|now| now == text);
         edits.text.as_ref().is_some_and(|text| !is_on_disk(&text.on_disk))
     }
 
@@ -301,7 +304,7 @@ mod tests {
     }
 
     fn job(file: &Path, edit: Edit<'_>) -> EditJob {
-        let before = read_text(file).unwrap();
+        let before = read_text(file, FileKind::CLUSTER).unwrap();
         let new_member = matches!(edit, Edit::AddMember { .. }).then(|| "n6".parse().unwrap());
         EditJob::Write { after: edit.apply(&before).unwrap(), before, new_member }
     }

@@ -21,10 +21,13 @@ use super::{
     },
     cluster_file::CLUSTER_FILE,
     releases::{missing_archive, resolve_source},
-    user_files::{parse_path, read_text},
+    user_files::parse_path,
 };
 use crate::{
-    base::atomic_file,
+    base::{
+        atomic_file,
+        input_file::{FileKind, read_text},
+    },
     cluster::{
         Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy,
     },
@@ -242,8 +245,9 @@ fn save(
             .is_some_and(|(own_path, content)| *own_path == path && content == existing)
             && !cluster_lock::lock_path(&path).exists()
     };
-    let is_own_draft = read_text(&path).is_ok_and(|existing| is_draft(&existing));
-    match read_text(&path) {
+    let is_own_draft =
+        read_text(&path, FileKind::CLUSTER).is_ok_and(|existing| is_draft(&existing));
+    match read_text(&path, FileKind::CLUSTER) {
         Ok(existing) if existing == text => {
             return save_certificates(answers, imported, &folder, is_own_draft).map(|()| path);
         }

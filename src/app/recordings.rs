@@ -5,9 +5,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{FailedTo, Result, user_files::read_text};
+use super::{FailedTo, Result};
 use crate::{
-    base::atomic_file,
+    base::{
+        atomic_file,
+        input_file::{FileKind, read_text},
+    },
     event::RunStarted,
     logic::record::Record,
     runtime::{
@@ -116,14 +119,17 @@ pub(crate) fn shown_chapters(log: &RunLogReader, excerpt: &Excerpt) -> Result<Ve
 
 /// Reads captions that the user has named.
 fn read_file(path: &Path) -> Result<String> {
-    Ok(read_text(path)
+    Ok(read_text(path, FileKind::CAPTIONS)
         .map_err(|error| RecordingError::Unreadable { path: path.to_owned(), error })?)
 }
 
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    let narration = read_text(&path).ok().map(|text| parse_narration(&path, &text)).transpose()?;
+    let narration = read_text(&path, FileKind::CAPTIONS)
+        .ok()
+        .map(|text| parse_narration(&path, &text))
+        .transpose()?;
     Ok(narration.unwrap_or_default().with_defaults())
 }
 

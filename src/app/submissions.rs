@@ -2,30 +2,25 @@
 
 use std::{
     collections::BTreeSet,
-    fs::{self, File},
-    io::{self, Read},
+    fs, io,
     path::{Path, PathBuf},
 };
 
 use walkdir::WalkDir;
 
 use super::{Result, recordings::RecordingError};
-use crate::base::sanitize;
+use crate::base::input_file::{self, FileKind};
 
-/// A report with all its commands has well under one megabyte.
-const MAX_MEGABYTES: u64 = 8;
+/// Enough for the signature of each format that is recognized.
+const SIGNATURE_BYTES: u64 = 8;
 
 /// Why a file has no text to verify.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Unreadable {
     #[error("failed to read it: {0}")]
     Io(#[from] io::Error),
-    #[error("not a regular file")]
-    NotRegular,
     #[error("an empty file")]
     Empty,
-    #[error("over {MAX_MEGABYTES} MB, which no report is")]
-    TooLarge,
     #[error("an archive; unpack it first")]
     Archive,
     #[error("{0}; ask for the Markdown file that quorate has saved")]
@@ -142,12 +137,7 @@ fn skip_reason(name: &str) -> Option<SkipReason> {
 
 /// Reads a text file in any common encoding, or says what else it is.
 pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
-    // Opening a named pipe would wait for its writer.
-    if !fs::metadata(path)?.is_file() {
-        return Err(Unreadable::NotRegular);
-    }
-    let (limit, mut bytes) = (MAX_MEGABYTES * 1_000_000, Vec::new());
-    let size = File::open(path)?.take(limit + 1).read_to_end(&mut bytes)?;
+    let bytes = input_file::read_start(path, SIGNATURE_BYTES)?;
     let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
     let is_document = ["docx", "odt", "pages"].contains(&extension.as_str());
     Err(match bytes.as_slice() {
@@ -160,9 +150,8 @@ pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
         _ if ["tar", "xz", "bz2", "zst", "rar"].contains(&extension.as_str()) => {
             Unreadable::Archive
         }
-        _ if size as u64 > limit => Unreadable::TooLarge,
         _ => {
-            let text = sanitize::decode(&bytes);
+            let text = input_file::read_text(path, FileKind::REPORT)?;
             if !text.trim_end_matches('\0').contains('\0') {
                 // Some editors for the Mac can end lines with only a carriage return.
                 return Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") });

@@ -1,20 +1,15 @@
-//! Paths as users paste them, and text files as their editors save them.
+//! Paths as users paste them, and the names that their editors give to files.
 
 pub mod completion;
 
 use std::{
-    fs, io,
+    fs,
     path::{Path, PathBuf},
 };
 
 use crate::{base::sanitize, runtime::ssh::ssh_config::expand_tilde};
 
 const QUOTES: [char; 8] = ['"', '\'', '`', '“', '”', '„', '‘', '’'];
-
-/// Reads a text file in any common encoding.
-pub(crate) fn read_text(path: &Path) -> io::Result<String> {
-    fs::read(path).map(|bytes| sanitize::decode(&bytes))
-}
 
 /// Resolves `~`, quotes, shell escapes and `file://` URLs, which terminals and file managers add to
 /// a dropped path. A path that exists as written is taken literally.

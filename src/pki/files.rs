@@ -1,51 +1,32 @@
 //! Reads and inspects a member's local CA, certificate and key files.
 
 use std::{
-    fs::File,
-    io::{self, Read},
+    io,
     path::{Path, PathBuf},
 };
 
-use rustix::{
-    fs::{Mode, OFlags, open},
-    io::Errno,
-};
 use zeroize::Zeroizing;
 
 use super::{BadBundle, Bundle, Need, Requirement, parse};
-use crate::cluster::{Member, Secret, TlsPaths};
+use crate::{
+    base::input_file::{self, FileKind},
+    cluster::{Member, Secret, TlsPaths},
+};
 
 /// The maximum size of a certificate or key file, in bytes.
-pub const LONGEST: u64 = 1 << 20;
+pub const LONGEST: u64 = FileKind::CERTIFICATE.max_bytes;
 
 /// Reads a certificate or key file. The read is bounded, and never blocks on a pipe.
 ///
 /// # Errors
 /// If the path is unreadable, is not a regular file, or is larger than [`LONGEST`].
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
-    let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::NONBLOCK;
-    let file = open(path, flags, Mode::empty()).map_err(|errno| {
-        if errno == Errno::NOENT && path.to_string_lossy().contains('\\') {
+    input_file::read(path, FileKind::CERTIFICATE).map_err(|error| {
+        if error.kind() == io::ErrorKind::NotFound && path.to_string_lossy().contains('\\') {
             return io::Error::other("no such file; separate folders with /, not with a backslash");
         }
-        errno.into()
-    });
-    let file = File::from(file?);
-    let metadata = file.metadata()?;
-    if metadata.is_dir() {
-        return Err(io::ErrorKind::IsADirectory.into());
-    }
-    if !metadata.is_file() {
-        return Err(io::Error::other("it is a pipe or a device, not a file"));
-    }
-    // Allocate once: growing the buffer would leave part of a key in freed memory.
-    let capacity = usize::try_from(metadata.len().min(LONGEST)).unwrap_or_default() + 2;
-    let mut bytes = Vec::with_capacity(capacity);
-    file.take(LONGEST + 1).read_to_end(&mut bytes)?;
-    if bytes.len() > usize::try_from(LONGEST).unwrap_or(usize::MAX) {
-        return Err(io::Error::other("it is longer than any certificate"));
-    }
-    Ok(bytes)
+        error
+    })
 }
 
 /// Like [`read`], but fails with the name of the format if the file has to be converted to PEM.
@@ -160,12 +141,12 @@ mod tests {
         let path_of = |name: &str| dir.path().join(name);
         let mkfifo = std::process::Command::new("mkfifo").arg(path_of("pipe")).status();
         assert!(mkfifo.unwrap().success());
-        File::create(path_of("huge")).unwrap().set_len(3 << 30).unwrap();
+        fs::File::create(path_of("huge")).unwrap().set_len(3 << 30).unwrap();
         fs::write(path_of("fine"), "x").unwrap();
         let error_for = |path: &Path| read(path).unwrap_err().to_string();
         assert!(error_for(&path_of("pipe")).contains("a pipe or a device"));
         assert!(error_for(Path::new("/dev/zero")).contains("a pipe or a device"));
-        assert!(error_for(&path_of("huge")).contains("longer than any certificate"));
+        assert!(error_for(&path_of("huge")).contains("the limit is 1 MiB"));
         assert_eq!(read(&path_of("fine")).unwrap(), b"x");
     }
 }

@@ -21,7 +21,7 @@ pub use self::{
     metadata::Metadata,
     nodes::Nodes,
     rehearse::{Rehearsal, rehearse},
-    snapshot_file::{is_database, open},
+    snapshot_file::open,
     store::default_dir,
     take::{Backup, fetch, take},
 };

@@ -142,10 +142,10 @@ fn a_bad_file_gets_its_row_and_stops_no_other() {
         ("report.docx", "word processor"),
         ("all.zip", "unpack it"),
         ("photo.png", "not a text file"),
-        ("huge.md", "over 8 MB"),
+        ("huge.md", "the limit is 8 MiB"),
         ("link.md", "failed to read it"),
-        ("loop", "not a regular file"),
-        ("pipe.md", "not a regular file"),
+        ("loop", "failed to read it: is a directory"),
+        ("pipe.md", "failed to read it: it is a pipe or a device"),
     ];
     for (file, problem) in problems {
         let row = &rows[file];

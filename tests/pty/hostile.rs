@@ -126,7 +126,7 @@ fn endless_certificate_files_are_refused() {
     for (maker, arguments, says) in [
         ("mkfifo", &[][..], "pipe"),
         ("ln", &["-s", "/dev/zero"], "device"),
-        ("truncate", &["-s", "3G"], "longer than any certificate"),
+        ("truncate", &["-s", "3G"], "too large"),
     ] {
         made(maker, arguments);
         for command in [&["plan", &folder][..], &["certs", "inspect", &folder]] {

@@ -4,8 +4,7 @@
 use std::{
     cmp::Ordering,
     collections::{HashMap, HashSet, VecDeque},
-    fs,
-    io::{self, Read as _},
+    fs, io,
     os::unix::fs::{MetadataExt, PermissionsExt},
     path::{Path, PathBuf},
 };
@@ -16,13 +15,14 @@ use zeroize::Zeroizing;
 use super::CertificateError;
 use crate::{
     app::{Result, artifacts::numbered_paths},
-    base::sanitize,
+    base::{
+        input_file::{self, FileKind},
+        sanitize,
+    },
     cluster::Secret,
     pki::{parse::may_hold, sort::File},
 };
 
-/// Larger than any real certificate file.
-const MAX_FILE_BYTES: u64 = 1 << 20;
 /// A certificate or key must start within this many bytes.
 const SNIFF_BYTES: u64 = 1 << 16;
 /// A deeper or larger tree is unlikely to be a certificate folder.
@@ -60,9 +60,12 @@ fn read_limited(folder: &Path, max_files: usize) -> Result<FolderScan, Unreadabl
     let mut scan = FolderScan { folder: folder.to_owned(), ..FolderScan::default() };
     let unreadable = |error| UnreadableFolder { folder: folder.to_owned(), error };
     let root = fs::metadata(folder).map_err(unreadable)?;
-    if let Some(name) = folder.file_name().filter(|_| root.is_file()) {
+    if let Some(name) = folder.file_name().filter(|_| !root.is_dir()) {
         scan.folder.pop();
-        scan.add_file(folder, Path::new(name), &root);
+        match input_file::open(folder, FileKind::CERTIFICATE) {
+            Ok(_) => scan.add_file(folder, Path::new(name), &root),
+            Err(error) => scan.skip_unreadable(Path::new(name), &error),
+        }
         return Ok(scan);
     }
     let (mut seen, mut file_count) = (HashSet::from([(root.dev(), root.ino())]), 0);
@@ -124,18 +127,13 @@ fn read_limited(folder: &Path, max_files: usize) -> Result<FolderScan, Unreadabl
 impl FolderScan {
     fn add_file(&mut self, path: &Path, name: &Path, metadata: &fs::Metadata) {
         match content(path) {
-            Ok(Content::Other) => {
+            Ok(None) => {
                 let extension = name.extension().unwrap_or_default();
                 if EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known)) {
                     self.skip(name, "was skipped: it contains no certificate or key");
                 }
             }
-            Ok(Content::TooLong) => self.skip(
-                name,
-                "was skipped: it is too large for a \
-                                                    certificate",
-            ),
-            Ok(Content::Candidate(bytes)) => self.files.push(File {
+            Ok(Some(bytes)) => self.files.push(File {
                 name: name.display().to_string(),
                 bytes,
                 open_to_others: metadata.permissions().mode() & 0o077 != 0,
@@ -164,31 +162,13 @@ impl FolderScan {
     }
 }
 
-enum Content {
-    Candidate(Secret),
-    TooLong,
-    Other,
-}
-
-/// Reads a file, stopping early if its start does not look like a certificate or key.
-fn content(path: &Path) -> io::Result<Content> {
-    let mut file = fs::File::open(path)?;
-    // Allocate once: a reallocation would leave part of a key in freed memory.
-    let capacity =
-        usize::try_from(file.metadata()?.len().min(MAX_FILE_BYTES)).unwrap_or_default() + 2;
-    let mut bytes = Zeroizing::new(Vec::with_capacity(capacity));
-    (&mut file).take(SNIFF_BYTES).read_to_end(&mut bytes)?;
-    if !may_hold(&bytes) {
-        return Ok(Content::Other);
+/// Reads a file, unless its start does not look like a certificate or key.
+fn content(path: &Path) -> io::Result<Option<Secret>> {
+    let start = Zeroizing::new(input_file::read_start(path, SNIFF_BYTES)?);
+    if !may_hold(&start) {
+        return Ok(None);
     }
-    let rest = MAX_FILE_BYTES + 1 - u64::try_from(bytes.len()).unwrap_or(MAX_FILE_BYTES);
-    file.take(rest).read_to_end(&mut bytes)?;
-    let too_large = bytes.len() > usize::try_from(MAX_FILE_BYTES).unwrap_or(usize::MAX);
-    Ok(if too_large {
-        Content::TooLong
-    } else {
-        Content::Candidate(Secret::new(std::mem::take(&mut *bytes)))
-    })
+    Ok(Some(Secret::new(input_file::read(path, FileKind::CERTIFICATE)?)))
 }
 
 /// Yields the candidate directories for signing requests: `requests`, `requests-2` and so on.
@@ -301,7 +281,7 @@ mod tests {
             entries,
             [
                 "gone.key is a broken link",
-                "long.pem was skipped: it is too large for a certificate",
+                "long.pem cannot be read: it is too large for a certificate or key; the limit is 1 MiB",
                 "loop is a link to itself",
                 "a/b/c/d was skipped: it is too many folders down",
             ]

@@ -1,8 +1,8 @@
 //! Reads a course's folder as editors and file managers leave it, and writes a new one.
 
 use std::{
-    fs::{self, File, Permissions},
-    io::{self, ErrorKind, Read},
+    fs::{self, Permissions},
+    io::{self, ErrorKind},
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
 };
@@ -10,13 +10,14 @@ use std::{
 use super::CourseRequestError;
 use crate::{
     app::{FailedTo, Result, user_files::near_match},
-    base::{atomic_file, sanitize},
+    base::{
+        atomic_file,
+        input_file::{self, FileKind},
+        sanitize,
+    },
     logic::training::course::{
         Course, CourseError, CourseFiles, Location,
-        files::{
-            COURSE_FILES, EXERCISE, EXERCISE_FILES, EXERCISES, MANIFEST, MAX_EXERCISES,
-            MAX_FILE_BYTES,
-        },
+        files::{COURSE_FILES, EXERCISE, EXERCISE_FILES, EXERCISES, MANIFEST, MAX_EXERCISES},
     },
 };
 
@@ -33,6 +34,9 @@ pub(super) fn resolve(path: &Path) -> Result<PathBuf, CourseRequestError> {
     })?;
     if folder.ends_with(MANIFEST) {
         folder.pop();
+    }
+    if input_file::is_snapshot(&folder) {
+        return Err(CourseRequestError::Snapshot(path.to_owned()));
     }
     if folder.is_dir() { Ok(folder) } else { Err(CourseRequestError::NotAFolder(path.to_owned())) }
 }
@@ -120,10 +124,6 @@ enum FileError {
     Unreadable(#[from] io::Error),
     #[error("a link leads out of the course's folder; replace it with a copy")]
     LinkLeadsOut,
-    #[error("this is not a regular file; replace it with one")]
-    NotRegular,
-    #[error("the file is too large; the limit is {} KiB", MAX_FILE_BYTES / 1024)]
-    TooLarge,
     #[error("this is a word processor's document; save it as plain text")]
     NotPlainText,
 }
@@ -134,14 +134,8 @@ fn read_file(root: &Path, path: &Path) -> Result<String, FileError> {
     if !target.starts_with(root) {
         return Err(FileError::LinkLeadsOut);
     }
-    if !target.is_file() {
-        return Err(FileError::NotRegular);
-    }
-    let mut bytes = Vec::new();
-    let size = File::open(target)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)?;
-    if size as u64 > MAX_FILE_BYTES {
-        return Err(FileError::TooLarge);
-    }
+
+    let bytes = input_file::read(&target, FileKind::COURSE)?;
     if bytes.starts_with(b"{\\rtf") || bytes.starts_with(b"PK\x03\x04") {
         return Err(FileError::NotPlainText);
     }
@@ -229,7 +223,7 @@ mod tests {
             ),
             (
                 |at| fs::write(at.join(SETUP), vec![b'#'; 70_000]),
-                "setup.sh: the file is too large; the limit is 64 KiB",
+                "setup.sh: cannot be read: it is too large for a course's file; the limit is 64 KiB",
             ),
             (
                 |at| fs::write(at.join("questions.md"), "{\\rtf1"),

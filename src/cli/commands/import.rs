@@ -11,7 +11,8 @@ use serde_json::json;
 
 use crate::{
     app::{self, Exit, importing::PendingImport},
-    cli::{args::GlobalArgs, output::print_note},
+    base::input_file::{self, FileKind},
+    cli::{args::GlobalArgs, error::usage_error, output::print_note},
     cluster::Login,
     runtime::{engine::connector::ssh::SshConnector, import::Entry},
     ui::plain::{ask, lines::Paint},
@@ -42,7 +43,19 @@ pub(crate) struct ImportArgs {
     pub accept_new_host_keys: bool,
 }
 
+/// Refuses a wrong file before any connection. A missing one is left to the login.
+fn check_file(path: Option<&path::Path>, kind: FileKind) -> Result<()> {
+    let Some(path) = path.filter(|path| path.exists()) else { return Ok(()) };
+    match input_file::open(path, kind) {
+        Ok(_) => Ok(()),
+        Err(error) => Err(usage_error(format!("failed to read {}: {error}", path.display()))),
+    }
+}
+
 pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
+    check_file(args.identity.as_deref(), FileKind::SSH_KEY)?;
+    check_file(args.known_hosts.as_deref(), FileKind::KNOWN_HOSTS)?;
+
     let mut entry = Entry::parse(&args.host).map_err(app::Error::from)?;
     entry.login.port = args.port;
     entry.login.identity = args.identity.as_ref().map(path::absolute).transpose()?;

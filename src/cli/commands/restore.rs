@@ -16,6 +16,7 @@ use crate::{
     app::{
         self, Exit, backups, confirmation::Confirmation, launch::configure, user_files::parse_path,
     },
+    base::input_file,
     cli::{
         args::{GlobalArgs, Target},
         error::usage_error,
@@ -27,7 +28,6 @@ use crate::{
         script::quote,
         steps::{Consents, Operation, Request},
     },
-    runtime::backup,
     ui::plain::lines::Paint,
 };
 
@@ -100,7 +100,7 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
 fn check_argument_order(args: &RestoreArgs) -> Result<()> {
     let is_snapshot = |word: &&str| {
         let path = parse_path(word);
-        backup::is_database(&path) || word.contains(":/") && !path.exists()
+        input_file::is_snapshot(&path) || word.contains(":/") && !path.exists()
     };
     match args.target.cluster.as_deref().filter(is_snapshot) {
         Some(file) => Err(usage_error(format!(

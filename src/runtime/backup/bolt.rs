@@ -8,7 +8,8 @@ mod check;
 
 use std::{fs::File, os::unix::fs::FileExt};
 
-const MAGIC: u64 = 0xED0C_DAED;
+use crate::base::input_file::{BOLT_MAGIC, BOLT_MAGIC_OFFSET};
+
 /// The size of a page's header, of each element after it, and of a bucket's header.
 const HEADER_BYTES: u64 = 16;
 const BRANCH_PAGE: u64 = 1;
@@ -47,7 +48,9 @@ enum ByteOrder {
 impl ByteOrder {
     /// The order in which the file has bbolt's magic number.
     fn of(file: &File) -> Option<Self> {
-        [Self::Little, Self::Big].into_iter().find(|order| order.read(file, 16, 4) == Some(MAGIC))
+        [Self::Little, Self::Big]
+            .into_iter()
+            .find(|order| order.read(file, BOLT_MAGIC_OFFSET, 4) == Some(BOLT_MAGIC.into()))
     }
 
     fn read(self, file: &File, offset: u64, len: u64) -> Option<u64> {

@@ -1,21 +1,16 @@
 //! The JSON file beside a backup. A stored format: add fields, but never rename them.
 
-use std::{
-    fs::{self, File},
-    io::{self, Read},
-    os::unix::fs::MetadataExt,
-    path::Path,
-};
+use std::{fs, os::unix::fs::MetadataExt, path::Path};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    base::input_file::{self, FileKind},
     cluster::{ClusterId, ClusterName, Digest, EtcdVersion, MemberName},
     logic::steps::backup::snapshot::SnapshotContent,
 };
 
 pub(super) const FORMAT: u32 = 1;
-const MAX_METADATA_BYTES: u64 = 1 << 20;
 
 /// The content of `NAME.json`. The optional fields are unknown for a file that a node saved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,8 +37,8 @@ pub struct Metadata {
 
 impl Metadata {
     pub(super) fn read(snapshot: &Path) -> Option<Self> {
-        let file = File::open(snapshot.with_extension("json")).ok()?;
-        serde_json::from_reader(io::BufReader::new(file).take(MAX_METADATA_BYTES)).ok()
+        let bytes = input_file::read(&snapshot.with_extension("json"), FileKind::METADATA).ok()?;
+        serde_json::from_slice(&bytes).ok()
     }
 }
 

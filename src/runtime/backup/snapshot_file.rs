@@ -16,7 +16,10 @@ use super::{
     metadata::Metadata,
 };
 use crate::{
-    base::sanitize,
+    base::{
+        input_file::{self, FileKind},
+        sanitize,
+    },
     cluster::{Digest, MemberId},
     logic::{
         script::LocalFile,
@@ -49,7 +52,7 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
                 .to_owned(),
         ));
     }
-    let file = File::open(path).map_err(BackupError::io(path))?;
+    let file = input_file::open(path, FileKind::SNAPSHOT).map_err(BackupError::io(path))?;
     database(&file, stat.len()).map_err(invalid)?;
     let mut verifier = Verifier::default();
     io::copy(&mut BufReader::with_capacity(1 << 18, &file), &mut verifier)
@@ -67,11 +70,6 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
         cluster: metadata.as_ref().and_then(|metadata| metadata.cluster_id),
         taken_unix: metadata.map(|metadata| metadata.taken_unix),
     })
-}
-
-/// Whether the file begins like a snapshot or a database.
-pub fn is_database(path: &Path) -> bool {
-    path.is_file() && File::open(path).is_ok_and(|file| Database::has_magic(&file))
 }
 
 /// Judges a file whose bytes have passed through `verifier`. The error follows the file's name.

@@ -6,7 +6,7 @@
 use std::{
     collections::BTreeMap,
     fs,
-    io::{self, ErrorKind, Read},
+    io::{self, ErrorKind},
     net::IpAddr,
     path::{Path, PathBuf},
 };
@@ -14,14 +14,16 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    base::{atomic_file, sanitize},
+    base::{
+        atomic_file,
+        input_file::{self, FileKind},
+        sanitize,
+    },
     cluster::{Address, ClusterId, MemberId, MemberName},
     event::observation::KnownMember,
 };
 
 const VERSION: u32 = 1;
-/// Each member takes about 150 bytes.
-const MAX_FILE_BYTES: u64 = 1 << 20;
 const HEADER: &str = "# quorate writes this file. Keep it beside the cluster file, also in version control:\n\
                     # it prevents a second cluster with the same name.\n";
 
@@ -104,13 +106,11 @@ pub fn lock_path(cluster_file: &Path) -> PathBuf {
 /// # Errors
 /// If the lock file is unreadable, malformed or from a newer version.
 pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
-    let file = match fs::File::open(lock_path(cluster_file)) {
+    let text = match input_file::read_text(&lock_path(cluster_file), FileKind::METADATA) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        file => file?,
+        text => text?,
     };
-    let mut bytes = Vec::new();
-    file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
-    let lock: ClusterLock = toml::from_str(&sanitize::text(&sanitize::decode(&bytes)))
+    let lock: ClusterLock = toml::from_str(&sanitize::text(&text))
         .map_err(|error| io::Error::other(error.message().to_owned()))?;
     if lock.version > VERSION {
         return Err(io::Error::other("a newer quorate wrote it"));

@@ -8,7 +8,11 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    base::{atomic_file, sanitize},
+    base::{
+        atomic_file,
+        input_file::{self, FileKind},
+        sanitize,
+    },
     logic::connect::{Client, Connection},
 };
 
@@ -105,7 +109,7 @@ fn absolute(folder: &Path, cluster_file: &Path) -> PathBuf {
 }
 
 fn load(cluster_file: &Path) -> io::Result<ClientsFile> {
-    match fs::read(path(cluster_file)) {
+    match input_file::read(&path(cluster_file), FileKind::METADATA) {
         Ok(bytes) => toml::from_str(&sanitize::decode(&bytes))
             .map_err(|error| describe(cluster_file, &error.message())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(ClientsFile::default()),

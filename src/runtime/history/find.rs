@@ -36,7 +36,7 @@ pub fn log(query: &str) -> Result<PathBuf, FindError> {
 
 fn find_in(runs: &Path, query: &str) -> Result<PathBuf, FindError> {
     let path = PathBuf::from(query);
-    if query != "last" && (path.is_file() || query.contains('/')) {
+    if query != "last" && (path.exists() && !path.is_dir() || query.contains('/')) {
         return if path.exists() { Ok(path) } else { Err(FindError::NoFile(path)) };
     }
     let stamp: String = query.chars().filter(|c| !matches!(c, '-' | ':')).collect();

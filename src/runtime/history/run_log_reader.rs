@@ -1,4 +1,4 @@
-//! Reads a run log of any length, with random access to its events and state by time.
+//! Reads a run log piece by piece, with random access to its events and state by time.
 //!
 //! A truncated, damaged or newer log is read as far as possible, and [`RunLogReader::notes`]
 //! reports what was skipped. This module must not depend on the screen.
@@ -9,7 +9,6 @@ mod source;
 
 use std::{
     collections::VecDeque,
-    fs::File,
     io,
     path::{Path, PathBuf},
     sync::Arc,
@@ -21,6 +20,7 @@ use self::{
 };
 pub use super::chapters::Chapter;
 use crate::{
+    base::input_file::{self, FileKind},
     event::{self, MemberPlan, RunEvent, RunStarted, RunState, state::NodeState},
     logic::{record::Record, run_view::RunView},
 };
@@ -88,10 +88,7 @@ impl RunLogReader {
     /// # Errors
     /// Same as [`RunLogReader::open`].
     pub fn open_partial(path: &Path, max_events: usize) -> Result<Self, RunLogError> {
-        let file = File::open(path)?;
-        if file.metadata()?.is_dir() {
-            return Err(io::Error::from(io::ErrorKind::IsADirectory).into());
-        }
+        let file = input_file::open(path, FileKind::RUN_LOG)?;
         Self::new(Source::File(Arc::new(file)), path, max_events)
     }
 

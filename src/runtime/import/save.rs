@@ -7,7 +7,10 @@ use std::{
 
 use super::{Discovery, ImportError};
 use crate::{
-    base::atomic_file,
+    base::{
+        atomic_file,
+        input_file::{self, FileKind},
+    },
     pki::gitignore,
     runtime::{
         engine::Connector,
@@ -33,7 +36,9 @@ pub fn save(
     let dir = file.parent().unwrap_or(Path::new("."));
     let text = found.text();
     let lock_path = cluster_lock::lock_path(file);
-    if file.exists() && fs::read(file).map_err(failed(file))? != text.as_bytes() {
+    if file.exists()
+        && input_file::read(file, FileKind::CLUSTER).map_err(failed(file))? != text.as_bytes()
+    {
         return Err(ImportError::Exists(PathBuf::from(file)));
     }
     let lock = cluster_lock::read(file).map_err(failed(&lock_path))?;

@@ -2,7 +2,6 @@
 //! other arguments.
 
 use std::{
-    fs,
     path::PathBuf,
     time::{SystemTime, UNIX_EPOCH},
 };
@@ -14,6 +13,7 @@ use super::{
     machine::Machine,
 };
 use crate::{
+    base::input_file::{self, FileKind},
     cluster::{Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file},
     pki::{
         gitignore,
@@ -73,7 +73,7 @@ pub(super) fn provision(
 /// Compares instead of overwriting, because the user may have edited the cluster file.
 fn ensure_same_version(lab_dir: &LabDir, requested: &Etcd) -> Result<(), Error> {
     let path = lab_dir.file(CLUSTER_FILE);
-    let text = crate::base::sanitize::decode(&fs::read(&path).with_path(&path)?);
+    let text = input_file::read_text(&path, FileKind::CLUSTER).with_path(&path)?;
     // `up` reports parse errors, with their line numbers.
     let Ok((_, existing)) = file::read_all(&text, lab_dir.dir(), None) else { return Ok(()) };
     let describe = |etcd: &Etcd| {

@@ -13,6 +13,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
+use crate::base::input_file::{self, FileKind};
 use openssl::{hash::MessageDigest, pkey::PKey, sign::Signer};
 use ssh_key::{
     HashAlg, PublicKey,
@@ -101,7 +102,7 @@ impl KnownHosts {
     pub fn read(files: &[PathBuf]) -> Result<Self, ReadError> {
         let mut all = Vec::new();
         for file in files {
-            match fs::read(file) {
+            match input_file::read(file, FileKind::KNOWN_HOSTS) {
                 Ok(bytes) => all.extend(entries(file, &bytes)),
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
                 Err(source) => return Err(ReadError { file: file.clone(), source }),
@@ -203,7 +204,7 @@ fn matches(patterns: &HostPatterns, name: &str) -> bool {
 
 /// Matches `*` (any string) and `?` (any character). The time is linear in each input, even for a
 /// hostile pattern.
-fn glob(pattern: &[u8], name: &[u8]) -> bool {
+pub(crate) fn glob(pattern: &[u8], name: &[u8]) -> bool {
     let (mut p, mut n) = (pattern, name);
     let mut star: Option<(&[u8], &[u8])> = None;
     loop {
@@ -255,7 +256,7 @@ pub fn forget(file: &Path, name: &str) -> io::Result<()> {
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
         path => path?,
     };
-    let bytes = fs::read(&path)?;
+    let bytes = input_file::read(&path, FileKind::KNOWN_HOSTS)?;
     let old = |entry: &Entry| entry.marker().is_none() && matches(entry.host_patterns(), name);
     let old: BTreeSet<_> = entries(file, &bytes)
         .filter(|(_, entry)| old(entry))

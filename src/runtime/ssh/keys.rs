@@ -2,7 +2,7 @@
 
 use std::{
     collections::HashMap,
-    fmt, fs, io,
+    fmt, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
@@ -15,7 +15,10 @@ use ssh_key::LineEnding;
 use zeroize::Zeroizing;
 
 use super::prompt::{Prompt, Prompter, Reply};
-use crate::cluster::Secret;
+use crate::{
+    base::input_file::{self, FileKind},
+    cluster::Secret,
+};
 
 const MAX_PASSPHRASE_ATTEMPTS: usize = 3;
 
@@ -55,15 +58,16 @@ impl KeyFile {
     pub(super) fn read(path: &Path) -> io::Result<Self> {
         let mut beside = path.as_os_str().to_owned();
         beside.push(".pub");
+        let read = |path: &Path| input_file::read(path, FileKind::SSH_KEY);
         // Like ssh, make do with `KEY.pub` if `KEY` is missing.
-        let text = Secret::new(fs::read(path).or_else(|error| fs::read(&beside).or(Err(error)))?);
+        let text = Secret::new(read(path).or_else(|error| read(beside.as_ref()).or(Err(error)))?);
         let parse_public =
             |text: &[u8]| ssh_key::PublicKey::from_openssh(str::from_utf8(text).ok()?.trim()).ok();
         let only_public = parse_public(text.reveal());
         let is_public_only = only_public.is_some();
         let key = ssh_key::PrivateKey::from_openssh(text.reveal()).ok();
         let public = key.as_ref().map(|k| k.public_key().clone()).or(only_public);
-        let public = public.or_else(|| parse_public(&fs::read(&beside).ok()?));
+        let public = public.or_else(|| parse_public(&read(beside.as_ref()).ok()?));
         let public = public.and_then(|k| k.to_bytes().ok());
         // Legacy PEM marks encryption in its header (RFC 1421, RFC 5958).
         let contains = |marker: &[u8]| text.reveal().windows(marker.len()).any(|w| w == marker);
@@ -79,9 +83,10 @@ impl KeyFile {
     pub(super) fn certificates(&self, configured: &[PathBuf]) -> Vec<String> {
         let mut beside = self.path.as_os_str().to_owned();
         beside.push("-cert.pub");
-        let configured = configured.iter().filter_map(|path| fs::read_to_string(path).ok());
+        let read = |path: &Path| input_file::read_text(path, FileKind::SSH_KEY).ok();
+        let configured = configured.iter().filter_map(|path| read(path));
         let mut certificates: Vec<_> = configured.filter(|text| self.may_own(text)).collect();
-        certificates.extend(fs::read_to_string(beside).ok());
+        certificates.extend(read(beside.as_ref()));
         certificates.dedup();
         certificates
     }
@@ -214,7 +219,7 @@ mod tests {
         assert!(locked.decrypt(&Secret::from("wrong".to_owned())).is_none());
 
         let file = tempfile::NamedTempFile::new().unwrap();
-        fs::write(&file, locked.decrypt(&passphrase).unwrap().reveal()).unwrap();
+        std::fs::write(&file, locked.decrypt(&passphrase).unwrap().reveal()).unwrap();
         let output = Command::new("ssh-keygen").arg("-yf").arg(file.path()).output().unwrap();
         let public = ssh_key::PublicKey::from_openssh(str::from_utf8(&output.stdout).unwrap());
         assert_eq!(public.unwrap().to_bytes().ok(), locked.public);

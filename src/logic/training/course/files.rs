@@ -18,7 +18,6 @@ pub const COURSE_FILES: &[&str] = &[MANIFEST, PREDICTIONS, QUESTIONS];
 /// The files that are read in an exercise's folder. The first one is required.
 pub const EXERCISE_FILES: &[&str] = &[EXERCISE, SETUP, CLEANUP];
 
-pub const MAX_FILE_BYTES: u64 = 64 * 1024;
 pub const MAX_EXERCISES: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,12 +2,15 @@
 
 use std::{
     collections::BTreeMap,
-    fs, io,
+    io,
     path::{Path, PathBuf},
 };
 
 use crate::{
-    base::sanitize,
+    base::{
+        input_file::{self, FileKind},
+        sanitize,
+    },
     cluster::{Digest, EtcdVersion},
     logic::{script::LocalFile, steps::install::tarball},
 };
@@ -32,12 +35,18 @@ pub(crate) fn read(
     folder: &Path,
     version: EtcdVersion,
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
-    let sums = sanitize::decode(&fs::read(folder.join("SHA256SUMS")).unwrap_or_default());
+    let path = folder.join("SHA256SUMS");
+    let sums = match input_file::read(&path, FileKind::METADATA) {
+        Ok(bytes) => sanitize::decode(&bytes),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        Err(error) => return Err(ArchiveError::Unreadable { path, error }),
+    };
+
     let mut archives = BTreeMap::new();
     for (arch, _) in tarball::ARCHITECTURES {
         let name = tarball::archive_name(version, arch);
         let path = folder.join(&name);
-        let content = match fs::read(&path) {
+        let content = match input_file::read(&path, FileKind::RELEASE) {
             Ok(content) => content,
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => return Err(ArchiveError::Unreadable { path, error }),
