@@ -15,6 +15,7 @@ pub mod keys;
 mod login;
 mod metered;
 pub mod network;
+pub mod numeric_name;
 pub mod prompt;
 mod proxy;
 mod script_runner;

@@ -47,6 +47,7 @@ pub(super) struct Authenticator<'a> {
     pub(super) settings: &'a Settings,
     /// Whether the server is a jump host.
     pub(super) is_jump_host: bool,
+    pub(super) is_this_computer: bool,
     /// The key that the user configured, if any; it must be usable.
     pub(super) configured_key: Option<&'a Path>,
     pub(super) keys: &'a KeyCache,
@@ -146,6 +147,9 @@ impl Authenticator<'_> {
         let tried =
             if self.tried.is_empty() { "nothing".to_owned() } else { self.tried.join(", ") };
         let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
+        if self.is_this_computer && wants.contains("publickey") {
+            return ConnectError::RefusedByThisComputer { user, host, tried };
+        }
         ConnectError::LoginRefused {
             user,
             host,

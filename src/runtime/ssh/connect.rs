@@ -243,6 +243,14 @@ pub enum ConnectError {
         /// The methods that the server accepts.
         accepted_methods: String,
     },
+    /// Users copy their key to the other machines, and forget the one that they work on.
+    #[error(
+        "{host} is this computer; add your public key to ~{user}/.ssh/authorized_keys here \
+         (tried {tried})"
+    )]
+    RefusedByThisComputer { user: String, host: String, tried: String },
+    #[error("{0} is neither a valid address nor a host name")]
+    NumericName(String),
     /// The configured private key cannot be used.
     #[error("the private key {} cannot be used: {reason}", file.display())]
     Key { file: PathBuf, reason: String },

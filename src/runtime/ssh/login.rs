@@ -20,6 +20,7 @@ use super::{
     keys::KeyCache,
     metered::MeteredSocket,
     network::Network,
+    numeric_name::is_numeric_name,
     prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
     proxy::Proxy,
     script_runner::REQUEST_TIMEOUT,
@@ -170,6 +171,7 @@ impl SshRoute<'_> {
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
         let (socket, address, proxy) = self.open_transport(settings, depth)?;
+        let is_this_computer = address.is_some_and(|peer| socket::is_own_sshd(&socket, peer));
         let name = settings.known_hosts_name();
         let unreadable = |e: host_keys::ReadError| ConnectError::KnownHosts {
             host: name.clone(),
@@ -194,6 +196,7 @@ impl SshRoute<'_> {
             session: &link,
             settings,
             is_jump_host: depth > 0,
+            is_this_computer,
             configured_key: identity,
             keys: self.keys,
             prompter: self.prompter,
@@ -218,6 +221,11 @@ impl SshRoute<'_> {
         settings: &Settings,
         depth: usize,
     ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+        // A jump host or a proxy would make up an address too.
+        if is_numeric_name(&settings.host) {
+            return Err(ConnectError::NumericName(settings.host.clone()));
+        }
+
         if let Some(jump) = self.jump {
             let route = self.for_jump_host();
             let transport = resolve_settings(jump, self.cancel)

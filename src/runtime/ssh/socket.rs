@@ -12,6 +12,7 @@ use rustix::net::sockopt;
 use super::{Cancel, connect::ConnectError, network::Network};
 use crate::base::platform::{self, Platform};
 
+const SSH_PORT: u16 = 22;
 /// Allows for three name servers, each tried twice for 5 s (resolv.conf(5)).
 const DNS_TIMEOUT: Duration = Duration::from_secs(30);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -46,6 +47,12 @@ pub(super) fn connect_host(
         }
     }
     Err(last_error)
+}
+
+/// Whether `peer` is this computer's sshd. Another port is more likely forwarded to a guest.
+pub(super) fn is_own_sshd(socket: &OwnedFd, peer: SocketAddr) -> bool {
+    let local = socket.try_clone().and_then(|socket| TcpStream::from(socket).local_addr());
+    peer.port() == SSH_PORT && local.is_ok_and(|local| local.ip() == peer.ip())
 }
 
 fn connect(

@@ -13,7 +13,7 @@ use std::{
 use openssl::hash::MessageDigest;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{Cancel, host_keys};
+use super::{Cancel, host_keys, numeric_name};
 
 /// `ssh -G` can hang in a `Match exec` or a DNS lookup.
 const SSH_CONFIG_TIMEOUT: Duration = Duration::from_secs(15);
@@ -139,6 +139,10 @@ impl Settings {
         } else {
             Self::defaults(host)
         };
+        if numeric_name::is_made_up(host, &settings.host) {
+            host.clone_into(&mut settings.host);
+        }
+
         // ssh does not report which file set the user. The first value wins, and the user's file is
         // read first.
         if settings.user != local_user() {

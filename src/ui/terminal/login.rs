@@ -15,6 +15,7 @@ use crate::{
         engine::{ConnectFailure, Connection, Connector, observe},
         ssh::{
             Cancel,
+            numeric_name::is_numeric_name,
             ssh_config::{Settings, expand_tilde},
         },
     },
@@ -123,11 +124,19 @@ fn resolve_route(request: &LoginRequest) -> SshRoute {
     };
     let target = settings.as_ref().map_or(&request.alias, |settings| &settings.host).clone();
     let is_other_port = settings.as_ref().is_some_and(|settings| settings.port != SSH_PORT);
+    let address = member_address(&target, is_other_port);
+
+    let key_name = settings.as_ref().map(Settings::known_hosts_name);
+    // A row without an entry of its own can still match a pattern, such as `Host 10.0.*`.
+    let settings = settings.or_else(|| {
+        let address = request.address.or(address)?;
+        Settings::for_host(&address.ip().to_string(), None, login.port).ok()
+    });
     SshRoute {
         host,
         login,
-        key_name: settings.as_ref().map(Settings::known_hosts_name),
-        address: member_address(&target, is_other_port),
+        key_name,
+        address,
         via: settings.map(|settings| settings.jump).unwrap_or_default(),
         target: Some(target),
     }
@@ -139,6 +148,7 @@ fn member_address(host: &str, is_other_port: bool) -> Option<Address> {
         // This is a forwarded port, as Vagrant's are.
         Ok(ip) if ip == Ipv4Addr::LOCALHOST && is_other_port => return None,
         Ok(ip) => ip,
+        Err(_) if is_numeric_name(host) => return None,
         Err(_) => {
             let all = (host, SSH_PORT).to_socket_addrs().ok()?;
             all.map(|address| address.ip()).find(|ip| !ip.is_loopback())?

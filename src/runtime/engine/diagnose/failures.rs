@@ -40,6 +40,7 @@ fn login_finding(
         ConnectError::HostKeyRevoked { .. } => Key::HOST_KEY_REVOKED,
         ConnectError::KnownHosts { .. } => Key::KNOWN_HOSTS,
         ConnectError::LoginRefused { .. } | ConnectError::Key { .. } => Key::LOGIN_REFUSED,
+        ConnectError::RefusedByThisComputer { .. } => Key::LOGIN_REFUSED_THIS_COMPUTER,
         ConnectError::Sudo(_) if !error.is_transient() => Key::NO_ROOT,
         ConnectError::Jump { error, .. } => return login_finding(node, error, reason, true),
         ConnectError::WithBanner { error, .. } => {

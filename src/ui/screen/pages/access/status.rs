@@ -64,10 +64,16 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
     }
 }
 
+fn has_login(cx: &Context) -> bool {
+    rows(cx).iter().any(|row| matches!(row.login, Some(LoginResult::LoggedIn { .. })))
+}
+
 /// The status line for the SSH user field.
 pub(super) fn login_status(cx: &Context) -> String {
     if cx.answers.access.form.editing() {
         "Enter tries it on all machines; Esc undoes it.".to_owned()
+    } else if is_refused(cx) && has_login(cx) {
+        "This user works elsewhere. Add your key to authorized_keys where it fails.".to_owned()
     } else if is_refused(cx) {
         "Login refused? Type another user, for all machines.".to_owned()
     } else {
