@@ -265,7 +265,10 @@ impl Dialog {
             && let Some((title, PastedMembers { rows, .. })) = lists.get(index)
             && let Some((_, first)) = rows.first()
         {
-            return format!("{title}: {first} and {} more", rows.len() - 1);
+            return match rows.len() - 1 {
+                0 => format!("{title}: {first}"),
+                more => format!("{title}: {first} and {more} more"),
+            };
         }
         if let (
             Self::Choose { kind: DialogKind::Exam { nodes, .. }, .. },

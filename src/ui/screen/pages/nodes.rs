@@ -393,13 +393,10 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
 /// one to use.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     let text = &address_list(text).map_or_else(|| text.to_owned(), |list| list.join("\n"));
-    let all = parse_paste(text).with_valid_names();
-    let mut lists = parse_lists(text);
+    let lists = parse_lists(text, Choice::LISTS.len());
     if lists.is_empty() {
-        return replace_rows(cx, all);
+        return replace_rows(cx, parse_paste(text).with_valid_names());
     }
-    lists.truncate(Choice::LISTS.len() - 1);
-    lists.push(("All lists together".to_owned(), all));
     cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::PastedLists(lists), selected: 0 });
     Vec::new()
 }
@@ -407,7 +404,13 @@ fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
 fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
     let PastedMembers { rows, aliases, targets, users, summary: message, notes } = pasted;
     if rows.is_empty() {
-        cx.notice = Some(message);
+        if status_line::fits(cx, &message) {
+            cx.notice = Some(message);
+        } else {
+            cx.notice = Some("Nothing pasted. The reason is below the table.".to_owned());
+            cx.answers.nodes.paste_summary = None;
+            cx.answers.nodes.paste_notes = vec![message];
+        }
         return Vec::new();
     }
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));

@@ -1,12 +1,12 @@
 //! Finds the machines in pasted text of any format.
 //!
-//! `words` splits the text, `names` picks the names, and `machines` assigns the addresses to them.
-//! `logins` adds what an SSH configuration or an inventory says about them.
+//! `described` parses an inventory or an SSH configuration. Any other text is a guess: `words`
+//! splits it, `names` picks the names, and `machines` assigns the addresses to them.
 //! This module turns the result into rows, and reports every address that did not become one.
 
+mod described;
 mod inventory;
 mod lists;
-mod logins;
 mod machines;
 mod names;
 mod ssh_hosts;
@@ -21,7 +21,6 @@ use std::{
 };
 
 use self::{
-    logins::DescribedHost,
     machines::Machine,
     vocabulary::Field,
     words::{Word, is_ipv6, parse_ip},
@@ -30,6 +29,7 @@ use super::{SshTarget, rows::default_name};
 use crate::{
     cluster::{Login, MemberName},
     event::words::count,
+    runtime::ssh::numeric_name::is_numeric_name,
 };
 
 /// The members found in a paste.
@@ -68,12 +68,12 @@ impl PastedMembers {
             let label = name.to_ascii_lowercase().replace('_', "-");
             *name = if is_one_name { format!("{label}-{number}") } else { label };
         }
-        self.notes
-            .insert(0, "Changed the names: they must be unique, of a-z, 0-9 and '-'.".to_owned());
+        self.notes.insert(0, CHANGED_NAMES.to_owned());
         self
     }
 }
 
+const CHANGED_NAMES: &str = "Changed the names: they must be unique, of a-z, 0-9 and '-'.";
 /// The maximum number of rows, since each one starts a login.
 pub(super) const MAX_ROWS: usize = 15;
 /// Pastes are handled between two frames, so a huge one would freeze the screen.
@@ -89,35 +89,71 @@ pub(crate) fn check_paste_size(text: &str) -> Result<(), String> {
     }
 }
 
-/// The lists to choose from, each with its title. Empty unless the text has several.
-pub(crate) fn parse_lists(text: &str) -> Vec<(String, PastedMembers)> {
-    let uncommented = text.lines().map(|line| line.split_once('#').map_or(line, |(code, _)| code));
-    let text = uncommented.collect::<Vec<_>>().join("\n");
-    let lists = lists::find(&text).into_iter();
+/// At most `limit` lists to choose from, each with its title; the last has all of them together.
+/// Empty unless the text has several.
+pub(crate) fn parse_lists(text: &str, limit: usize) -> Vec<(String, PastedMembers)> {
+    let text = normalize(text);
+    let (content, _) = split_comments(&text);
+    let mut found = lists::find(&content);
+    if found.is_empty() || described::parse(&text) != Ok(None) {
+        return Vec::new();
+    }
+
+    let mut in_text_order: Vec<_> = found.iter().map(|(_, list)| *list).collect();
+    in_text_order.sort_by_cached_key(|list| content.find(list));
+    let together = in_text_order.join("\n");
+    found.truncate(limit.saturating_sub(1));
+    found.push(("All lists together", &together));
+
+    let lists = found.into_iter();
     lists.map(|(title, list)| (title.to_owned(), parse_list(list).with_valid_names())).collect()
 }
 
 /// Parses one of several lists, in which every address is a separate machine. If the names found
 /// would put several addresses into one row, they are not machine names, and are dropped.
 fn parse_list(text: &str) -> PastedMembers {
-    let pasted = parse_paste(text);
+    let pasted = guess(text);
     let words = words::split(text);
     let addresses: Vec<_> =
         words.iter().filter(|word| word.is_address).map(|word| word.text).collect();
-    if pasted.rows.len() < addresses.len() { parse_paste(&addresses.join("\n")) } else { pasted }
+    if pasted.rows.len() < addresses.len() { guess(&addresses.join("\n")) } else { pasted }
 }
 
+/// Without rows, the summary has the reason.
 pub fn parse_paste(text: &str) -> PastedMembers {
-    // Word processors and web pages add invisible characters and their own hyphens.
-    let text = text
-        .replace(['\u{ad}', '\u{200b}', '\u{200e}', '\u{2060}', '\u{feff}'], "")
+    let text = normalize(text);
+    match described::parse(&text) {
+        Ok(Some(pasted)) => pasted,
+        Ok(None) => guess(&text),
+        Err(cause) => PastedMembers {
+            summary: format!("Nothing pasted. {cause}"),
+            ..PastedMembers::default()
+        },
+    }
+}
+
+/// Word processors and web pages add invisible characters and their own hyphens.
+fn normalize(text: &str) -> String {
+    text.replace(['\u{ad}', '\u{200b}', '\u{200e}', '\u{2060}', '\u{feff}'], "")
         .replace(['\u{2010}', '\u{2011}'], "-")
-        .replace('\u{a0}', " ");
+        .replace('\u{a0}', " ")
+        .replace("\r\n", "\n")
+        .replace('\r', "\n")
+}
+
+/// The text without its comments, and the comments.
+fn split_comments(text: &str) -> (String, String) {
     let (content, comments): (Vec<_>, Vec<_>) =
         text.lines().map(|line| line.split_once('#').unwrap_or((line, ""))).unzip();
-    let content = content.join("\n");
+    (content.join("\n"), comments.join("\n"))
+}
+
+/// Finds the machines in text that has no known format.
+fn guess(text: &str) -> PastedMembers {
+    let (content, comments) = split_comments(text);
     let words = words::split(&content);
-    let mut list = ListBuilder { hosts: logins::described_hosts(&content), ..<_>::default() };
+
+    let mut list = ListBuilder::default();
     let peers = machines::initial_cluster(&words);
     if !peers.is_empty() {
         list.add_machines(&peers, true);
@@ -132,7 +168,7 @@ pub fn parse_paste(text: &str) -> PastedMembers {
         }
     }
     list.skip_addresses(&content, "not part of the list");
-    list.skip_addresses(&comments.join("\n"), "in a comment");
+    list.skip_addresses(&comments, "in a comment");
     list.finish(!peers.is_empty())
 }
 
@@ -147,11 +183,6 @@ pub(crate) fn split_user(word: &str) -> Option<(&str, &str)> {
 struct ListBuilder {
     pasted: PastedMembers,
     has_names: bool,
-    hosts: Vec<DescribedHost>,
-    /// The addresses of the hosts that an inventory does not have in its group for etcd.
-    outside_group: BTreeSet<String>,
-    /// A row is reached through a jump host or a proxy, which a paste cannot set.
-    needs_ssh_config: bool,
     /// The skipped addresses and names, each with the reason. Those in `mentioned` are not
     /// reported.
     skipped: Vec<(String, String)>,
@@ -171,22 +202,6 @@ impl ListBuilder {
             named.filter_map(|machine| Some(canonical(machine.addresses.first()?.text))).collect();
         for machine in machines {
             let mut usable = Vec::new();
-            let first = machine.addresses.first().map_or("", |address| address.text);
-            let described = self.described(machine.name.map(|name| name.text), first).cloned();
-            if let Some(DescribedHost { name, other_group: Some(group), .. }) = &described {
-                self.skip(name, &format!("not in the group {group}"));
-                self.outside_group
-                    .extend(machine.addresses.iter().map(|word| canonical(word.text)));
-                continue;
-            }
-            // Such a row has a login, and the user adds its address.
-            if let Some(host) = described.filter(|host| host.target.host.is_some())
-                && (first.is_empty()
-                    || machine.addresses.len() == 1 && self.is_forwarded(&host, first))
-            {
-                self.add_row(machine.name, "");
-                continue;
-            }
             for address in &machine.addresses {
                 match skip_reason(machine, address).filter(|_| has_usable) {
                     Some(reason) => self.skip(address.text, reason),
@@ -242,13 +257,6 @@ impl ListBuilder {
             self.skip(subject, &format!("the limit is {MAX_ROWS} rows"));
             return None;
         }
-        if let Some(described) = self.described(host.map(|host| host.text), address).cloned() {
-            if let Some(group) = &described.other_group {
-                self.skip(&described.name, &format!("not in the group {group}"));
-                return None;
-            }
-            self.add_login(&name, address, described);
-        }
         if let Some(host) = host {
             self.has_names = true;
             self.pasted.users.extend(host.user.map(str::to_owned));
@@ -288,14 +296,11 @@ impl ListBuilder {
         let runs = text.split(|c: char| !c.is_ascii_digit() && c != '.');
         let embedded = runs.map(|run| run.trim_matches('.')).filter(|run| parse_ip(run).is_some());
         for address in whole.chain(embedded) {
-            if !self.outside_group.contains(&canonical(address)) {
-                self.skip(address, reason);
-            }
+            self.skip(address, reason);
         }
     }
 
     fn finish(mut self, are_peers: bool) -> PastedMembers {
-        self.finish_logins();
         self.skipped.retain(|(subject, _)| self.mentioned.insert(subject.clone()));
         for group in self.skipped.chunk_by(|one, next| one.1 == next.1) {
             // Three IPv4 addresses and their reason fit on about one line.
@@ -351,7 +356,9 @@ fn skip_reason(machine: &Machine<'_>, address: &Word<'_>) -> Option<&'static str
 
 /// The hosts in a text without addresses: labeled names, or a list of nothing but names.
 fn host_names<'a>(text: &str, words: &'a [Word<'a>]) -> Vec<&'a Word<'a>> {
-    let is_valid = |word: &&Word<'_>| short_name(word.text).parse::<MemberName>().is_ok();
+    let is_valid = |word: &&Word<'_>| {
+        short_name(word.text).parse::<MemberName>().is_ok() && !is_numeric_name(word.text)
+    };
     let labeled = names::find(words).into_iter().map(|name| &words[name.index]);
     let labeled: Vec<_> = labeled.filter(is_valid).collect();
     if !labeled.is_empty() {

@@ -8,6 +8,7 @@ use super::split_user;
 use crate::{
     cluster::{Login, member::check_host},
     logic::script::quote,
+    runtime::ssh::numeric_name::is_numeric_name,
 };
 
 /// A part of a saved draft: add fields, but never rename them.
@@ -57,7 +58,7 @@ impl SshTarget {
         Ok(target)
     }
 
-    fn set_destination(&mut self, word: &str) -> Result<(), String> {
+    pub(super) fn set_destination(&mut self, word: &str) -> Result<(), String> {
         if word.starts_with('-') || self.host.is_some() {
             return Err("Use one host, -p, -l and -i. Put the rest into ~/.ssh/config.".to_owned());
         }
@@ -68,6 +69,10 @@ impl SshTarget {
 
     pub(super) fn set_host(&mut self, host: &str) -> Result<(), String> {
         check_host(host).map_err(|error| format!("The host {host:?} {}.", error.problem()))?;
+        // A single number can be an alias in ssh's configuration.
+        if host.contains('.') && is_numeric_name(host) {
+            return Err(format!("The host {host:?} is not a valid address."));
+        }
         self.host = Some(host.to_owned()).filter(|host| !host.is_empty());
         Ok(())
     }
@@ -120,6 +125,7 @@ mod tests {
             ("ssh -i 'my key' -p22 -l jo gate", "", "ssh jo@gate -p 22 -i 'my key'"),
             ("192.0.2.1 ssh", "192.0.2.1", "ssh"),
             ("ssh -p x", "", "\"x\" is not a port."),
+            ("ssh 192.0.2", "", "The host \"192.0.2\" is not a valid address."),
             ("ssh gate -p", "", "-p needs a value."),
             ("ssh -J gate n1", "", "Use one host, -p, -l and -i. Put the rest into ~/.ssh/config."),
         ] {

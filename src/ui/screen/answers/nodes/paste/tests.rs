@@ -116,8 +116,6 @@ fn titles_and_commands_are_not_names() {
     let rows = rows_named(&["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"]);
     for layout in [
         ("Our etcd servers:\n", "$A\n", ""),
-        ("[etcd]\n", "$A\n", ""),
-        ("[etcd]\n", "$A ansible_user=jo rack=r$I\n", ""),
         ("rack7:\n", "  - $A\n", ""),
         ("servers: ", "$A, ", ""),
         ("You can use ", "$A and ", "nothing else."),
@@ -250,7 +248,7 @@ fn the_user_chooses_between_several_lists() {
         assert!(screen_after_paste(text).contains("etcd_private_ips: 192.0.2.1 and 2 more"));
     }
     for layout in LAYOUTS {
-        assert_eq!(parse_lists(&render(*layout, &rows)), [], "{layout:?}");
+        assert_eq!(parse_lists(&render(*layout, &rows), 4), [], "{layout:?}");
     }
 }
 
@@ -288,13 +286,10 @@ proptest! {
             let address = if needs_brackets { format!("[{ip}]") } else { ip.to_string() };
             format!("{} {noise} ", render(*layout, &[(name.clone(), address)]))
         }).collect();
-        let PastedMembers { rows, notes, targets, .. } = parse_paste(&text);
+        let PastedMembers { rows, notes, .. } = guess(&text);
         let noted = notes.iter().flat_map(|note| note.trim_end_matches('.').split([' ', ',']));
-        let noted = noted.chain(targets.values().filter_map(|target| target.host.as_deref()));
         let shown: Vec<_> =
             rows.iter().map(|(_, ip)| ip.as_str()).chain(noted).filter_map(parse_ip).collect();
-        // A host outside the group for etcd is reported by its name instead.
-        prop_assume!(!notes.iter().any(|note| note.contains("(not in the group ")));
         for (_, _, ip, _) in &entries {
             prop_assert!(shown.contains(ip), "{ip} in {text}: {rows:?} {notes:?}");
         }
@@ -415,4 +410,19 @@ fn an_inventory_keeps_its_logins_and_only_the_group_for_etcd() {
         assert_eq!(users, ["ubuntu"]);
         assert_eq!(notes, ["Skipped w1 (not in the group etcd)."]);
     }
+}
+
+#[test]
+fn all_lists_together_have_every_address() {
+    let text = "Outputs:\n\ncontrol_ips = [\n  \"192.0.2.1\",\n  \"192.0.2.2\",\n  \"192.0.2.3\",\n]\n\
+        worker_ips = [\n  \"192.0.2.4\",\n  \"192.0.2.5\",\n]\n";
+    let screen = screen_after_paste(text.to_owned());
+    assert!(screen.contains("All lists together: 192.0.2.1 and 4 more"), "{screen}");
+}
+
+#[test]
+fn a_long_refusal_is_shown_whole() {
+    let screen =
+        screen_after_paste("n1.lab.example ansible_private_key_file='{{ key }}'".to_owned());
+    assert!(screen.contains("Jinja") && screen.contains("its value."), "{screen}");
 }
