@@ -1,7 +1,9 @@
 //! End-to-end tests of the commands that need no machines.
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
-use std::{env, fs, os::unix::fs::PermissionsExt, process::Command};
+use std::{
+    env, fs, net::TcpListener, os::unix::fs::PermissionsExt, process::Command, time::Duration,
+};
 
 use assert_cmd::assert::OutputAssertExt;
 use openssl::{asn1::Asn1Time, x509::X509};
@@ -434,4 +436,82 @@ fn advice_names_a_copy_of_the_folder_by_the_path_that_was_typed() {
         stderr(advised);
         assert!(!stderr(&format!("plan {typed}")).contains("does not exist yet"));
     }
+}
+
+/// A command, the file that it reads, and that file's limit. `PORT` is a port that never answers.
+const NAMED_FILES: &[[&str; 3]] = &[
+    ["plan ./file", "file", "1 MiB"],
+    ["up ./file", "file", "1 MiB"],
+    ["check ./file", "file", "1 MiB"],
+    ["status ./file", "file", "1 MiB"],
+    ["backup ./file", "file", "1 MiB"],
+    ["reset ./file", "file", "1 MiB"],
+    ["connect patroni ./file", "file", "1 MiB"],
+    ["certs inspect", "cluster.toml", "1 MiB"],
+    ["certs inspect", "ca.pem", "1 MiB"],
+    ["plan", "kubernetes.pem", "1 MiB"],
+    ["plan", "kubernetes-key.pem", "1 MiB"],
+    ["certs sort file", "file", "1 MiB"],
+    ["replay file", "file", "4 GiB"],
+    ["export file out.cast", "file", "4 GiB"],
+    ["report file", "file", "4 GiB"],
+    ["export demo out.cast --captions file", "file", "1 MiB"],
+    ["report --verify file", "file", "8 MiB"],
+    ["course test .", "course.toml", "64 KiB"],
+    ["import 127.0.0.1 --port PORT --into new --identity file", "file", "1 MiB"],
+    ["import 127.0.0.1 --port PORT --into new --known-hosts file", "file", "256 MiB"],
+];
+
+#[test]
+fn a_huge_file_a_pipe_a_device_or_a_snapshot_is_refused_at_once() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = listener.local_addr().unwrap().port().to_string();
+    let mut failures = Vec::new();
+    for [command, file, limit] in NAMED_FILES {
+        let dir = cluster_folder();
+        let device = if *file == "course.toml" { "a link leads out" } else { "or a device" };
+        for (create, expected) in [
+            ("truncate -s 5G", format!("the limit is {limit}").as_str()),
+            ("mkfifo", "it is a pipe"),
+            ("ln -s /dev/zero", device),
+            (r"printf '%16s\355\332\014\355' '' >", "it is an etcd snapshot"),
+        ] {
+            let script = format!("rm -f {file}; {create} {file}");
+            Command::new("sh").args(["-c", &script]).current_dir(&dir).assert().success();
+
+            let mut run = assert_cmd::Command::from(quorate(&dir, &command.replace("PORT", &port)));
+            let output = run.timeout(Duration::from_secs(10)).output().unwrap();
+            let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+            if output.status.success() || !text.contains(expected) {
+                failures.push(format!("{script}; quorate {command}: {text}"));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+/// The C library would read each of these hosts as 127.0.0.1.
+#[test]
+fn a_host_name_of_digits_is_never_resolved() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let port = listener.local_addr().unwrap().port();
+    let dir = cluster_folder();
+    let (settings, _) = include_str!("../assets/cluster.toml").split_once("[[members]]").unwrap();
+
+    for host in ["127.1", "2130706433", "0177.0.0.1"] {
+        let member =
+            format!("name = 'n1'\naddress = '127.0.0.1'\nssh_host = '{host}'\nssh_port = {port}");
+        fs::write(dir.path().join("cluster.toml"), format!("{settings}[[members]]\n{member}"))
+            .unwrap();
+        for command in
+            ["plan --live", "shell n1", &format!("import {host} --port {port} --into new")]
+        {
+            let mut run = assert_cmd::Command::from(quorate(&dir, command));
+            let output = run.timeout(Duration::from_secs(10)).output().unwrap();
+            let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+            assert!(text.contains(&format!("{host} is neither")), "{command}: {text}");
+        }
+    }
+    assert!(listener.accept().is_err());
 }

@@ -397,3 +397,19 @@ fn deleted_practice_machines_are_not_listed_but_a_missing_cluster_file_is() {
             && !screen.contains("reading its")
     });
 }
+
+#[test]
+fn the_page_names_a_jump_host_that_a_pattern_of_addresses_sets() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let jump = listener.local_addr().expect("an address");
+    let home = Home::new();
+    let config = format!("Host 127.0.9.*\n  ProxyJump {jump}\n");
+    fs::write(home.path(".ssh/config"), config).expect("a file");
+
+    let mut session = home.open(&[], (120, 40));
+    session.wait_for("Enter practice");
+    session.press("\x1b[B\r");
+    session.wait_for("1  icc-etcd-1");
+    session.press("\x1b[200~[etcd]\n7 ansible_host=127.0.9.1\x1b[201~");
+    session.wait_for(&format!("{} (ProxyJump", jump.port()));
+}
