@@ -490,6 +490,19 @@ fn a_huge_file_a_pipe_a_device_or_a_snapshot_is_refused_at_once() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+#[test]
+fn a_shells_pipe_is_read_up_to_the_limit() {
+    let dir = cluster_folder();
+    let export = |captions: String| {
+        let command = quorate(&dir, "export demo out.txt --force --captions /dev/stdin");
+        assert_cmd::Command::from(command).write_stdin(captions).assert()
+    };
+
+    export(include_str!("../assets/demo/narration.toml").to_owned()).success();
+    let refusal = export("#".repeat(2 << 20)).failure();
+    assert!(String::from_utf8_lossy(&refusal.get_output().stderr).contains("the limit is 1 MiB"));
+}
+
 /// The C library would read each of these hosts as 127.0.0.1.
 #[test]
 fn a_host_name_of_digits_is_never_resolved() {

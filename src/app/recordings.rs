@@ -126,11 +126,8 @@ fn read_file(path: &Path) -> Result<String> {
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    let narration = read_text(&path, FileKind::CAPTIONS)
-        .ok()
-        .map(|text| parse_narration(&path, &text))
-        .transpose()?;
-    Ok(narration.unwrap_or_default().with_defaults())
+    let narration = if path.is_file() { parse_narration(&path, &read_file(&path)?)? } else { Narration::default() };
+    Ok(narration.with_defaults())
 }
 
 fn parse_narration(path: &Path, text: &str) -> Result<Narration> {

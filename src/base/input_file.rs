@@ -1,11 +1,11 @@
-//! Opens the files that a user names. Each kind has a size limit, and no read waits for a pipe.
+//! Opens the files that a user names. Each kind has a size limit, and no read waits for a named pipe.
 //!
 //! An error's message is a clause that follows the file's name.
 
 use std::{
     fs::File,
     io::{self, ErrorKind, Read},
-    os::unix::fs::{FileExt, OpenOptionsExt},
+    os::unix::fs::{FileExt, FileTypeExt, OpenOptionsExt},
     path::Path,
 };
 
@@ -68,7 +68,7 @@ impl FileKind {
 
 /// Opens a file that is read piece by piece.
 pub(crate) fn open(path: &Path, kind: FileKind) -> io::Result<File> {
-    let file = open_regular(path)?;
+    let file = if is_shell_pipe(path) { File::open(path)? } else { open_regular(path)? };
     if kind != FileKind::SNAPSHOT && has_bolt_magic(&file) {
         return Err(io::Error::other(format!("it is an etcd snapshot, not {}", kind.noun)));
     }
@@ -96,6 +96,12 @@ pub(crate) fn read_start(path: &Path, bytes: u64) -> io::Result<Vec<u8>> {
 /// Whether the file begins like a snapshot, or like a copy of etcd's database.
 pub(crate) fn is_snapshot(path: &Path) -> bool {
     open_regular(path).is_ok_and(|file| has_bolt_magic(&file))
+}
+
+/// Whether `path` comes from `<(…)` or `|`. Such a pipe already has its writer.
+fn is_shell_pipe(path: &Path) -> bool {
+    let is_inherited = ["/dev/fd", "/dev/stdin", "/proc/self/fd"].iter().any(|dir| path.starts_with(dir));
+    is_inherited && path.metadata().is_ok_and(|metadata| metadata.file_type().is_fifo())
 }
 
 fn open_regular(path: &Path) -> io::Result<File> {

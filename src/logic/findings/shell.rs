@@ -31,7 +31,8 @@ const REFUSING_PROGRAMS: [&str; 11] = [
     "Failed to ",
 ];
 /// How gRPC reports that etcd has hung up on a client without TLS.
-const HANG_UPS: [&str; 3] = ["connection closed", "server preface", "transport is closing"];
+/// Debian 12's message ends without a reason.
+const HANG_UPS: [&str; 4] = ["connection closed", "server preface", "transport is closing", "in TransientFailure\""];
 /// etcdctl's endpoint if neither a flag nor the profile sets one.
 const DEFAULT_ENDPOINT: &str = "127.0.0.1:2379";
 

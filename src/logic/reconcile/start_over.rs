@@ -19,7 +19,7 @@ use crate::{
             configure::env_file,
             start_over::{Teardown, has_token},
         },
-        survey::{Facts, facts::RunningEtcd, obstacles::LocalUnit, process::Process},
+        survey::{Facts, attempt, facts::RunningEtcd, process::Process},
     },
 };
 
@@ -80,7 +80,7 @@ impl EarlierAttempt {
             return None;
         }
         let existing = ExistingCluster::detect(cluster, surveys, None).map(|existing| existing.id);
-        if existing.is_none() && nodes().all(is_replaced_by_setup) {
+        if existing.is_none() && nodes().all(|facts| is_replaced_by_setup(cluster, facts)) {
             return None;
         }
 
@@ -131,9 +131,10 @@ impl EarlierAttempt {
 
 /// Whether the setup's own tasks deal with the node: it has no etcd, an unused one in the package's
 /// unit, or only data that is not in the way.
-fn is_replaced_by_setup(facts: &Facts) -> bool {
+fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
     let Some(attempt) = &facts.attempt else { return true };
-    if attempt.is_ending {
+    let nested = attempt::nested_dirs(cluster, facts);
+    if attempt.is_ending || attempt.data_dirs.iter().any(|dir| nested.contains(&dir.into())) {
         return false;
     }
     if facts.process.is_none() && facts.data.is_none() && !facts.has_settings() {
@@ -141,8 +142,7 @@ fn is_replaced_by_setup(facts: &Facts) -> bool {
     }
 
     attempt.content.is_unused()
-        && facts.obstacles.unit != Some(LocalUnit::Foreign)
-        && !facts.process.as_ref().is_some_and(Process::is_foreign)
+        && !facts.is_foreign()
         && facts.running.as_ref().is_none_or(RunningEtcd::is_fresh)
 }
 

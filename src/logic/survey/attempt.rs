@@ -1,6 +1,6 @@
 //! A read-only follow-up to the survey, for a node on which etcd has run before the first setup.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use super::{Facts, local_etcd, wal};
 use crate::{
@@ -29,11 +29,18 @@ pub fn has_traces(facts: &Facts) -> bool {
         || facts.data.is_some()
         || facts.elsewhere.is_some()
         || facts.has_state_dir
+        || !facts.obstacles.unrelated_files.is_empty()
+}
+
+/// Where a stopped etcd may have left data inside the file's directory, such as `default.etcd`.
+pub fn nested_dirs(cluster: &Cluster, facts: &Facts) -> Vec<PathBuf> {
+    facts.obstacles.unrelated_files.iter().map(|name| cluster.data_dir.join(name)).collect()
 }
 
 pub fn script(cluster: &Cluster, facts: &Facts) -> Script {
     let others = facts.previous_data_dir.iter().chain(&facts.elsewhere).map(|other| &other.dir);
-    let dirs = others.chain([&cluster.data_dir]).map(|dir| dir.display());
+    let nested = nested_dirs(cluster, facts);
+    let dirs = others.chain([&cluster.data_dir]).chain(&nested).map(|dir| dir.display());
     local_etcd::process_ctl(facts)
         .var("note", ATTEMPT_NOTE)
         .flag("answers", facts.running.is_some())

@@ -306,6 +306,7 @@ fn list_members(lab: &Lab, session: &mut Session) {
     let outsider = format!("--endpoints={}:2399", lab.address("icc-etcd-3"));
     let mut command = handout.replace(endpoint.expect("an endpoint"), &outsider);
 
+    let suggested = shown_command(&session.text()).expect("a command").concat();
     enter(session, "etcdctl member list", "without its certificates");
     enter(session, &command, "does not know --ca-file");
     command = command.replace("--ca-file", "--cacert").replace("-file", "");
@@ -319,4 +320,5 @@ fn list_members(lab: &Lab, session: &mut Session) {
     let screen = session.text();
     let is_whole = |row: &&str| row.contains("| started |") && row.contains(" false |");
     assert_eq!(screen.lines().filter(is_whole).count(), 3, "{screen}");
+    enter(session, &suggested, "│ OK ");
 }

@@ -57,7 +57,7 @@ pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machine
     let mut report = university.start(&["report", "last", "-o", "report.md"], (80, 24));
     assert_eq!(report.wait_for_exit().0, 0);
     let report = fs::read_to_string(university.home().join("report.md")).expect("a report");
-    for text in ["✓ icc-etcd is healthy", "5 of 5 steps", "facter is not installed"] {
+    for text in ["✓ icc-etcd is healthy", "Five steps were done by hand", "facter is not installed"] {
         assert!(report.contains(text), "no {text:?} in\n{report}");
     }
 }

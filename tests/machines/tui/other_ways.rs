@@ -206,7 +206,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let attempts = [
         ("etcdctl put /quorate/proof x", "with a slash in front"),
         (own_flags, DONE),
-        ("etcdctl del quorate/proof", "· the cluster answers you"),
+        ("etcdctl del quorate/proof", "✗ the cluster answers you"),
         ("date | etcdctl put quorate/proof", DONE),
     ];
     by_hand(&mut session, &addresses, "Do it by hand", &attempts);

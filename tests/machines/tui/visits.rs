@@ -111,6 +111,8 @@ pub(crate) fn a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machine
     let visit = || open(lab, &["practice", "--dir", &lab.dir().display().to_string()]);
     let mut session = set_up_with_breaks(lab, visit, visit);
     lab.run_on_all("cp /etc/default/etcd /root/right\n");
+    // The menu gains this entry when the run has ended.
+    wait(&mut session, "▸ Drill");
     open_page(&mut session);
     wait(&mut session, "5 answered");
     start_exercise(&mut session, "A member fails after a restart");

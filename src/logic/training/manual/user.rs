@@ -18,7 +18,9 @@ impl ShellUser<'_> {
     pub(super) fn with_sudo(self, mut task: Task) -> Task {
         if let Some(command) = &mut task.command {
             let sudo = self.sudo();
-            *command = format!("{sudo}{}", command.replace("; ", &format!("; {sudo}")));
+            // Only a login shell reads etcdctl's profile.
+            let login = if self != Self::ROOT && command.starts_with("etcdctl ") { "-i " } else { "" };
+            *command = format!("{sudo}{login}{}", command.replace("; ", &format!("; {sudo}")));
         }
         task
     }

@@ -1,3 +1,7 @@
+# dpkg overwrites a file that belongs to no package.
+for file in /lib/systemd/system/etcd.service /usr/bin/etcd /usr/bin/etcdctl; do
+  [ ! -f $file ] || dpkg-query -S "*$file" >/dev/null 2>&1 || ln -f $file "$file.$(date -u +%Y%m%dT%H%M%SZ)" || exit 1
+done
 again=
 grep -q '^Status: install reinstreq half-installed' /var/lib/dpkg/status && again=--reinstall
 patiently() {
