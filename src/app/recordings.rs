@@ -126,7 +126,11 @@ fn read_file(path: &Path) -> Result<String> {
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    let narration = if path.is_file() { parse_narration(&path, &read_file(&path)?)? } else { Narration::default() };
+    let narration = if path.is_file() {
+        parse_narration(&path, &read_file(&path)?)?
+    } else {
+        Narration::default()
+    };
     Ok(narration.with_defaults())
 }
 

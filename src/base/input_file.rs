@@ -100,7 +100,8 @@ pub(crate) fn is_snapshot(path: &Path) -> bool {
 
 /// Whether `path` comes from `<(…)` or `|`. Such a pipe already has its writer.
 fn is_shell_pipe(path: &Path) -> bool {
-    let is_inherited = ["/dev/fd", "/dev/stdin", "/proc/self/fd"].iter().any(|dir| path.starts_with(dir));
+    let is_inherited =
+        ["/dev/fd", "/dev/stdin", "/proc/self/fd"].iter().any(|dir| path.starts_with(dir));
     is_inherited && path.metadata().is_ok_and(|metadata| metadata.file_type().is_fifo())
 }
 

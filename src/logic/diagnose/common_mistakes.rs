@@ -9,17 +9,20 @@ use crate::{
     event::{Severity, Step},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, Wording, values},
-        script::Script,
+        script::{Script, layout::KEY},
         steps::configure::env_file,
     },
 };
 
 /// Prints how long etcd has been starting.
 const LAST_START_SCRIPT: &str = include_str!("last_start.sh");
+const KEY_IS_READABLE: &str = "key readable";
 
 /// Returns the extra read-only script to run with the probes of `step`.
 pub fn probe(step: Step) -> Option<Script> {
-    (step == Step::Start).then(|| Script::new(format!("{LAST_START_SCRIPT}{LAST_START_LOG}")))
+    let as_etcd = "setpriv --reuid etcd --regid etcd --init-groups";
+    let key = format!("! {as_etcd} test -r {KEY} 2>/dev/null || echo '{KEY_IS_READABLE}'\n");
+    (step == Step::Start).then(|| Script::new(format!("{key}{LAST_START_SCRIPT}{LAST_START_LOG}")))
 }
 
 /// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.
@@ -40,7 +43,10 @@ pub fn find(
     // logs as a certificate mismatch. So that counts only while the member is still starting.
     found.retain(|f| waiting_finding.is_some() || f.id() != FindingId::SanDnsMismatch);
     // Until etcd has tried to start, a key that it cannot read is only a task that is still open.
-    found.retain(|f| !start_log.is_empty() || f.id() != FindingId::KeyNotReadable);
+    // The log of a failed start also outlasts the correction.
+    if start_log.is_empty() || start_log.iter().any(|line| line == KEY_IS_READABLE) {
+        found.retain(|f| f.id() != FindingId::KeyNotReadable);
+    }
     found.extend(waiting_finding);
     let mut seen = Vec::new();
     found.retain(|f| {
@@ -80,6 +86,8 @@ fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<
             } else {
                 (Key::TEMPLATE_NOT_FILLED, placeholder)
             }
+        } else if let Some(url) = urls(value).find(|url| url.contains(' ')) {
+            (Key::FOREIGN_ADDRESS_SPACE, url)
         } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
             (Key::PEER_URL_WITHOUT_PORT, url)
         } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
@@ -172,6 +180,11 @@ mod tests {
                 "is:  ETCD_LISTEN_PEER_URLS=https://<%=  %>:2380",
                 "template-not-filled",
                 "<%=  %> was",
+            ),
+            (
+                "is:  ETCD_LISTEN_PEER_URLS=https://192.0.2.9 :2380",
+                "foreign-address",
+                "has a space",
             ),
             ("is:  ETCD_INITIAL_CLUSTER=a=https://192.0.2.9:2380", "foreign-address", "192.0.2.9"),
             ("is:  ETCD_LISTEN_PEER_URLS=https://:2380", "template-not-filled", "not filled in"),

@@ -31,8 +31,9 @@ const REFUSING_PROGRAMS: [&str; 11] = [
     "Failed to ",
 ];
 /// How gRPC reports that etcd has hung up on a client without TLS.
-/// Debian 12's message ends without a reason.
-const HANG_UPS: [&str; 4] = ["connection closed", "server preface", "transport is closing", "in TransientFailure\""];
+const HANG_UPS: [&str; 3] = ["connection closed", "server preface", "transport is closing"];
+/// Debian 12's etcdctl gives no reason.
+const NO_REASON: &str = r#"in TransientFailure""#;
 /// etcdctl's endpoint if neither a flag nor the profile sets one.
 const DEFAULT_ENDPOINT: &str = "127.0.0.1:2379";
 
@@ -44,8 +45,14 @@ pub struct ShellContext<'a> {
     pub is_root: bool,
     /// The node's files have the lab's names, and its member listens only on the planned address.
     pub is_lab: bool,
-    /// The checklist has found that apt has no package lists.
-    pub lacks_package_lists: bool,
+    /// The first thing that the checklist has found missing, of those that explain an error.
+    pub lacks: Option<Prerequisite>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Prerequisite {
+    PackageLists,
+    Configuration,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,7 +107,9 @@ impl ShellContext<'_> {
         } else if error.starts_with("Failed to fetch") && error.contains(".deb ") && is_gone {
             let mistake = self.mistake(Key::PACKAGE_LISTS_STALE, values!());
             return Some(mistake.corrected_by(Correction::UpdateAndInstall));
-        } else if error.starts_with("Unable to locate package") && self.lacks_package_lists {
+        } else if error.starts_with("Unable to locate package")
+            && self.lacks == Some(Prerequisite::PackageLists)
+        {
             self.mistake(Key::PACKAGE_LISTS, values!())
         } else if error == "Unable to locate package etcd"
             || error == "Package 'etcd' has no installation candidate"
@@ -145,18 +154,30 @@ impl ShellContext<'_> {
         }
         let (target, _) = line.split_once(r#""target":""#)?.1.split_once('"')?;
         let endpoint = target.rsplit('/').next()?;
-        let is_loopback = endpoint.parse::<SocketAddr>().ok()?.ip().is_loopback();
-        let is_member = self.members.iter().any(|member| member.address.client() == endpoint);
-        let has_hung_up = HANG_UPS.iter().any(|text| line.contains(text));
+        if let Some(mistake) = self.endpoint_mistake(endpoint) {
+            return Some(mistake.corrected_by(Correction::ListMembers));
+        }
 
-        let mistake = if !is_member && !is_loopback {
-            self.mistake(Key::ENDPOINT_NOT_A_MEMBER, values!(address = self.node.address.client()))
-        } else if has_hung_up && (!self.is_root || endpoint == DEFAULT_ENDPOINT) {
-            self.mistake(Key::ETCDCTL_NO_CERTIFICATES, values!())
+        let has_hung_up = HANG_UPS.iter().any(|text| line.contains(text));
+        let lacks_certificates = if endpoint == DEFAULT_ENDPOINT {
+            has_hung_up || line.contains(NO_REASON)
         } else {
-            return None;
+            has_hung_up && !self.is_root
         };
-        Some(mistake.corrected_by(Correction::ListMembers))
+        let mistake = self.mistake(Key::ETCDCTL_NO_CERTIFICATES, values!());
+        lacks_certificates.then(|| mistake.corrected_by(Correction::ListMembers))
+    }
+
+    /// What is wrong with an `endpoint` that has not answered.
+    fn endpoint_mistake(&self, endpoint: &str) -> Option<ShellMistake> {
+        let is_member = self.members.iter().any(|member| member.address.client() == endpoint);
+        let key = match endpoint.parse::<SocketAddr>() {
+            Ok(socket) if !is_member && !socket.ip().is_loopback() => Key::ENDPOINT_NOT_A_MEMBER,
+            Err(_) if !endpoint.contains(':') => Key::ENDPOINT_NOT_A_MEMBER_NO_PORT,
+            Err(_) if endpoint.starts_with(char::is_alphabetic) => Key::ENDPOINT_NOT_A_MEMBER_NAME,
+            _ => return None,
+        };
+        Some(self.mistake(key, values!(address = self.node.address.client())))
     }
 
     fn other_mistake(&self, line: &str) -> Option<ShellMistake> {
@@ -166,6 +187,12 @@ impl ShellContext<'_> {
             return Some(
                 self.mistake(Key::FACTER_MISSING, values).corrected_by(Correction::SetAddress),
             );
+        }
+
+        if line.starts_with("Job for etcd.service failed")
+            && self.lacks == Some(Prerequisite::Configuration)
+        {
+            return Some(self.mistake(Key::STARTED_TOO_EARLY, values!()));
         }
 
         if self.is_root || !REFUSALS.iter().any(|refusal| line.contains(refusal)) {
@@ -204,7 +231,7 @@ mod tests {
 
     fn student(node: &MemberPlan) -> ShellContext<'_> {
         let members = vec![node];
-        ShellContext { node, members, is_root: false, is_lab: true, lacks_package_lists: false }
+        ShellContext { node, members, is_root: false, is_lab: true, lacks: None }
     }
 
     fn key(shell: &ShellContext<'_>, line: &str) -> Option<String> {
@@ -239,7 +266,11 @@ mod tests {
             assert_eq!(key(&student(&node), line).as_deref(), Some(expected), "{line}");
         }
 
-        let root = ShellContext { is_root: true, lacks_package_lists: true, ..student(&node) };
+        let root = ShellContext {
+            is_root: true,
+            lacks: Some(Prerequisite::PackageLists),
+            ..student(&node)
+        };
         assert_eq!(key(&root, "rm: cannot remove 'a': Operation not permitted"), None);
         assert_eq!(key(&root, "E: Unable to locate package etcd").unwrap(), "package-lists");
     }

@@ -16,6 +16,7 @@ use crate::{
 const UNKNOWN: &str = "…";
 
 /// Turns the planner's `reason` for a refusal into a diagnosis, without looking at the surveys.
+#[expect(clippy::too_many_lines, reason = "one exhaustive table of all reasons")]
 pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
     let node_name = |index: NodeIndex| cluster.members.get(index).map(|member| &member.name);
     let subject = |index| node_name(index).map_or("a node", MemberName::as_str);

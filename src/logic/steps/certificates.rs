@@ -134,7 +134,12 @@ fn copy_command(path: &str, mode: &str) -> String {
 fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Facts) -> Task {
     let expected = ExpectedFile::private(path, &key.digest);
     let line = format!("{}\n", key.placeholder());
-    let change = write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp));
+    let mut change = write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp));
+    if facts.has_file(path) {
+        // The dated copy has the old mode, which may be why the key is written again.
+        change = change.line(format!("chmod o= {path}.[0-9]*"));
+    }
+
     Task::new(
         step,
         name,

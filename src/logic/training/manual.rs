@@ -3,6 +3,7 @@
 //!
 //! quorate finishes the node: it runs its own tasks once the tasks before them are done.
 
+mod early_start;
 mod probes;
 mod starter;
 mod tls_files;
@@ -71,6 +72,9 @@ pub fn tasks(
         tasks.sort_by_key(|task| !task.id.name.ends_with(starter::SUFFIX));
     }
 
+    if assistance == Assistance::Lab && node.inputs.assignment.is_none() {
+        early_start::add_check(&mut tasks, node, user);
+    }
     if assistance != Assistance::None {
         tasks.extend(extras);
     }

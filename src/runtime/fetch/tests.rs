@@ -220,9 +220,12 @@ fn a_search_reads_no_key_and_a_fetch_only_the_members_key() {
     assert_eq!(presence(&offer), [Presence::Same; 5]);
     assert_eq!(sent(), [false; 3]);
 
-    let set = nodes.fetch(&offer).unwrap();
-    assert_eq!(set.names().collect::<Vec<_>>(), ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"]);
-    assert!(set.is_in(offer.folder.as_ref()), "the same bytes");
+    let fetched = nodes.fetch(&offer).unwrap();
+    assert_eq!(
+        fetched.names().collect::<Vec<_>>(),
+        ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"]
+    );
+    assert!(fetched.is_in(offer.folder.as_ref()), "the same bytes");
     assert_eq!(sent(), [true, false, false]);
 }
 

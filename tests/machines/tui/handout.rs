@@ -57,9 +57,42 @@ pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machine
     let mut report = university.start(&["report", "last", "-o", "report.md"], (80, 24));
     assert_eq!(report.wait_for_exit().0, 0);
     let report = fs::read_to_string(university.home().join("report.md")).expect("a report");
-    for text in ["✓ icc-etcd is healthy", "Five steps were done by hand", "facter is not installed"] {
+    for text in ["✓ icc-etcd is healthy", "Five steps were done by hand", "facter is not installed"]
+    {
         assert!(report.contains(text), "no {text:?} in\n{report}");
     }
+}
+
+pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
+    let university = University::prepare(lab);
+    let mut session = university.start(&[], (80, 24));
+    university.walk_to_review(&mut session);
+    press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
+    run_step(&mut session, "Install");
+    run_step(&mut session, "Configure");
+
+    let mut student = Student(session);
+    student.open_shell();
+    let settings = settings_command(lab).replace("<%= $internal_ip %>", &lab.address("icc-etcd-1"));
+    student.run(&settings.replace("etcd-cluster-0", "etcd-cluster-1"));
+    student.run("sudo mv etcd.default /etc/default/etcd; sudo systemctl start etcd");
+    student.read("It needs everything on this checklist");
+
+    student.run("sudo chown etcd /etc/etcd/*; sudo systemctl restart --no-block etcd");
+    student.correct("first started with a wrong token");
+    student.correct_setting("should be etcd-cluster-0");
+    student.finish_step("Start");
+    run_step(&mut student.0, "Verify");
+
+    student.open_shell();
+    let list = "sudo -i etcdctl member list --endpoints";
+    student.run(&format!("{list} {}", lab.address("icc-etcd-2")));
+    student.read("That endpoint has no port");
+    student.run(&format!("{list} localhost:2379"));
+    student.correct("only if the certificate has it");
+    student.read("All done.");
+    student.0.press(ENTER);
+    student.read_table(lab);
 }
 
 struct Student(Session);

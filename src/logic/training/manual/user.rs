@@ -19,7 +19,8 @@ impl ShellUser<'_> {
         if let Some(command) = &mut task.command {
             let sudo = self.sudo();
             // Only a login shell reads etcdctl's profile.
-            let login = if self != Self::ROOT && command.starts_with("etcdctl ") { "-i " } else { "" };
+            let login =
+                if self != Self::ROOT && command.starts_with("etcdctl ") { "-i " } else { "" };
             *command = format!("{sudo}{login}{}", command.replace("; ", &format!("; {sudo}")));
         }
         task

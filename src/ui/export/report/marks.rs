@@ -260,11 +260,11 @@ impl Row {
             _ => other.file.clone(),
         };
         // A copy has no row of its own, so this is the only place that names it.
-        let named = MAX_NAMED + if relation == Relation::Duplicate { self.copies } else { 0 };
-        let mut names: Vec<_> = others.iter().take(named).map(describe).collect();
+        let limit = MAX_NAMED + if relation == Relation::Duplicate { self.copies } else { 0 };
+        let mut names: Vec<_> = others.iter().take(limit).map(describe).collect();
         let total = self.related.get(&relation).copied().unwrap_or(others.len());
-        if total > named {
-            names.push(format!("and {} more", total - named));
+        if total > limit {
+            names.push(format!("and {} more", total - limit));
         }
         let lead = match relation {
             Relation::Duplicate => "same student and cluster as",

@@ -331,6 +331,11 @@ impl ByHand {
 
     /// The keys to press once the step is done.
     pub fn continue_hint(&self) -> &'static str {
+        let has_prompted = self.in_shell && self.has_root_prompt.is_some();
+        if has_prompted && self.shell.input_state() == InputState::Running {
+            return "A command still runs. Ctrl-C ends it.";
+        }
+
         match self.return_to {
             PageId::Cluster => "Press Enter to go back.",
             _ => "Press Enter to continue.",

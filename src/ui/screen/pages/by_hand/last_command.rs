@@ -6,7 +6,7 @@ use crate::{
     logic::{
         findings::{
             Diagnosis, Tag,
-            shell::{Correction, ShellContext},
+            shell::{Correction, Prerequisite, ShellContext},
         },
         record::{
             Entry,
@@ -43,7 +43,7 @@ impl ByHand {
             members: cx.run.nodes.iter().map(|node| &node.plan).collect(),
             is_root: self.user(cx) == "root",
             is_lab: cx.is_lab(),
-            lacks_package_lists: self.is_open(cx, task_name::LISTS),
+            lacks: self.missing_prerequisite(cx),
         };
 
         let awaits_proof =
@@ -117,7 +117,12 @@ impl ByHand {
         None
     }
 
-    fn is_open(&self, cx: &Context, name: &str) -> bool {
-        self.tasks(cx).iter().any(|task| task.plan.id.name == name && !task.holds)
+    fn missing_prerequisite(&self, cx: &Context) -> Option<Prerequisite> {
+        let mut open = self.tasks(cx).into_iter().filter(|task| !task.holds);
+        open.find_map(|task| match (task.plan.id.step, task.plan.id.name.as_str()) {
+            (Step::Install, task_name::LISTS) => Some(Prerequisite::PackageLists),
+            (Step::Configure, _) => Some(Prerequisite::Configuration),
+            _ => None,
+        })
     }
 }

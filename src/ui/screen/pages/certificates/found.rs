@@ -75,7 +75,9 @@ pub(super) fn key_hints(state: &State) -> Vec<KeyHint> {
 pub(super) fn status_line(state: &State) -> String {
     let sentence = match selected(state) {
         Some(Choice::Use) => return state.offer().map(offer::consent).unwrap_or_default(),
-        Some(Choice::SearchAgain) => "Replace the files on the machines first, or create a new CA.",
+        Some(Choice::SearchAgain) => {
+            "First have your CA issue new files, and put them there. Or create a new CA."
+        }
         Some(Choice::Folder) => {
             "A folder with your certificates, on this computer or on the machines."
         }

@@ -19,9 +19,9 @@ fn list(cx: &Context) -> Vec<AskedQuestion> {
     let missing = cx.course.syllabus.required.predictions.saturating_sub(known.len());
 
     let steps = Step::BOOTSTRAP.into_iter().map(|step| (step, 0));
-    let stops = (1..=members).map(|down| (Step::Drill, down));
+    let drills = (1..=members).map(|down| (Step::Drill, down));
     let mut open: Vec<_> = steps
-        .chain(stops)
+        .chain(drills)
         .filter_map(|(step, down)| Some(cx.course.prediction(step, down)?.ask(down, members)))
         .filter(|question| known.insert((question.step, question.text.clone())))
         .collect();
