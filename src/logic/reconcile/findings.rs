@@ -50,7 +50,9 @@ pub fn findings(
     }
     findings
         .extend(nodes().filter_map(|(m, node)| restore::missed_restore(assessment, &m.name, node)));
-    findings.extend(start_over::findings::starters(assessment, surveys, plan));
+    if changes || assessment.existing.is_none() {
+        findings.extend(start_over::findings::starters(assessment, surveys, plan));
+    }
     if changes {
         findings.extend(start_over::findings::cost(inputs, assessment, surveys, plan));
     } else {

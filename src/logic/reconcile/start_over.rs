@@ -32,8 +32,8 @@ pub struct EarlierAttempt {
     pub parts: Vec<Part>,
     /// The cluster that most nodes belong to, if there is one.
     cluster: Option<ClusterId>,
-    /// Set if the planner can take that cluster over.
-    keep: Option<Keep>,
+    /// Whether the planner can take that cluster over.
+    keep: Result<Keep, keep::Hindrance>,
     /// The number of keys, if the nodes have only one cluster with keys, and it has reported them.
     keys: Option<usize>,
     /// The names of its members on machines that are not in the file.
@@ -104,7 +104,7 @@ impl EarlierAttempt {
         Some(Self {
             parts: parts.collect(),
             cluster: existing,
-            keep: existing.and_then(|id| keep::offer(inputs, surveys, id)),
+            keep: keep::offer(inputs, surveys, existing),
             keys: key_count(surveys),
             other_members: other_members(surveys),
         })

@@ -9,7 +9,7 @@ pub struct Obstacles {
     pub overridden: Vec<Override>,
     /// The unit file in `/etc/systemd/system`, if any.
     pub unit: Option<LocalUnit>,
-    /// Looked for only until quorate has configured the node.
+    /// Not looked for beside a member that quorate runs.
     pub starters: Vec<Starter>,
     /// The mode of `/usr/bin/etcd`, if it is not executable.
     pub not_executable: Option<String>,

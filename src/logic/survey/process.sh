@@ -49,13 +49,15 @@ is_own_unit() {
   done
 }
 
-# Prints the facts of the process $main, and sets $own to its data directory, and $wal to its wal-dir. Fails if there is none.
+# Prints the facts of the process $main, and sets $own to its data directory, $wal to its wal-dir, and $own_unit.
+# Fails if there is no such process.
 describe_process() {
   [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ] || return 1
+  own_unit=
   while read -r line; do
     case $line in
       */system.slice/*.service)
-        if is_own_unit "${line##*/}"; then echo "process-unit ${line##*/}"; else echo "process-shared-unit ${line##*/}"; fi ;;
+        if is_own_unit "${line##*/}"; then own_unit=${line##*/} && echo "process-unit $own_unit"; else echo "process-shared-unit ${line##*/}"; fi ;;
       # A login session, unless it is a user's container.
       */user.slice/*.scope | */user.slice/*.service)
         [ ! "/proc/$main/root" -ef / ] || echo "process-shared-unit ${line##*/}" ;;

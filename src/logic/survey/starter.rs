@@ -1,6 +1,6 @@
 //! Whatever starts an etcd on a node, other than `etcd.service`.
 
-/// Defines the shell function `find_starters`.
+/// Defines the shell functions `find_starters`, `find_dependents` and `find_loop`.
 pub(super) const FUNCTIONS: &str = include_str!("starter.sh");
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -11,17 +11,30 @@ pub enum Starter {
     Supervisor { path: String, line: u32 },
     /// A systemd service, by its name.
     Unit(String),
+    /// A unit that starts etcd's own, or stops with it.
+    Dependent { unit: String, etcd_unit: String },
+    /// A shell that starts etcd again whenever it ends, by its process ID.
+    Loop(u32),
 }
 
 impl Starter {
     /// Parses the fields of a `starter` line.
     pub(super) fn parse(fields: &[&str]) -> Option<Self> {
-        let [kind, first, last, path] = *fields else { return None };
-        let first = first.parse().ok()?;
-        Some(match kind {
-            "unit" => Self::Unit(path.rsplit('/').next()?.to_owned()),
-            "supervisor" => Self::Supervisor { path: path.to_owned(), line: first },
-            _ => Self::Command { path: path.to_owned(), first, last: last.parse().ok()? },
+        Some(match *fields {
+            ["unit", _, _, path] => Self::Unit(path.rsplit('/').next()?.to_owned()),
+            ["supervisor", line, _, path] => {
+                Self::Supervisor { path: path.to_owned(), line: line.parse().ok()? }
+            }
+            ["line", first, last, path] => Self::Command {
+                path: path.to_owned(),
+                first: first.parse().ok()?,
+                last: last.parse().ok()?,
+            },
+            ["dependent", unit, etcd_unit] => {
+                Self::Dependent { unit: unit.to_owned(), etcd_unit: etcd_unit.to_owned() }
+            }
+            ["loop", pid] => Self::Loop(pid.parse().ok()?),
+            _ => return None,
         })
     }
 }

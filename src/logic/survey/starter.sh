@@ -39,3 +39,34 @@ find_starters() (
       ! starts_etcd "$command" || echo "starter $kind $first $last $file"
     done
 )
+
+# find_dependents UNIT: prints the units that stop with etcd's UNIT, or start it although it is disabled.
+find_dependents() {
+  systemctl show -p RequiredBy,BoundBy,ConsistsOf,WantedBy,UpheldBy,TriggeredBy "$1" | while IFS='=' read -r relation units; do
+    for unit in $units; do
+      case $relation,$unit in
+        *.target) continue ;;
+        # The new member gets the name etcd.service, so starting that does no harm.
+        RequiredBy,* | BoundBy,* | ConsistsOf,*) [ "$1" != etcd.service ] || systemctl is-active -q "$unit" || continue ;;
+        *) [ "$1" != etcd.service ] || continue ;;
+      esac
+      if systemctl is-active -q "$unit" || [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then
+        echo "starter dependent $unit $1"
+      fi
+    done
+  done | sort -u
+}
+
+# find_loop PID: prints the shell above that process whose command or script has an endless loop.
+find_loop() {
+  loop='(while (true|:|sleep [0-9.]+|\[ 1 \])|until [^;]*etcd[^;]*) *(;|$)'
+  parent=$1
+  while parent=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$parent/status" 2>/dev/null); do
+    case $(readlink "/proc/$parent/exe") in */sh | */dash | */bash) ;; *) return 0 ;; esac
+    # dash reads its script from descriptor 10, and bash from 255.
+    for text in cmdline fd/10 fd/255; do
+      [ -f "/proc/$parent/$text" ] || continue
+      ! grep -qsaE "$loop" "/proc/$parent/$text" || { echo "starter loop $parent"; return; }
+    done
+  done
+}

@@ -172,7 +172,9 @@ survey_restrictions
 grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
   timeout 2 getent ahosts localhost >/dev/null || echo "nolocalhost"
 [ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 200q
+is_configured=
 if profile_is_managed; then
+  is_configured=yes
   echo "ours /etc/profile.d/etcdctl.sh"
 else
   find_starters "$(readlink -m /etc/rc.local)" /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/*tabs/* \
@@ -247,6 +249,11 @@ find_etcd
 [ "$state" != activating ] || [ "$main" = 0 ] || await_crash
 wal=
 if describe_process; then
+  if [ -z "$own_unit" ]; then
+    find_loop "$main"
+  elif [ "$own_unit" != etcd.service ] || [ -z "$is_configured" ]; then
+    find_dependents "$own_unit"
+  fi
   # In a container, the path may lead somewhere else.
   [ ! -d "/proc/$main/root$own" ] || [ "/proc/$main/root$own" -ef "$own" ] || own=/proc/$main/root$own
 elif [ -e /etc/default/etcd ]; then

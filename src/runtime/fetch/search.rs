@@ -25,7 +25,9 @@ use crate::{
 
 /// The login user's home, as a folder of a [`SearchRequest`].
 pub const HOME: &str = "";
-const ETCD_FOLDER: &str = "/etc/etcd";
+/// The subfolders are those of common guides and installers.
+const USUAL_FOLDERS: [&str; 6] =
+    [HOME, "/etc/etcd", "/etc/etcd/ssl", "/etc/etcd/pki", "/etc/etcd/tls", "/etc/etcd/certs"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchRequest {
@@ -49,7 +51,8 @@ pub struct SearchResult {
 
 /// Finds the certificates, and checks them as of `now_unix`.
 pub fn search(connector: &dyn Connector, request: &SearchRequest, now_unix: i64) -> SearchResult {
-    let folders = request.folder.as_deref().map_or(vec![HOME, ETCD_FOLDER], |folder| vec![folder]);
+    let folders =
+        request.folder.as_deref().map_or_else(|| USUAL_FOLDERS.to_vec(), |folder| vec![folder]);
     let members = request.members.iter().filter(|member| request.nodes.contains(&member.name));
     let answers = in_parallel(members, |member| search_node(connector, member, &folders));
     let nodes: Vec<Vec<NodeFolder>> = answers.into_iter().flatten().flatten().collect();

@@ -34,3 +34,5 @@ start_unit() {
   systemctl enable "${path##*/}"
   systemctl restart --no-block "${path##*/}"
 }
+
+write_defaults() { settings http | awk '{ gsub(/-/, "_", $1); print "ETCD_" toupper($1) "=" $2 }' >/etc/default/etcd; }

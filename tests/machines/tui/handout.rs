@@ -145,6 +145,7 @@ impl Student {
             self.run(command);
         }
 
+        self.read("✓ settings loaded");
         self.read("The package's own etcd still runs");
         let restart = self.shown_command();
         self.0.press(&(restart + ENTER));

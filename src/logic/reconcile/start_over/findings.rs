@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{EarlierAttempt, Part, Surveys};
+use super::{EarlierAttempt, Part, Surveys, keep::Hindrance};
 use crate::{
     cluster::MemberName,
     event::words::{count, list},
@@ -66,7 +66,7 @@ pub(in crate::logic::reconcile) fn refusal(
 fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
     let is_unused = attempt.content().is_unused();
     let mut finding = match (&attempt.keep, attempt.cluster) {
-        (Some(keep), _) => {
+        (Ok(keep), _) => {
             let variant = if keep.needs_tls {
                 Variant::EARLIER_ATTEMPT_KEEP_PLAIN
             } else {
@@ -74,16 +74,34 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
             };
             finding.with_variant(variant, values!(cluster = keep.cluster, flags = keep.flags()))
         }
-        (None, Some(cluster)) if !is_unused => {
+        (Err(Hindrance::Other), Some(cluster)) if !is_unused => {
             finding.with_variant(Variant::EARLIER_ATTEMPT_ADOPT, values!(cluster = cluster))
         }
-        (None, _) => finding,
+        (Err(_), _) => finding,
     };
 
     let nodes = attempt.parts.iter().map(|part| part.name.clone()).collect();
     finding.named_fixes = vec![Fix::StartOver { nodes, is_unused }];
-    finding.named_fixes.extend(attempt.keep.clone().map(Fix::Keep));
+    match &attempt.keep {
+        Ok(keep) => finding.named_fixes.push(Fix::Keep(keep.clone())),
+        Err(_) if is_unused => {}
+        Err(hindrance) => finding.evidence.extend(describe_hindrance(hindrance)),
+    }
     finding
+}
+
+fn describe_hindrance(hindrance: &Hindrance) -> Option<String> {
+    let condition = match hindrance {
+        Hindrance::NoQuorum => "start its members, so that it has a quorum".to_owned(),
+        Hindrance::OtherCa(file) => format!("use its own certificates, with the CA {file}"),
+        Hindrance::Separate(node) => {
+            format!(
+                "rename the data on {node}, which is a separate cluster's, and restart etcd there"
+            )
+        }
+        Hindrance::Other => return None,
+    };
+    Some(format!("to keep it, first {condition}"))
 }
 
 fn closed_firewall(assessment: &Assessment, surveys: &Surveys) -> Option<String> {
@@ -137,13 +155,16 @@ pub fn merge_consents(findings: &mut Vec<Diagnosis>) {
     findings.insert(0, attempt);
 }
 
-/// Reports what would start another etcd on the nodes of a new cluster.
+/// Reports what would start another etcd on the nodes of a new or an adopted cluster.
 pub(in crate::logic::reconcile) fn starters(
     assessment: &Assessment,
     surveys: &Surveys,
     plan: &Plan,
 ) -> Vec<Diagnosis> {
     let attempt = assessment.attempt.as_ref();
+    if plan.has(ChangeKind::TakeOver) || plan.has(ChangeKind::MoveToTls) {
+        return dependents(surveys);
+    }
     if attempt.is_none() && !plan.has(ChangeKind::SetUp) {
         return Vec::new();
     }
@@ -156,6 +177,17 @@ pub(in crate::logic::reconcile) fn starters(
             // Without an attempt, nothing shows that this etcd would use the cluster's ports.
             findings.push(if attempt.is_some() { finding } else { finding.look() });
         }
+    }
+    findings
+}
+
+/// An old unit that starts again without its data would create an empty cluster with the same IDs.
+fn dependents(surveys: &Surveys) -> Vec<Diagnosis> {
+    let mut findings = Vec::new();
+    for (name, node) in surveys {
+        let starters = node.facts.obstacles.starters.iter();
+        let dependents = starters.filter(|starter| matches!(starter, Starter::Dependent { .. }));
+        findings.extend(dependents.map(|starter| starter_finding(name, starter)));
     }
     findings
 }
@@ -187,6 +219,15 @@ fn starter_finding(name: &MemberName, starter: &Starter) -> Diagnosis {
             found(Key::ETCD_STARTER_SUPERVISOR, node, values!(path = path, line = line))
         }
         Starter::Unit(unit) => found(Key::ETCD_STARTER_UNIT, node, values!(unit = quote(unit))),
+        Starter::Loop(pid) => found(Key::ETCD_STARTER_LOOP, node, values!(pid = pid)),
+        Starter::Dependent { unit, etcd_unit } => match unit.rsplit('.').next() {
+            Some("timer" | "path" | "socket") => {
+                found(Key::ETCD_STARTER_TIMER, node, values!(unit = quote(unit)))
+            }
+            _ => {
+                found(Key::ETCD_STARTER_DEPENDENT, node, values!(unit = unit, subject = etcd_unit))
+            }
+        },
     }
 }
 

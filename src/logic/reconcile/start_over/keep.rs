@@ -4,21 +4,39 @@ use std::sync::Arc;
 
 use super::Surveys;
 use crate::{
-    cluster::{Cluster, ClusterId},
+    cluster::{Cluster, ClusterId, MemberName},
     event::Severity,
     logic::{
-        findings::{Keep, KeptSettings, KeptVersion, Key},
+        findings::{FindingId, Keep, KeptSettings, KeptVersion, Key},
         reconcile::{self, Assessment, Inputs, existing::serving_member, obstacle},
         steps::{Request, SurveyedNode},
         survey::Facts,
     },
 };
 
-pub(super) fn offer(inputs: Inputs<'_>, surveys: &Surveys, cluster: ClusterId) -> Option<Keep> {
-    serving_member(surveys, cluster)?;
+/// Why a cluster cannot be kept as it is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Hindrance {
+    NoQuorum,
+    /// It trusts the CA in this file on a node, and the cluster file has another.
+    OtherCa(String),
+    /// This node has the data of a second cluster.
+    Separate(MemberName),
+    /// A run with `--adopt` gives the reason.
+    Other,
+}
+
+pub(super) fn offer(
+    inputs: Inputs<'_>,
+    surveys: &Surveys,
+    cluster: Option<ClusterId>,
+) -> Result<Keep, Hindrance> {
+    let cluster = cluster.ok_or(Hindrance::Other)?;
+    serving_member(surveys, cluster).ok_or(Hindrance::NoQuorum)?;
     for member in &inputs.cluster.members {
-        if obstacle::clause(member, &surveys.get(&member.name)?.facts).is_some() {
-            return None;
+        let facts = &surveys.get(&member.name).ok_or(Hindrance::Other)?.facts;
+        if obstacle::clause(member, facts).is_some() {
+            return Err(other_ca(facts).map_or(Hindrance::Other, Hindrance::OtherCa));
         }
     }
 
@@ -33,7 +51,18 @@ pub(super) fn offer(inputs: Inputs<'_>, surveys: &Surveys, cluster: ClusterId) -
             data_dir: data_dir_to_keep(inputs.cluster, members().map(|(_, node)| &node.facts)),
         },
     };
-    can_work(inputs, surveys, &keep).then_some(keep)
+    if can_work(inputs, surveys, &keep) {
+        return Ok(keep);
+    }
+
+    let mut others = surveys.iter().filter(|(_, node)| !is_member(node));
+    let separate = others.find(|(_, node)| node.facts.owner().is_some());
+    Err(separate.map_or(Hindrance::Other, |(name, _)| Hindrance::Separate(name.clone())))
+}
+
+fn other_ca(facts: &Facts) -> Option<String> {
+    facts.tls.as_ref().filter(|tls| !tls.other_cas.is_empty())?;
+    facts.process.as_ref()?.setting("ETCD_TRUSTED_CA_FILE").map(str::to_owned)
 }
 
 fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
@@ -50,6 +79,8 @@ fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
     let assessment = Assessment::as_found(inputs, &mut surveys);
     let plan = assessment.plan();
     let mut findings = reconcile::findings(inputs, &assessment, &surveys, &plan, true);
+    // The same page reports these, and starting over has to wait for them too.
+    findings.retain(|finding| finding.id() != FindingId::EtcdStarter);
     if keep.settings.data_dir.is_some() {
         findings.retain(|finding| !finding.is(Key::OTHER_DATA_DIR));
     }

@@ -153,7 +153,7 @@ fn draw_checks(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     for (presence, symbol, state) in [
         (Presence::Different, theme.warning(), "the files differ"),
-        (Presence::Missing, theme.muted("·"), "missing"),
+        (Presence::Missing, theme.muted("·"), "missing or damaged"),
         (Presence::Unknown, theme.muted("·"), "quorate has not looked"),
     ] {
         let nodes = offer.nodes(presence);
