@@ -287,6 +287,7 @@ fn tui() -> Vec<Test> {
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
         handout::each_mistake_is_corrected_from_the_screen_on_a_universitys_machines => bare(5),
         handout::a_start_with_a_wrong_token_is_named_and_undone => bare(3),
+        handout::after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson => installed(3),
         own_certificates::twenty_keys_lead_from_a_students_files_to_the_member_table => bare(5).gate(),
         own_certificates::files_that_are_copied_by_hand_can_replace_a_new_ca => bare(3),
         replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3),

@@ -243,6 +243,10 @@ pub fn before_run(
     }
     complete_consents(&mut found);
     found.extend(unconfirmed_end(config, plan));
+    // A refusal already names what is in the way.
+    if found.iter().any(|f| f.severity == Severity::Stop) {
+        found.retain(|f| !f.is(Key::REPLACES_ETCD));
+    }
 
     let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
     start_over::findings::merge_consents(&mut found);

@@ -238,7 +238,11 @@ impl Context {
     /// Pauses the run. A run that changes an existing cluster pauses after the current change.
     /// Otherwise, every node pauses after the step that the furthest node has reached.
     pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
-        let furthest = self.run.nodes.iter().filter_map(|n| n.step).max();
+        // Reset is the last of the steps, but an earlier attempt ends before the setup's first.
+        let position = |step| {
+            if step == Step::Reset && self.run.starts_over() { Step::Preflight } else { step }
+        };
+        let furthest = self.run.nodes.iter().filter_map(|n| n.step).map(position).max();
         let Some(step) = furthest else { return Vec::new() };
         self.run_until = Some(step);
         if !self.run.changes.is_empty() && !self.run.changes.is_verifying() {

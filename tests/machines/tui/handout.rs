@@ -5,7 +5,7 @@ use std::fs;
 use quorate::event::Step;
 
 use super::{
-    by_hand::{STEP_TIMEOUT_FACTOR, answer_if_asked, open_next_step, run_step, select},
+    by_hand::{DOWN, STEP_TIMEOUT_FACTOR, answer_if_asked, open_next_step, run_step, select},
     checklist::{is_at_prompt, rows, shown_command},
     common_mistakes::{CTRL_Y, lab_commands},
 };
@@ -57,8 +57,7 @@ pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machine
     let mut report = university.start(&["report", "last", "-o", "report.md"], (80, 24));
     assert_eq!(report.wait_for_exit().0, 0);
     let report = fs::read_to_string(university.home().join("report.md")).expect("a report");
-    for text in ["✓ icc-etcd is healthy", "Five steps were done by hand", "facter is not installed"]
-    {
+    for text in ["✓ icc-etcd is healthy", "| 5 steps, in ", "facter is not installed"] {
         assert!(report.contains(text), "no {text:?} in\n{report}");
     }
 }
@@ -91,6 +90,27 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     student.run(&format!("{list} localhost:2379"));
     student.correct("only if the certificate has it");
     student.read("All done.");
+    student.0.press(ENTER);
+    student.read_table(lab);
+}
+
+pub(crate) fn after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson(lab: &Lab) {
+    let university = University::prepare(lab);
+    lab.run_on("icc-etcd-2", "systemd-run --unit store -p Type=notify etcd --data-dir /srv/etcd\n");
+    let mut session = university.start(&[], (80, 24));
+    university.walk_to_certificates(&mut session);
+    for choice in ["▸ Use them", "[Lab]", "▸ Start over", "Enter guided"] {
+        press_each(&mut session, &[(choice, ENTER)]);
+    }
+    press_each(&mut session, &[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);
+
+    open_next_step(&mut session, "Certificates");
+    session.wait_for("Predict first");
+    lab.run_on_all("! pgrep -x etcd && test ! -e /etc/etcd\n");
+
+    let mut student = Student(session);
+    student.copy_certificates();
+    select(&mut student.0, "Run all remaining steps");
     student.0.press(ENTER);
     student.read_table(lab);
 }

@@ -1,6 +1,6 @@
 //! The report's sections on who did what: the steps, the exercises, and the changes to the cluster.
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::collections::BTreeSet;
 
 use super::{
     super::{
@@ -17,7 +17,7 @@ use crate::{
     event::{
         Intent, Step, StepOutcome,
         state::NodeState,
-        words::{capitalize, count, list, number},
+        words::{count, list},
     },
     logic::run_view::{
         changes::{ChangeRow, ChangeStatus},
@@ -64,20 +64,7 @@ pub(super) fn render_steps(records: &[RunRecord], work: &LabWork, effort: &Effor
             steps.iter().map(|step| step_cell(&history, &(name.clone(), *step), work, effort));
         out.push_str(&row([name.to_string()].into_iter().chain(cells)));
     }
-    let steps = match work.steps.len() {
-        0 => None,
-        1 => Some("one step".to_owned()),
-        many => Some(format!("{} steps", number(many))),
-    };
-    let parts: Vec<_> = steps.into_iter().chain(work.describe_procedures()).collect();
-    let sentence = match work.steps.len() + work.procedures.len() {
-        0 => "quorate did every step.".to_owned(),
-        1 => format!("{} was done by hand. quorate checked the result.", capitalize(&list(&parts))),
-        _ => {
-            format!("{} were done by hand. quorate checked the results.", capitalize(&list(&parts)))
-        }
-    };
-    let _ = writeln!(out, "\n{sentence}\n");
+    out.push('\n');
     out
 }
 

@@ -440,8 +440,10 @@ impl Page for Guided {
         let effects = if cx.run.guidance.pause().is_some() {
             Vec::new()
         } else if cx.run.went {
-            self.step = cx.step();
-            cx.pause_after_step()
+            let pause = cx.pause_after_step();
+            let is_before_setup = cx.run.starts_over() && cx.run_until == Some(Step::Preflight);
+            self.step = if is_before_setup { cx.run_until } else { cx.step() };
+            pause
         } else if is_setup_begun(cx) {
             (self.is_resuming, self.reopens_checklist) = (true, true);
             let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
