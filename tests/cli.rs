@@ -494,7 +494,7 @@ fn a_huge_file_a_pipe_a_device_or_a_snapshot_is_refused_at_once() {
 fn a_shells_pipe_is_read_up_to_the_limit() {
     let dir = cluster_folder();
     let export = |captions: String| {
-        let command = quorate(&dir, "export demo out.txt --force --captions /dev/stdin");
+        let command = quorate(&dir, "export demo out.md --force --captions /dev/stdin");
         assert_cmd::Command::from(command).write_stdin(captions).assert()
     };
 

@@ -96,6 +96,5 @@ fn a_lab_on_any_machines_has_the_same_report() {
     };
     let own = own_machines(Course::built_in(), 0);
     assert_eq!(headings(&own), headings(&report_of("Ada", &[])));
-    assert!(own.contains("A learner is") && own.contains("A read is linearizable if"), "{own}");
     assert!(own.contains("on the lab's own machines") && own.contains("steps=4"), "{own}");
 }

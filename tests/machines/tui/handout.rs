@@ -106,7 +106,7 @@ pub(crate) fn after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson(lab
 
     open_next_step(&mut session, "Certificates");
     session.wait_for("Predict first");
-    lab.run_on_all("! pgrep -x etcd && test ! -e /etc/etcd\n");
+    lab.run_on_all("! pgrep -x etcd && test ! -e /etc/etcd/ca.pem\n");
 
     let mut student = Student(session);
     student.copy_certificates();

@@ -4,11 +4,11 @@
 # describe PATH: what should be the same on all nodes, for PATH and its parents.
 describe() (
   [ -e "$1" ] || exit 0
-  at=$1
-  while [ -n "$at" ]; do
-    echo "path $(stat -L -c '%a %U:%G' "$at") $at"
-    case $(ls -ldL "$at") in ??????????+*) echo "acl $at" ;; esac
-    at=${at%/*}
+  part=$1
+  while [ -n "$part" ]; do
+    echo "path $(stat -L -c '%a %U:%G' "$part") $part"
+    case $(ls -ldL "$part") in ??????????+*) echo "acl $part" ;; esac
+    part=${part%/*}
   done
 )
 for file in "$program" /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem; do

@@ -1,3 +1,4 @@
+# shellcheck disable=SC2154 # the caller sets $dir, $db and $file
 require_space "$dir" "$(stat -L -c %s "$db")"
 # A copy is consistent only if no write falls into it. At the latest, that is so once etcd has exited.
 attempts=0

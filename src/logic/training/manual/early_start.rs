@@ -26,6 +26,7 @@ pub(super) fn add_check(tasks: &mut [Task], node: &NodeContext<'_>, user: ShellU
     task.probe = Script::builder()
         .include(user.tags())
         .var("message", MESSAGE)
+        .line("# shellcheck disable=SC2016 # the user's shell expands it")
         .var("correction", format!("systemctl stop etcd; {}{move_aside}", user.sudo()))
         .subshell(has_own_data, r#">/dev/null || mistake "$message" "$correction""#)
         .include(&task.probe.text)
