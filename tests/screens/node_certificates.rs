@@ -147,7 +147,7 @@ fn pages() {
     snapshot("certificates-found-rejected", rejected());
     let mut model = found();
     key(&mut model, Enter);
-    snapshot("etcd-lab", model);
+    snapshot("etcd-used-for-lab", model);
 }
 
 #[test]
