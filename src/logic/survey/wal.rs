@@ -21,7 +21,7 @@ pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
     Some((MemberId(number_field(&ids, 1)?), ClusterId(number_field(&ids, 2)?)))
 }
 
-/// Decodes up to the first character that is no hex digit.
+/// Decodes up to the first character that is not a hex digit.
 pub(super) fn decode_hex(hex: &str) -> Vec<u8> {
     let digits = |offset: usize| u8::from_str_radix(hex.get(offset..offset + 2)?, 16).ok();
     (0..hex.len() / 2).map_while(|i| digits(i * 2)).collect()

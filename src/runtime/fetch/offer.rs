@@ -86,9 +86,8 @@ pub enum Presence {
     Unknown,
 }
 
-/// A file, and where it is.
 #[derive(Clone, Copy)]
-struct Located<'a> {
+struct FileInFolder<'a> {
     folder: &'a NodeFolder,
     file: &'a CertificateFile,
 }
@@ -134,11 +133,11 @@ impl Offer {
     pub fn choose(request: &SearchRequest, copies: &[&NodeFolder], now_unix: i64) -> Option<Self> {
         let files = copies
             .iter()
-            .flat_map(|&folder| folder.files.iter().map(move |file| Located { folder, file }));
+            .flat_map(|&folder| folder.files.iter().map(move |file| FileInFolder { folder, file }));
         let (mut cas, mut leaves): (Vec<_>, Vec<_>) = files.partition(|found| found.file.is_ca);
 
         // In a folder that the user has named, even the wrong certificate deserves its explanation.
-        let is_relevant = |leaf: &Located<'_>| leaf.file.is_for_any(&request.members);
+        let is_relevant = |leaf: &FileInFolder<'_>| leaf.file.is_for_any(&request.members);
         if request.folder.is_none() || leaves.iter().any(is_relevant) {
             leaves.retain(is_relevant);
         }
@@ -180,7 +179,7 @@ impl Offer {
 /// The certificates that the members could get.
 struct Candidates<'a> {
     copies: &'a [&'a NodeFolder],
-    leaves: Vec<Located<'a>>,
+    leaves: Vec<FileInFolder<'a>>,
     now_unix: i64,
 }
 
@@ -198,7 +197,7 @@ impl<'a> Candidates<'a> {
         let mut certificates =
             Certificates::from_iter(ca.map(|ca| (CA.to_owned(), ca.pem.clone())));
         let mut keys = Vec::new();
-        for (Located { folder, file }, pair) in &chosen {
+        for (FileInFolder { folder, file }, pair) in &chosen {
             let files = [paths.cert_of(&pair.member), paths.key_of(&pair.member)];
             let files = files.map(|path| path.display().to_string());
             let is_new = certificates.insert(files[0].clone(), file.pem.clone()).is_none();
@@ -229,7 +228,7 @@ impl<'a> Candidates<'a> {
         &self,
         member: &Member,
         ca: Option<&CertificateFile>,
-    ) -> Option<(Located<'a>, OfferedPair)> {
+    ) -> Option<(FileInFolder<'a>, OfferedPair)> {
         let checked = self.leaves.iter().map(|leaf| (*leaf, self.check(member, ca, *leaf)));
         checked.min_by_key(|(leaf, pair)| {
             let is_unusable = pair.failures() > 0;
@@ -244,7 +243,7 @@ impl<'a> Candidates<'a> {
         &self,
         member: &Member,
         ca: Option<&CertificateFile>,
-        leaf: Located<'_>,
+        leaf: FileInFolder<'_>,
     ) -> OfferedPair {
         let roots = ca.into_iter().flat_map(|ca| [&ca.first].into_iter().chain(&ca.rest));
         let CertificateFile { name, first, rest, key, .. } = leaf.file;
@@ -268,7 +267,7 @@ impl<'a> Candidates<'a> {
         &self,
         node: &MemberName,
         ca: Option<&CertificateFile>,
-        leaf: Located<'_>,
+        leaf: FileInFolder<'_>,
     ) -> Presence {
         let Some(folder) = self.copies.iter().find(|folder| folder.member.name == *node) else {
             return Presence::Unknown;

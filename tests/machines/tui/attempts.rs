@@ -2,7 +2,7 @@
 
 use std::{os::unix::fs::symlink, path::Path};
 
-use quorate::logic::script::here_doc;
+use quorate::{cluster::etcd::variable, logic::script::here_doc};
 
 use super::review::{continue_to, home, wizard};
 use crate::{
@@ -345,10 +345,6 @@ impl Row {
             assert_eq!(lab.run_on(node, "pgrep -x etcd\n"), main_pid);
         }
     }
-}
-
-fn variable(flag: &str) -> String {
-    format!("ETCD_{}", flag.to_uppercase().replace('-', "_"))
 }
 
 fn await_script(lab: &Lab, node: &str, script: &str) {

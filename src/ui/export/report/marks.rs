@@ -81,7 +81,7 @@ pub struct Row {
     /// How many reports have each relation to this one, including those that are not listed.
     #[serde(skip)]
     related: BTreeMap<Relation, usize>,
-    /// `None` if the file is no report, and has no questions either.
+    /// `None` if the file is not a report, and has no questions either.
     #[serde(skip)]
     writing: Option<Writing>,
 }
@@ -152,7 +152,7 @@ impl Row {
         if is_up_to_the_teacher { None } else { Some(true) }
     }
 
-    /// The row of a file that is no report.
+    /// The row of a file that is not a report.
     pub fn unreadable(file: &str, reason: &str) -> Self {
         let file = sanitize::line(file.as_bytes());
         Self { file, complete: Some(false), problems: vec![clean(reason)], ..Self::default() }

@@ -1,4 +1,4 @@
-//! Finds who has handed in a file, from the folder that it is in.
+//! Finds the student who submitted a file, from its folder.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -44,13 +44,8 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
     let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
     let members: Vec<_> = members.collect();
     let login = |address: Address| cx.answers.nodes.logins.get(&address);
-    let mut clocks: Vec<_> = members
-        .iter()
-        .filter_map(|(_, address)| facts(login(*address)?))
-        .map(|f| f.ahead_ms)
-        .collect();
-    clocks.sort_unstable();
-    let median_ms = clocks.get(clocks.len() / 2).copied().unwrap_or_default();
+    let surveys = members.iter().filter_map(|(_, address)| facts(login(*address)?));
+    let median_ms = cross_node::median_ahead_ms(surveys).unwrap_or_default();
     let identity = cluster(cx).ok().map(|cluster| Identity::predict(&cluster));
     members
         .into_iter()
