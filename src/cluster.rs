@@ -16,6 +16,7 @@ pub mod identity;
 pub mod kubeadm;
 pub mod member;
 pub mod name;
+pub(crate) mod releases;
 pub mod secret;
 pub mod tls;
 pub mod version;

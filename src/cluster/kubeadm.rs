@@ -2,22 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use super::{Etcd, EtcdVersion};
+use super::{
+    Etcd, EtcdVersion,
+    releases::{self, Feature},
+};
 
-/// The oldest external etcd that kubeadm accepts (kubeadm 1.37, `constants.go`,
-/// `MinExternalEtcdVersion`).
-pub const OLDEST: EtcdVersion = EtcdVersion::new(3, 5, 24);
+/// The oldest external etcd that kubeadm accepts.
+pub const OLDEST: EtcdVersion = releases::OLDEST_FOR_KUBEADM;
 
 /// The kubeadm that [`OLDEST`] is from. Some older ones, such as 1.33.4, accept 3.5.11.
 const CHECKED_WITH: &str = "1.37";
 
-/// The newest release of each minor version that kubeadm accepts, oldest first.
+/// The latest release of the three newest minor versions, oldest first. kubeadm accepts them all.
 pub const RELEASES: [EtcdVersion; 3] =
-    [EtcdVersion::new(3, 5, 36), EtcdVersion::new(3, 6, 17), EtcdVersion::new(3, 7, 4)];
+    [releases::latest(2), releases::latest(1), releases::latest(0)];
 
-/// The default release for a new cluster. kubeadm accepts 3.7.4 too, but 3.7 has had few patch
-/// releases, and 3.6 cannot restore its snapshots. Upgrading later takes only a rolling restart.
-pub const RECOMMENDED: EtcdVersion = EtcdVersion::new(3, 6, 17);
+/// The default release for a new cluster.
+pub const RECOMMENDED: EtcdVersion = releases::RECOMMENDED;
 
 /// Whether kubeadm accepts `version` as an external etcd.
 #[must_use]
@@ -46,7 +47,7 @@ pub fn verdict(version: EtcdVersion) -> String {
 #[must_use]
 pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
     // 3.7 ignores the old name with a warning, and then checks nothing.
-    let check = if version >= EtcdVersion::new(3, 6, 0) {
+    let check = if version.has(Feature::FeatureGates) {
         ("feature-gates", "InitialCorruptCheck=true")
     } else {
         ("experimental-initial-corrupt-check", "true")
@@ -58,7 +59,7 @@ pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
 /// Renames settings as `version` requires; `None` if no name changes.
 pub(crate) fn with_renamed_settings(etcd: &Etcd, version: EtcdVersion) -> Option<Etcd> {
     // 3.6 accepts both names.
-    let mut renamed = (version >= EtcdVersion::new(3, 7, 0)).then(|| etcd.clone())?;
+    let mut renamed = version.has(Feature::ExperimentalFlagsRemoved).then(|| etcd.clone())?;
     let value = renamed.settings.remove("experimental-initial-corrupt-check")?;
     let gates = renamed.settings.entry("feature-gates".to_owned()).or_default();
     if !gates.contains("InitialCorruptCheck") {
@@ -82,7 +83,7 @@ mod tests {
 
     #[test]
     fn the_corruption_check_follows_its_rename() {
-        let [oldest, middle, newest] = RELEASES;
+        let [oldest, middle, newest] = [5, 6, 7].map(|minor| EtcdVersion::new(3, minor, 30));
         assert_eq!(
             with_renamed_settings(&etcd(oldest), middle),
             None,

@@ -4,6 +4,8 @@ use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
+use super::releases::Feature;
+
 /// A version of etcd, such as 3.4.23.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
@@ -31,23 +33,25 @@ impl EtcdVersion {
     /// `api_grpc_gateway` page).
     #[must_use]
     pub fn gateway(self) -> &'static str {
-        match (self.major, self.minor) {
-            (3, 0..=2) => "/v3alpha",
-            (3, 3) => "/v3beta",
-            _ => "/v3",
+        if self.has(Feature::StableGateway) {
+            "/v3"
+        } else if self.has(Feature::BetaGateway) {
+            "/v3beta"
+        } else {
+            "/v3alpha"
         }
     }
 
     /// Whether `member list -w table` has the column IS LEARNER: from 3.4 on.
     #[must_use]
     pub fn knows_learners(self) -> bool {
-        (self.major, self.minor) >= (3, 4)
+        self.has(Feature::Learners)
     }
 
     /// Whether `snapshot restore` has `--bump-revision` and `--mark-compacted` (etcd's changelogs).
     #[must_use]
     pub fn can_bump_revision(self) -> bool {
-        self >= Self::new(3, 5, 10) || self.minor == 4 && self.patch >= 27
+        self.has(Feature::BumpRevision)
     }
 }
 

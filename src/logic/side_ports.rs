@@ -6,7 +6,7 @@
 use std::net::SocketAddr;
 
 use crate::{
-    cluster::{CLIENT_PORT, Cluster, Etcd, EtcdVersion, PEER_PORT},
+    cluster::{CLIENT_PORT, Cluster, Etcd, PEER_PORT, releases::Feature},
     logic::survey::{Facts, endpoint::Url},
 };
 
@@ -19,8 +19,6 @@ pub const PEER_NAME_FLAG: &str = "peer-cert-allowed-hostname";
 /// and those from `quorate connect` have no host names. Unlike a list of members, it needs no
 /// restart before a member joins.
 pub const PEER_NAME: &str = "localhost";
-/// The first etcd with [`PEER_NAME_FLAG`].
-pub const PEER_NAME_SINCE: EtcdVersion = EtcdVersion::new(3, 4, 0);
 /// The other way to restrict the peer port, which excludes [`PEER_NAME_FLAG`].
 pub const PEER_CN_FLAG: &str = "peer-cert-allowed-cn";
 
@@ -36,7 +34,10 @@ pub fn add_defaults(etcd: &mut Etcd, cluster: &Cluster, closes_peer_port: bool) 
 /// lists, only the Debian release tells: Debian 12 has etcd 3.4.
 pub fn package_can_close_peer_port(facts: &Facts) -> bool {
     let is_recent = || facts.os == "debian" && facts.os_version.parse().is_ok_and(|n: u32| n >= 12);
-    facts.installed.or(facts.offered).map_or_else(is_recent, |version| version >= PEER_NAME_SINCE)
+    facts
+        .installed
+        .or(facts.offered)
+        .map_or_else(is_recent, |version| version.has(Feature::PeerAllowedHostname))
 }
 
 /// The addresses for metrics that the node's etcd does not listen on yet. Other checks cover the

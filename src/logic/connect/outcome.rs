@@ -5,10 +5,10 @@ use std::{collections::BTreeSet, path::PathBuf};
 use super::{
     Client, Connection, Expiry,
     follow_up::FollowUp,
-    profile::{Api, OLDEST_FOR_APISIX, OLDEST_PATRONI_WITH_USERS, needs_new_patroni},
+    profile::{Api, OLDEST_PATRONI_WITH_USERS, needs_new_patroni},
 };
 use crate::{
-    cluster::{EtcdVersion, MemberName, kubeadm},
+    cluster::{EtcdVersion, MemberName, kubeadm, releases::OLDEST_FOR_APISIX},
     event::words::all,
     logic::{spec::Application, survey::gateway_user::delete_commands},
 };

@@ -2,12 +2,9 @@
 
 use super::Client;
 use crate::{
-    cluster::{ClusterName, EtcdVersion},
+    cluster::{ClusterName, EtcdVersion, releases::Feature},
     logic::spec::Application,
 };
-
-/// APISIX refuses to start with an older etcd (APISIX 3.18, `apisix/cli/env.lua`).
-pub const OLDEST_FOR_APISIX: EtcdVersion = EtcdVersion::new(3, 4, 0);
 
 /// The first Patroni that renews its authentication token with an etcd for which
 /// [`needs_new_patroni`] is true (Patroni, `docs/releases.rst`).
@@ -15,12 +12,7 @@ pub const OLDEST_PATRONI_WITH_USERS: &str = "4.1.1";
 
 /// Whether etcd checks permissions on the requests with which Patroni keeps its lock.
 pub fn needs_new_patroni(etcd: EtcdVersion) -> bool {
-    match etcd.minor {
-        ..4 => false,
-        4 => etcd >= EtcdVersion::new(3, 4, 42),
-        5 => etcd >= EtcdVersion::new(3, 5, 28),
-        _ => etcd >= EtcdVersion::new(3, 6, 9),
-    }
+    etcd.has(Feature::LeasePermissions)
 }
 
 /// The part of etcd's client port that an application uses.

@@ -7,7 +7,7 @@ use std::{
 
 use super::{Client, profile::ALERTS, quote_path};
 use crate::{
-    cluster::{ClusterName, EtcdVersion, MemberName},
+    cluster::{ClusterName, EtcdVersion, MemberName, releases::Feature},
     logic::{
         script::{fill, quote},
         spec::Application,
@@ -101,9 +101,8 @@ impl Settings<'_> {
                 "      - targets: [{host}]\n        labels: {{cluster: {cluster}, member: {member}}}\n"
             )
         };
-        // etcdctl speaks the old API by default before 3.4, and warns about the variable from 3.6
-        // on.
-        let is_old = self.version.is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
+        let is_old =
+            self.version.is_some_and(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
         let scheme = if self.has_certificate {
             format!(
                 "https\n    tls_config:\n      ca_file: {ca}\n      cert_file: {cert}\n      key_file: {key}"

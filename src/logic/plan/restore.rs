@@ -7,6 +7,7 @@ use super::{
     situation::Situation,
     state,
 };
+use crate::cluster::releases::Feature;
 
 pub(super) fn change(situation: Situation<'_>) -> Result<Change, Reason> {
     check(situation)?;
@@ -45,7 +46,7 @@ fn check_versions(situation: Situation<'_>) -> Result<(), Reason> {
             && version
                 .minor
                 .checked_sub(snapshot.minor)
-                .is_none_or(|newer| newer > 1 && snapshot.minor < 4)
+                .is_none_or(|newer| newer > 1 && snapshot.lacks(Feature::PortableSnapshots))
         {
             return Err(Reason::SnapshotVersion { node, version, snapshot });
         }

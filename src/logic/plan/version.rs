@@ -7,11 +7,7 @@ use super::{
     rules::Rule,
     situation::Situation,
 };
-use crate::cluster::EtcdVersion;
-
-/// The oldest patch releases from which upstream's upgrade guides allow the next minor version.
-const MIN_PATCH_RELEASES: [EtcdVersion; 2] =
-    [EtcdVersion::new(3, 5, 32), EtcdVersion::new(3, 6, 11)];
+use crate::cluster::{EtcdVersion, releases::Feature};
 
 /// Adds the release that the nodes need in order to start, join or be taken over.
 pub(super) fn with_release(situation: Situation<'_>, change: Change) -> Result<Change, Reason> {
@@ -94,13 +90,18 @@ pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
     if wanted.minor == cluster.minor {
         return Ok(());
     }
-    let lacks = |patch: &EtcdVersion| patch.minor == cluster.minor && cluster < *patch;
-    if let Some(patch) = MIN_PATCH_RELEASES.into_iter().find(lacks) {
-        return Err(Reason::PatchFirst(patch));
+
+    if let Some(series) = wanted.series()
+        && cluster < series.upgrade_from
+    {
+        return Err(Reason::PatchFirst(series.upgrade_from));
     }
-    if cluster.minor == 4 && situation.observed.access > Some(Access::Open) {
+    if Feature::NewAuthLogFormat.arrives_between(cluster, wanted)
+        && situation.observed.access > Some(Access::Open)
+    {
         return Err(Reason::UpgradeWithAuth);
     }
+
     // If the check for v2 keys failed, the first upgraded member finds them and is rolled back.
     let has_v2_keys = |node: &Node| node.data.is_some_and(|data| data.has_v2_keys == Some(true));
     situation

@@ -12,7 +12,7 @@ use super::{
     restore, start_over, unfinished,
 };
 use crate::{
-    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
+    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature},
     event::{
         observation::KnownMember,
         words::{count, list},
@@ -215,7 +215,7 @@ fn incompatible_version(
         let next = format!("{}.{}", installed.major, installed.minor + 1);
         remedy = format!("To upgrade, start with a release of etcd {next}. {remedy}");
     }
-    let is_downgrade = installed.minor >= 6 && wanted.minor + 1 == installed.minor;
+    let is_downgrade = installed.has(Feature::Downgrade) && wanted.minor + 1 == installed.minor;
     let key = if is_downgrade { Key::OTHER_VERSION_DOWNGRADE } else { Key::OTHER_VERSION };
     let series = format!("{}.{}", wanted.major, wanted.minor);
     found(key, None, values!(has = has, wanted = wanted, series = series, remedy = remedy))

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use super::takeover::{WAL_DIR, log_files};
 use crate::{
-    cluster::Member,
+    cluster::{Member, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, found, values},
         script::quote,
@@ -145,5 +145,5 @@ fn needs_unsupported_arch(facts: &Facts, process: &Process) -> bool {
     process.setting("ETCD_UNSUPPORTED_ARCH").is_some()
         && facts.arch == "aarch64"
         && facts.installed.is_none()
-        && version.is_some_and(|version| version.minor < 5)
+        && version.is_some_and(|version| version.lacks(Feature::Arm64AndS390x))
 }

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use crate::{
-    cluster::{Cluster, EtcdVersion, MemberId, MemberName, kubeadm},
+    cluster::{Cluster, EtcdVersion, MemberId, MemberName},
     event::words::count,
     logic::{
         findings::{Diagnosis, Key, found, values},
@@ -95,7 +95,7 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
             found(Key::OTHER_VERSION, None, values)
         }
         Reason::PatchFirst(patch) => {
-            let release = newest_release(patch).unwrap_or(patch);
+            let release = patch.latest_patch().unwrap_or(patch);
             let values = values!(patch = patch, release = release);
             found(Key::PATCH_RELEASE_FIRST, None, values)
         }
@@ -128,14 +128,14 @@ pub(super) fn needs_version(node: &str, version: EtcdVersion, gets: &dyn Display
     // A patch number of 0 may come from the database, which stores only the minor version. The
     // newest release of that series is suggested then.
     let release =
-        if version.patch == 0 { newest_release(version).unwrap_or(version) } else { version };
+        if version.patch == 0 { version.latest_patch().unwrap_or(version) } else { version };
     let values = values!(subject = node, version = version, gets = gets, release = release);
     found(Key::NODE_NEEDS_VERSION, None, values)
 }
 
 /// `node` has etcd `version`, which cannot restore a snapshot of etcd `snapshot`.
 fn snapshot_version(node: &str, version: EtcdVersion, snapshot: EtcdVersion) -> Diagnosis {
-    let known = newest_release(snapshot);
+    let known = snapshot.latest_patch();
     let key = if known.is_some() { Key::SNAPSHOT_VERSION_KNOWN } else { Key::SNAPSHOT_VERSION };
     let values = values!(
         series = format!("{}.{}", snapshot.major, snapshot.minor),
@@ -144,10 +144,6 @@ fn snapshot_version(node: &str, version: EtcdVersion, snapshot: EtcdVersion) -> 
         subject = node
     );
     found(key, None, values)
-}
-
-pub(super) fn newest_release(series: EtcdVersion) -> Option<EtcdVersion> {
-    kubeadm::RELEASES.into_iter().find(|release| release.minor == series.minor)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::takeover;
 use crate::{
-    cluster::Digest,
+    cluster::{Digest, releases::Feature},
     event::Step,
     logic::{
         plan::{CaStage, ChangeKind},
@@ -163,12 +163,17 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
 /// hears from the leader. That pauses writes for over a second. Pre-vote prevents it, and is the
 /// default from 3.5.
 fn election_setting(assignment: &Assignment, facts: &Facts) -> Option<&'static str> {
-    match assignment.version.or(facts.installed)?.minor {
-        // A takeover that is rolled back would later adopt the variable as the user's setting.
-        _ if assignment.kind == ChangeKind::TakeOver => None,
-        3 => Some("ETCD_INITIAL_ELECTION_TICK_ADVANCE=false"),
-        4 => Some("ETCD_PRE_VOTE=true"),
-        _ => None,
+    let version = assignment.version.or(facts.installed)?;
+
+    // A takeover that is rolled back would later adopt the variable as the user's setting.
+    if assignment.kind == ChangeKind::TakeOver || version.has(Feature::PreVoteByDefault) {
+        None
+    } else if version.has(Feature::PreVote) {
+        Some("ETCD_PRE_VOTE=true")
+    } else if version.has(Feature::ElectionTickFlag) {
+        Some("ETCD_INITIAL_ELECTION_TICK_ADVANCE=false")
+    } else {
+        None
     }
 }
 

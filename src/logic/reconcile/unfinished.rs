@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Assessment, Inputs, refusal::newest_release};
+use super::{Assessment, Inputs};
 use crate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
@@ -34,7 +34,7 @@ pub(super) fn findings(
         let is_in_file = observed.target_version.is_some_and(|wanted| wanted.minor == target.minor);
         let key =
             if is_in_file { Key::DOWNGRADE_UNFINISHED } else { Key::DOWNGRADE_UNFINISHED_FILE };
-        let release = newest_release(target).unwrap_or(target);
+        let release = target.latest_patch().unwrap_or(target);
         let values = values!(minor = target.minor, release = release);
         return (!changes || !is_in_file).then(|| found(key, None, values)).into_iter().collect();
     }

@@ -16,7 +16,7 @@ use super::{
     install::{apt_cache, tarball},
 };
 use crate::{
-    cluster::{Address, Digest, EtcdVersion, Member, kubeadm},
+    cluster::{Address, Digest, Member, kubeadm, releases::Feature},
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values},
@@ -211,7 +211,7 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
 fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let version = node.facts.installed.or(node.facts.offered)?;
     let is_unsupported =
-        node.inputs.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
+        node.inputs.etcd.client_ca.is_some() && version.lacks(Feature::SeparateClientCa);
     is_unsupported
         .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED, values!(version = version)))
 }

@@ -102,11 +102,6 @@ pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
     (format!("{}/kv/put", version.gateway()), body)
 }
 
-/// Whether [`status`] includes alarms. Its `errors` field was added in 3.4.
-pub fn status_has_alarms(version: EtcdVersion) -> bool {
-    version >= EtcdVersion::new(3, 4, 0)
-}
-
 /// Parses etcd's WAL fsync histogram. Returns the upper bound of the 99th percentile's bucket in
 /// microseconds, and the number of samples.
 #[expect(

@@ -18,7 +18,7 @@ use super::{
     wal,
 };
 use crate::{
-    cluster::{Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release},
+    cluster::{Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, releases::Feature},
     event::{TaskId, observation::KnownMember, words::capitalize},
     logic::{
         plan::{Access, CertificateState, TlsProgress, Trust},
@@ -560,8 +560,8 @@ impl Facts {
         }
         let tools = &self.process.as_ref()?.tools;
         let version = self.running.as_ref()?.version?;
-        (tools.contains("etcdctl") && (version.minor < 6 || tools.contains("etcdutl")))
-            .then_some(version)
+        let can_restore = version.lacks(Feature::RestoreNeedsEtcdutl) || tools.contains("etcdutl");
+        (tools.contains("etcdctl") && can_restore).then_some(version)
     }
 
     /// Whether etcd may be ready. Only quorate's unit reports readiness, so any other etcd is

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use openssl::base64::decode_block;
 
 use crate::{
-    cluster::{Cluster, Etcd, EtcdVersion},
+    cluster::{Cluster, Etcd, EtcdVersion, releases::Feature},
     logic::{
         script::{
             Script, ScriptBuilder,
@@ -89,8 +89,10 @@ pub fn script(
             calls.extend([format!("last_failure {dir}"), format!("stopped_data {dir} {seconds}")]);
         }
     }
-    let minor = |version: Option<EtcdVersion>| version.map(|version| version.minor);
-    if (minor(facts.upstream), minor(etcd.version)) == (Some(5), Some(6)) {
+    if let (Some(old), Some(new)) = (facts.upstream, etcd.version)
+        && old.has(Feature::Etcdutl)
+        && Feature::V2ApiRemoved.arrives_between(old, new)
+    {
         calls.push(format!("v2_keys {dir} {seconds}"));
     }
     if has_flags_to_check(facts, etcd) {

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::{Progress, error::BackupError, nodes::Nodes, nodes::SurveyedLogin};
 use crate::{
-    cluster::{EtcdVersion, MemberName},
+    cluster::{MemberName, releases},
     event::words::count,
     logic::{
         steps::backup::{restore, snapshot::Snapshot, v2::V2Api},
@@ -44,7 +44,7 @@ pub fn rehearse(
     snapshot: &Snapshot,
     progress: Progress<'_>,
 ) -> Result<Rehearsal, BackupError> {
-    let needed = snapshot.content.version.unwrap_or(EtcdVersion::new(3, 0, 0));
+    let needed = snapshot.content.version.unwrap_or(releases::FIRST);
     let version =
         |facts: &Facts| facts.running.as_ref().map_or(facts.installed, |etcd| etcd.version);
     let leads =

@@ -37,7 +37,7 @@ use super::{
     verify::{self, Verifier},
 };
 use crate::{
-    cluster::{EtcdVersion, Member, MemberName},
+    cluster::{EtcdVersion, Member, MemberName, releases},
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     logic::{
         diagnose::{
@@ -628,7 +628,7 @@ impl Worker {
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
             return Err(not_connected());
         };
-        let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
+        let version = self.version.unwrap_or(releases::ASSUMED);
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
         let firewall_changed_at = self.firewall_changed_at;
         let node =

@@ -2,7 +2,7 @@
 
 use super::syntax::Resource;
 use crate::{
-    cluster::EtcdVersion,
+    cluster::{EtcdVersion, releases::Feature},
     event::Step,
     logic::{
         script::{
@@ -100,7 +100,7 @@ fn release(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Resource> {
         file(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)),
         file(tarball::PIN_FILE, tarball::PIN_CONTENT),
     ]);
-    let programs = ["etcd"].into_iter().chain((version.minor >= 5).then_some("etcdutl"));
+    let programs = ["etcd"].into_iter().chain(version.has(Feature::Etcdutl).then_some("etcdutl"));
     resources.extend(
         programs.map(|name| link(&format!("/usr/local/bin/{name}"), &format!("{current}/{name}"))),
     );

@@ -1,7 +1,7 @@
 //! Whether a member serves etcd's v2 API. Its keys are outside the database, and so in no snapshot.
 
 use crate::{
-    cluster::Etcd,
+    cluster::{Etcd, releases::Feature},
     logic::{
         steps::{SurveyedNode, configure::env_file},
         survey::Facts,
@@ -36,7 +36,9 @@ impl V2Api {
         let version = running.or(facts.installed).or(etcd.version).or(facts.offered);
         if on_node.into_iter().chain(in_file).any(is_true) {
             Self::On
-        } else if on_node.is_none() && version.is_some_and(|version| version.minor < 4) {
+        } else if on_node.is_none()
+            && version.is_some_and(|version| version.lacks(Feature::V2ApiOffByDefault))
+        {
             Self::OnByDefault
         } else {
             Self::Off

@@ -6,7 +6,7 @@
 //! read no profile.
 
 use crate::{
-    cluster::{Digest, EtcdVersion},
+    cluster::{Digest, releases::Feature},
     event::Step,
     logic::{
         script::{
@@ -51,7 +51,7 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .facts
         .installed
         .or(node.facts.offered)
-        .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
+        .is_some_and(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
     let [cert, key] = node.client_pair();
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
     let obstacles = &node.facts.obstacles;

@@ -1,7 +1,7 @@
 //! Shell functions that check the quorum right before a restart or a membership change.
 
 use crate::{
-    cluster::{Cluster, EtcdVersion},
+    cluster::{Cluster, releases::Feature},
     logic::{
         script::{
             Script,
@@ -26,9 +26,8 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
             Some(_) => layout::program_path(inputs.release(cluster, facts), "etcdctl"),
             None => tarball::program(cluster, facts, inputs, "etcdctl"),
         };
-    // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
     let version = inputs.release(cluster, facts).or(facts.installed).or(facts.offered);
-    let is_v3 = version.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));
+    let is_v3 = version.is_some_and(|version| version.has(Feature::EtcdctlDefaultsToV3));
     let [cert, key] = client_pair(&inputs.etcd, facts.has_root_user());
     Script::builder()
         .var("etcdctl", etcdctl)
@@ -43,7 +42,10 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{cluster::file::tests::lab, logic::script::node_shell};
+    use crate::{
+        cluster::{EtcdVersion, file::tests::lab},
+        logic::script::node_shell,
+    };
 
     #[test]
     fn a_voter_is_asked_at_its_peer_address_if_it_is_there() {

@@ -2,7 +2,7 @@
 
 use super::{needs_consent, node_finding};
 use crate::{
-    cluster::{EtcdVersion, file::flag_name},
+    cluster::{file::flag_name, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, values},
         script::quote,
@@ -52,7 +52,8 @@ pub(crate) fn conflicting_drop_ins(node: &NodeContext<'_>) -> Vec<String> {
 /// variable is set.
 fn conflicting_flag<'f>(node: &NodeContext<'_>, flags: &'f [String]) -> Option<&'f String> {
     let version = node.release().or(node.facts.installed).or(node.facts.offered);
-    let allows_both = version.is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
+    let allows_both =
+        version.is_some_and(|version| version.lacks(Feature::RefusesShadowedVariables));
     let is_planned = |flag: &str| {
         let settings = env_file::settings(node.cluster, node.member);
         node.inputs.etcd.settings.contains_key(flag)

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     base::units::age,
-    cluster::{EtcdVersion, MemberName},
+    cluster::{MemberName, releases::Feature},
     event::{
         Intent, RunState,
         observation::{KnownMember, MemberSeen},
@@ -156,9 +156,8 @@ fn check_data(
     let comparison =
         Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size).with_positions(positions);
     comparison.finding().or_else(|| {
-        // Most releases before 3.4 have no hash on their peer port.
         let missing = members.iter().filter(|seen| {
-            !comparison.includes(&seen.node) && seen.version >= EtcdVersion::new(3, 4, 0)
+            !comparison.includes(&seen.node) && seen.version.has(Feature::HashOnPeerPort)
         });
         let missing: Vec<_> = missing.map(|seen| &seen.node).collect();
         (is_complete && members.len() > 1 && !missing.is_empty())

@@ -1,10 +1,10 @@
 //! Notices a peer port that accepts the certificates of applications.
 
 use crate::{
-    cluster::{Etcd, etcd::variable},
+    cluster::{Etcd, etcd::variable, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, found, values},
-        side_ports::{PEER_CN_FLAG, PEER_NAME, PEER_NAME_FLAG, PEER_NAME_SINCE},
+        side_ports::{PEER_CN_FLAG, PEER_NAME, PEER_NAME_FLAG},
         survey::Facts,
     },
 };
@@ -28,7 +28,7 @@ pub fn open<'a>(
     if etcd.client_ca.is_some() || [PEER_NAME_FLAG, PEER_CN_FLAG].iter().any(is_set) {
         return None;
     }
-    let key = if oldest < PEER_NAME_SINCE {
+    let key = if oldest.lacks(Feature::PeerAllowedHostname) {
         Key::PEER_PORT_OPEN_OLD_ETCD
     } else if have_name() {
         Key::PEER_PORT_OPEN

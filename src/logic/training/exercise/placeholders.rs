@@ -1,9 +1,6 @@
 //! Fills in the names and addresses in an exercise's texts and commands.
 
-use crate::cluster::{Address, EtcdVersion, MemberName};
-
-/// The first release in which `etcdutl` has the offline commands.
-const FIRST_WITH_ETCDUTL: EtcdVersion = EtcdVersion::new(3, 5, 0);
+use crate::cluster::{Address, EtcdVersion, MemberName, releases::Feature};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placeholders(Vec<(&'static str, String)>);
@@ -17,7 +14,7 @@ impl Placeholders {
     ) -> Self {
         let member = members.iter().find(|(name, _)| *name == node);
         let other = members.iter().find(|(name, _)| *name != node).or(member);
-        let has_etcdutl = version >= Some(FIRST_WITH_ETCDUTL);
+        let has_etcdutl = version.is_some_and(|version| version.has(Feature::Etcdutl));
         let mut values = vec![
             ("{node}", node.to_string()),
             ("{etcdutl}", if has_etcdutl { "etcdutl" } else { "etcdctl" }.to_owned()),

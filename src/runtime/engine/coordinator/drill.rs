@@ -7,7 +7,7 @@ use std::{
 
 use super::Coordinator;
 use crate::{
-    cluster::{EtcdVersion, MemberName},
+    cluster::{MemberName, releases},
     event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
     logic::{
         steps::verify,
@@ -114,7 +114,7 @@ impl Coordinator {
     fn begin_drill(&mut self, node: &MemberName) -> Result<(), String> {
         verify::may_drill(&self.state).map_err(|error| error.to_string())?;
         let version = self.state.nodes.iter().find_map(|n| n.member.as_ref()).map(|m| m.version);
-        let version = version.unwrap_or(EtcdVersion::new(3, 5, 0));
+        let version = version.unwrap_or(releases::ASSUMED);
         let (Some(connect), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {
             return Err("The run has ended.".to_owned());
         };

@@ -12,7 +12,10 @@ use super::{
 };
 use crate::{
     base::sanitize,
-    cluster::{EtcdVersion, Member, MemberName},
+    cluster::{
+        EtcdVersion, Member, MemberName,
+        releases::{self, Feature},
+    },
     event::observation::{KnownMember, MemberSeen},
     logic::{
         plan::Access,
@@ -44,8 +47,6 @@ use crate::{
 
 /// The timeout for connecting, and for each response.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// Chooses the gateway's path for a member that has named no valid version.
-const ASSUMED_VERSION: EtcdVersion = EtcdVersion::new(3, 5, 0);
 
 /// Queries a member's status and member list through its node's SSH connection, and tries a
 /// linearizable read. Authenticates with a certificate from `vault`.
@@ -262,7 +263,7 @@ impl EtcdClient<'_> {
     }
 
     fn request(&self, query: &Query<'_>) -> Request {
-        post(query.request(self.version.unwrap_or(ASSUMED_VERSION)))
+        post(query.request(self.version.unwrap_or(releases::ASSUMED)))
     }
 
     /// Queries the member's status, member list and alarms.
@@ -385,13 +386,13 @@ impl EtcdClient<'_> {
             let VersionResponse { server, .. } = connection.call(&get("/version"))?;
             // The latency is that of a handshake and one request, whether or not the version was known.
             started_at += asked_at.elapsed();
-            *self.version.insert(server.parse().unwrap_or(ASSUMED_VERSION))
+            *self.version.insert(server.parse().unwrap_or(releases::ASSUMED))
         };
         let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
         let took_us = elapsed_micros(started_at);
         // The list comes after the read, so that it is at least as new.
         let mut requests = vec![post(Query::Members.request(version))];
-        if !verify::status_has_alarms(version) {
+        if version.lacks(Feature::AlarmsInStatus) {
             requests.push(post(Query::Alarms.request(version)));
         }
         if extras.metrics {
@@ -416,7 +417,7 @@ impl EtcdClient<'_> {
             connection.pipeline(&requests)?;
         }
         let list = connection.receive();
-        let alarms = if verify::status_has_alarms(version) {
+        let alarms = if version.has(Feature::AlarmsInStatus) {
             AlarmResponse::default()
         } else {
             connection.receive()?

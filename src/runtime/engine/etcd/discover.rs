@@ -6,7 +6,7 @@ use super::{
     error::{RequestError, denial},
 };
 use crate::{
-    cluster::{EtcdVersion, Member},
+    cluster::{Member, releases},
     logic::{
         plan::Access,
         survey::{
@@ -45,7 +45,7 @@ pub(crate) fn running_etcd(
     let Some(process) = facts.process.as_ref().filter(|_| facts.may_be_ready()) else {
         return Ok(None);
     };
-    let version = facts.installed.unwrap_or(EtcdVersion::new(3, 5, 0));
+    let version = facts.installed.unwrap_or(releases::ASSUMED);
     let mut result = vault.map(|vault| query_member(host, member, version, vault));
     if let (Some(vault), Some(Err(error))) = (vault, &result)
         && error.is_ca_mismatch()

@@ -18,6 +18,7 @@ use crate::{
         self, Cluster, Identity, Login, Member,
         backup::{BackupPolicy, check_schedule},
         file::DATA_DIR,
+        releases::Feature,
     },
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
@@ -177,7 +178,7 @@ pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String>
 
     let has_flag = etcd.version.map_or_else(
         || machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
-        |version| version >= side_ports::PEER_NAME_SINCE,
+        |version| version.has(Feature::PeerAllowedHostname),
     );
     side_ports::add_defaults(&mut etcd, cluster, has_flag && certificates::have_loopback_names(cx));
     Ok(etcd)

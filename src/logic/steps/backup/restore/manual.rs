@@ -2,7 +2,7 @@
 
 use super::{FAILURE, staged_dir, staged_variables};
 use crate::{
-    cluster::{EtcdVersion, Identity},
+    cluster::{EtcdVersion, Identity, releases::Feature},
     event::Step,
     logic::{
         script::{
@@ -67,13 +67,14 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
 
 fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> String {
     let version = node.release().or(node.facts.installed);
-    // The offline commands moved to etcdutl in 3.5.
-    let has_etcdutl = version.is_some_and(|version| version >= EtcdVersion::new(3, 5, 0));
+    let has_etcdutl = version.is_some_and(|version| version.has(Feature::Etcdutl));
     let tool = if has_etcdutl { "etcdutl" } else { "etcdctl" };
     // A release may be unpacked, but not in use yet.
     let tool =
         node.release().map_or(tool.to_owned(), |release| layout::program_path(Some(release), tool));
-    let api = if version < Some(EtcdVersion::new(3, 4, 0)) { "ETCDCTL_API=3 " } else { "" };
+    let may_default_to_v2 =
+        version.is_none_or(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
+    let api = if may_default_to_v2 { "ETCDCTL_API=3 " } else { "" };
     let bump = if version.is_some_and(EtcdVersion::can_bump_revision) {
         let revisions = record.revision.saturating_sub(snapshot.content.revision);
         format!(" --bump-revision {revisions} --mark-compacted")

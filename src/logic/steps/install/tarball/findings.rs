@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{architecture, archive_name, missing_release};
 use crate::{
-    cluster::{Cluster, MemberName, etcd::Source},
+    cluster::{Cluster, MemberName, etcd::Source, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
         steps::{NodeFiles, SurveyedNode},
@@ -38,7 +38,7 @@ fn check_archive(
     };
     // Before 3.5, upstream's etcd exits on these architectures (`checkSupportArch`). Binaries that
     // the node already runs may have been built without that check.
-    let is_refused = version.minor < 5 && matches!(arch, "arm64" | "s390x");
+    let is_refused = version.lacks(Feature::Arm64AndS390x) && matches!(arch, "arm64" | "s390x");
     if is_refused && facts.foreign_release() != Some(version) {
         return Some(found(
             Key::RELEASE_TOO_OLD,

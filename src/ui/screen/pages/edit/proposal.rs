@@ -13,7 +13,6 @@ use crate::{
         backup::DEFAULT_DIR,
         etcd,
         file::edit::{Edit, written_source},
-        kubeadm,
     },
     event::words::capitalize,
     logic::{spec::Spec, steps::Request},
@@ -53,7 +52,8 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
         }
         EditKind::RemoveMember => Questions::new([("Type its name", "")]),
         EditKind::Upgrade => {
-            let version = cx.version().and_then(next_release).map(|next| next.to_string());
+            let version =
+                cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string());
             let version = version.unwrap_or_default();
             let mut source = written_source(&file.text).unwrap_or_default();
             // A folder that is named after the running release does not have the next one.
@@ -270,30 +270,4 @@ fn next_name(last: &str, file: &ClusterFile) -> Option<String> {
     names.find(|name| {
         name.parse::<MemberName>().ok().and_then(|n| file.spec.cluster.member(&n)).is_none()
     })
-}
-
-/// The release to suggest for an upgrade. The newest patch release comes before the next minor
-/// version, which may require it.
-fn next_release(running: EtcdVersion) -> Option<EtcdVersion> {
-    let is_next = |release: &EtcdVersion| *release > running && release.minor <= running.minor + 1;
-    kubeadm::RELEASES.into_iter().find(is_next)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_suggested_release_skips_no_minor_version() {
-        for (running, next) in [
-            ("3.3.25", None),
-            ("3.4.23", Some("3.5.36")),
-            ("3.5.16", Some("3.5.36")),
-            ("3.5.36", Some("3.6.17")),
-            ("3.7.4", None),
-        ] {
-            let suggested = next_release(running.parse().unwrap()).map(|next| next.to_string());
-            assert_eq!(suggested.as_deref(), next, "{running}");
-        }
-    }
 }
