@@ -34,6 +34,7 @@ mod recorded_shell;
 mod replay;
 mod review;
 mod sizes;
+mod stops;
 mod terms;
 mod warnings;
 mod wizard;

@@ -4,7 +4,7 @@ use std::{collections::HashSet, ops::Range};
 
 use crate::{
     event::{Ended, Intent, Observation, RunEvent, Step, drill::Drilled},
-    logic::record::{Detail, Record, wizard::WizardPage},
+    logic::record::{Detail, Record, prediction::PredictionEvent, wizard::WizardPage},
 };
 
 const MAX_FINDING_CHAPTERS: usize = 20;
@@ -17,8 +17,8 @@ pub struct Chapter {
     /// The start time, relative to the start of the run.
     pub ms: u64,
     pub title: String,
-    /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text, `drill`,
-    /// `drill-restart`, `end`, or that of a wizard's page.
+    /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text,
+    /// `prediction`, `drill`, `drill-restart`, `end`, or that of a wizard's page.
     pub key: String,
     /// The presenter's text, from a narration.
     pub caption: Option<String>,
@@ -26,6 +26,12 @@ pub struct Chapter {
     pub cut_ms: Option<u64>,
     /// How much longer the chapter's last frame stays.
     pub hold_ms: u64,
+}
+
+impl Chapter {
+    fn new(ms: u64, title: &str, key: &str) -> Self {
+        Self { ms, title: title.to_owned(), key: key.to_owned(), ..Self::default() }
+    }
 }
 
 /// Pairs each chapter with the run time that it shows. An open end is `u64::MAX`.
@@ -62,6 +68,10 @@ pub(super) struct ChapterBuilder {
     approved_ms: Option<u64>,
     /// The first step's chapter, while the wizard's pages go before it.
     postponed: Option<Chapter>,
+    /// The first moment after the latest tick of a setup.
+    after_tick_ms: u64,
+    /// The page that has replaced the member table. It becomes a chapter once another follows it.
+    after_result: Option<Chapter>,
 }
 
 impl ChapterBuilder {
@@ -72,18 +82,27 @@ impl ChapterBuilder {
         }
         self.all.extend(self.postponed.take().map(|step| Chapter { ms, ..step }));
         self.forget_repeated_steps(event);
+
+        if let Some(Detail::Prediction(PredictionEvent::Asked(_))) = detail.as_deref() {
+            self.leave_result(Chapter::new(ms, "Prediction", "prediction"));
+        }
+
         // A run that was left long after its verdict has no second result.
         if matches!(event, RunEvent::RunEnded { .. }) && std::mem::take(&mut self.judged) {
             return;
         }
         self.judged |= matches!(event, RunEvent::Judged { .. });
         self.judged &= !matches!(event, RunEvent::Retried { .. });
+
         match event {
             // Connecting to the nodes counts as part of the first step.
             RunEvent::RunStarted(started) => {
                 let first = started.steps.first().copied().unwrap_or(Step::Preflight);
+                self.leave_result(Chapter::new(ms, first.title(), first.id()));
                 self.start_step(ms, first);
             }
+            // A change repeats its steps for each member, so only a setup has a last tick.
+            RunEvent::StepEnded { step, .. } if !self.has_found_cluster => self.include_tick(ms, *step),
             RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
@@ -154,18 +173,44 @@ impl ChapterBuilder {
     fn start_step(&mut self, ms: u64, step: Step) {
         if self.seen_steps.insert(step) {
             // The review ends with its approval, so that its last frame shows the plan.
-            self.push(self.approved_ms.unwrap_or(ms), step.title(), step.id());
+            let start_ms = self.approved_ms.unwrap_or(ms.max(self.after_tick_ms));
+            self.push(start_ms, step.title(), step.id());
+        }
+    }
+
+    /// Extends the chapter of `step` to a node's tick, although faster nodes are in later steps.
+    fn include_tick(&mut self, ms: u64, step: Step) {
+        self.after_tick_ms = ms.saturating_add(1);
+
+        let later_steps = Step::BOOTSTRAP.into_iter().filter(|other| *other > step);
+        let later_keys: Vec<_> = later_steps.map(Step::id).collect();
+        for chapter in self.all.iter_mut().rev() {
+            if !later_keys.contains(&chapter.key.as_str()) {
+                break;
+            }
+            chapter.ms = self.after_tick_ms;
+        }
+    }
+
+    /// Ends a result's chapter while the member table is still on the screen.
+    fn leave_result(&mut self, next: Chapter) {
+        if self.all.last().is_some_and(|last| last.key == "end") {
+            self.after_result.get_or_insert(next);
         }
     }
 
     fn push(&mut self, ms: u64, title: &str, key: &str) {
         self.approved_ms = None;
-        self.all.push(Chapter {
-            ms,
-            title: title.to_owned(),
-            key: key.to_owned(),
-            ..Chapter::default()
-        });
+
+        let mut chapter = Chapter::new(ms, title, key);
+        match self.after_result.take() {
+            Some(earlier) if earlier.key == key => chapter.ms = earlier.ms,
+            earlier => self.all.extend(earlier),
+        }
+
+        // A step's chapter can begin a moment after its first event.
+        chapter.ms = self.all.last().map_or(chapter.ms, |last| last.ms.max(chapter.ms));
+        self.all.push(chapter);
     }
 }
 

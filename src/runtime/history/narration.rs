@@ -12,7 +12,7 @@ const MAX_HOLD_SECONDS: f64 = 60.0;
 const LEAD_IN: &str = "Beginning";
 
 /// The key, the caption and the hold of each chapter that a presenter need not narrate.
-const DEFAULTS: [(&str, &str, u64); 13] = [
+const DEFAULTS: [(&str, &str, u64); 14] = [
     ("preflight", "quorate checks every machine, and changes nothing.", 0),
     ("ready", "The plan. Nothing changes until it is approved.", STILL_MS),
     ("members", "The member list changes one member at a time.", 0),
@@ -27,6 +27,7 @@ const DEFAULTS: [(&str, &str, u64); 13] = [
     ("verify", "quorate asks every member, and compares the answers.", 0),
     ("reset", "etcd is stopped, and its files and data are moved aside.", 0),
     ("end", "The result of the run.", STILL_MS),
+    ("prediction", "A member is about to be stopped. What will happen?", STEP_HOLD_MS),
     ("drill", "A client keeps writing while a member is stopped.", STEP_HOLD_MS),
     ("drill-restart", "The member returns. Then every acknowledged write is looked up.", STILL_MS),
     ("wizard-nodes", "The wizard logs in to each machine, and changes nothing.", 0),
