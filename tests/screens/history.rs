@@ -76,6 +76,7 @@ fn an_export_offers_no_menu_and_no_key() {
         "F2",
         "Run all",
         "Run it on",
+        "Let quorate do it",
         "Leave",
         "Make changes",
         "Check again",

@@ -173,7 +173,7 @@ fn step_by_step() {
 #[test]
 fn guided_mode_marks_the_step_shown_and_asks_for_its_commands() {
     let done = ui_text(&play(HEALTHY, TO_CERTIFICATES, 1110));
-    assert!(done.contains("▸ Certificates ─ Install") && done.contains("Step 2 of 6"), "{done}");
+    assert!(done.contains("▸ Certificates ─ Install"), "{done}");
     assert!(ui_text(&model_at(HEALTHY, 500)).contains("in six steps"));
     let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], 500);
     let effects = update(&mut model, Msg::Key(KeyCode::Char('x').into()));
@@ -186,7 +186,7 @@ fn guided_mode_marks_the_step_shown_and_asks_for_its_commands() {
 #[test]
 fn in_the_smallest_window_every_way_on_is_shown() {
     let (next, rest) = ("Next: ", "Run all remaining");
-    let todo = ["Run it on all five", "Do it by hand", "More →"];
+    let todo = ["Let quorate do it", "Do it by hand", "More →"];
     for (ms, ways) in [(500, &todo[..]), (1110, &[next, rest])] {
         let mut model = play(HEALTHY, TO_CERTIFICATES, ms);
         model.capabilities.shell = true;

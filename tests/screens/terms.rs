@@ -33,7 +33,7 @@ fn the_first_page_with_a_term_explains_it() {
     for (term, explanation) in [
         ("etcd", "etcd is a small database"),
         ("private key", "the file that proves who owns the certificate"),
-        ("kubernetes.pem", "the name is a convention"),
+        ("kubernetes.pem", "names are only a convention"),
         ("token", "a word that keeps this cluster apart"),
         (" term", "elections are numbered"),
         ("linearizable", "a quorum confirms"),

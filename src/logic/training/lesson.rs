@@ -10,8 +10,11 @@ use crate::{event::Step, logic::plan::ChangeKind};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lesson<'a> {
     pub title: &'a str,
+    /// The idea of a setup's step, in one line.
+    pub headline: &'a str,
     /// Why the step exists.
     pub purpose: Vec<Block<'a>>,
+    pub files: Option<FileTable<'a>>,
     /// The commands in the original lab exercise.
     pub lab: Vec<Block<'a>>,
     /// The commands that quorate runs instead; `…` stands for omitted words.
@@ -28,6 +31,14 @@ pub struct Lesson<'a> {
     pub question: Vec<Block<'a>>,
     /// Mistakes in the lab, and how quorate handles them.
     pub defects: Vec<Defect<'a>>,
+}
+
+/// The files that a step puts on each node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileTable<'a> {
+    pub caption: &'a str,
+    /// Each file's name and purpose.
+    pub rows: Vec<(&'a str, &'a str)>,
 }
 
 /// A piece of a lesson.
@@ -138,8 +149,12 @@ pub fn lab_glossary() -> &'static [(&'static str, &'static str)] {
 
 fn glossary_section(index: usize) -> Vec<(&'static str, &'static str)> {
     let section = include_str!("../../../assets/lessons/words.md").split("\n## ").nth(index);
-    let lines = section.unwrap_or_default().lines();
-    lines.filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
+    definitions(section.unwrap_or_default())
+}
+
+/// Parses the lines of the form `- term: meaning`.
+fn definitions(section: &str) -> Vec<(&str, &str)> {
+    section.lines().filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
 }
 
 /// Splits a lesson into sections; unknown ones are ignored.
@@ -150,6 +165,12 @@ fn parse(text: &str) -> Lesson<'_> {
     for section in sections {
         let (name, body) = section.split_once('\n').unwrap_or((section, ""));
         match name {
+            "Headline" => lesson.headline = body.trim(),
+            "Files" => {
+                let caption = body.trim().lines().next();
+                lesson.files =
+                    caption.map(|caption| FileTable { caption, rows: definitions(body) });
+            }
             "Why" => lesson.purpose = blocks(body),
             "The lab" => lesson.lab = blocks(body),
             "quorate" => lesson.commands = blocks(body),

@@ -49,7 +49,7 @@ pub(super) fn run_step(session: &mut Session, next: &str) {
 }
 
 pub(super) fn start_step(session: &mut Session) {
-    select(session, "Run it on ");
+    select(session, "Let quorate do it");
     session.press("\r");
 }
 
@@ -246,8 +246,7 @@ fn use_hints_and_undo(session: &mut Session) {
     // During the undo, the key's row is already open again.
     // The checklist is then empty until the next check, and `v` is ignored. So wait for that check.
     session.wait_until("the first check after the undo", STEP_TIMEOUT_FACTOR, |screen| {
-        screen.contains("· key copied, private")
-            && screen.contains("done on icc-etcd-1. Checked every 2 s.")
+        screen.contains("· key copied, private") && screen.contains("done on icc-etcd-1.")
     });
     session.press("v");
     session.wait_for("Create /etc/etcd");

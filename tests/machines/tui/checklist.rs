@@ -30,10 +30,10 @@ fn confirmation(goal: &str) -> &'static str {
         "data directory" => "runuser -u etcd -- test -w /var/lib/etcd",
         "etcd can read its key" => "runuser -u etcd -- cat /etc/etcd/kubernetes-key.pem",
         "blanks filled in" => "grep -q \"NAME=.$(hostname)\" /root/etcd.default /etc/default/etcd",
-        "settings as planned" => {
+        "the settings are right" => {
             r#". /etc/default/etcd; [ "$ETCD_NAME $ETCD_LISTEN_PEER_URLS" = "$(hostname) https://$own:2380" ]"#
         }
-        "etcdctl is set up" => "bash -lc 'type etcdctl' | grep \"https://$own:2379\"",
+        "etcdctl knows the certificates" => "bash -lc 'type etcdctl' | grep \"https://$own:2379\"",
         "settings loaded" => "! systemctl status etcd 2>&1 | grep 'changed on disk'",
         "starts at boot" => "ls /etc/systemd/system/multi-user.target.wants/etcd.service",
         "running" => "grep -qsx etcd /proc/[0-9]*/comm",

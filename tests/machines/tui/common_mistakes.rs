@@ -130,7 +130,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     let template = Mistake {
         command: &lab_commands(Step::Configure),
         exits: true,
-        undo: &[("clear; rm -f /etc/default/etcd", "· settings as planned")],
+        undo: &[("clear; rm -f /etc/default/etcd", "· the settings are right")],
         explanation: "is a tag for Puppet",
     };
     assert_diagnosed(lab, &mut session, &template);
@@ -295,7 +295,7 @@ fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
     session.press("\r");
     session.wait_for("▸ Try again");
     session.press("\r");
-    session.wait_longer("Run it on the other two", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("Let quorate do it", STEP_TIMEOUT_FACTOR);
 }
 
 /// The handout's last command, with one mistake less each time.

@@ -36,7 +36,7 @@ const MISTAKES: [(&str, &str, &str, &str); 5] = [
 
 /// Takes the selected choice, and answers each question, until the screen shows `goal`.
 fn press_enter_until(session: &mut Session, goal: &str) {
-    let offers = ["Enter guided", "Enter next step", "Enter run", "Enter open a shell"];
+    let offers = ["Enter guided", "Enter next step", "Enter run", "Enter do it by hand"];
     let footer = |screen: &str| screen.lines().skip(21).collect::<String>();
     loop {
         session.wait_until(goal, STEP_TIMEOUT_FACTOR, |screen| {
@@ -55,11 +55,8 @@ fn press_enter_until(session: &mut Session, goal: &str) {
 /// Ends when the checklist has its results, and quorate has supplied its files.
 fn open_checklist(session: &mut Session, title: &str) {
     press_enter_until(session, title);
-    let is_ready = if title.starts_with("Configure") {
-        "etcd.default has __IP__"
-    } else {
-        "Checked every 2 s."
-    };
+    let is_ready =
+        if title.contains("Configure") { "etcd.default has __IP__" } else { " done on icc-etcd-" };
     for text in [is_ready, PROMPT] {
         session.wait_longer(text, STEP_TIMEOUT_FACTOR);
     }
@@ -84,7 +81,7 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
     let quit = format!("{F2}q");
     let mut session = open(lab, &["practice", "--dir", &lab.dir().display().to_string()]);
     for (step, mistake, complaint, correction) in MISTAKES {
-        let title = format!("{step} · by hand");
+        let title = format!("\n╭ {step} ─");
         open_checklist(&mut session, &title);
         assert!(
             !session.text().contains("│ ! "),
@@ -105,7 +102,7 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
         wait_for_prompt(&mut session);
         if !correction.is_empty() {
             session.press(&format!("{correction}\r"));
-            session.wait_longer("✓ settings as planned", STEP_TIMEOUT_FACTOR);
+            session.wait_longer("✓ the settings are right", STEP_TIMEOUT_FACTOR);
         }
         follow_checklist(&mut session, NODE, &inspector(lab));
         if step == "Start" {

@@ -149,7 +149,7 @@ pub(crate) fn rejoin_by_hand(session: &mut Session, inspect: Inspect<'_>) {
     do_by_hand(session, FIRST, inspect, &["in the member list"]);
     session.wait_longer("On icc-etcd-3: Write /etc/default/etcd.", STEP_TIMEOUT_FACTOR);
     take(session, "Do it by hand on icc-etcd-3");
-    do_by_hand(session, LOST, inspect, &["blanks filled in", "settings as planned"]);
+    do_by_hand(session, LOST, inspect, &["blanks filled in", "the settings are right"]);
     session.wait_longer("On icc-etcd-3: Start etcd", STEP_TIMEOUT_FACTOR);
     take(session, "Do it by hand on icc-etcd-3");
     do_by_hand(session, LOST, inspect, &["running"]);
@@ -230,12 +230,12 @@ pub(crate) fn lost_data_is_repaired_by_hand_from_the_faults_shell(lab: &Lab) {
     wait_for_step(&mut session, "1 of 3");
     for _ in ["add", "settings", "start", "promote"] {
         take(&mut session, "Do it by hand");
-        session.wait_longer("Checked every 2 s.", STEP_TIMEOUT_FACTOR);
+        session.wait_longer(" done on icc-etcd-", STEP_TIMEOUT_FACTOR);
         while !session.text().contains("All done.") {
             type_next_command(&mut session);
         }
         leave_shell(&mut session);
-        session.wait_until_gone("by hand ─");
+        session.wait_until_gone("╭ root@");
     }
     verify(&mut session);
     session.wait_for("Repaired by hand after");

@@ -154,7 +154,7 @@ impl Student {
             self.correct_setting(cause);
         }
 
-        self.read("✓ settings as planned");
+        self.read("✓ the settings are right");
         self.correct("it runs as the user etcd");
         self.finish_step("Start");
     }
@@ -211,7 +211,7 @@ impl Student {
         answer_if_asked(&mut self.0);
         self.0.press(ENTER);
         self.read("stud@icc-etcd-1:~$");
-        self.0.wait_for("Checked every 2 s.");
+        self.0.wait_for(" done on icc-etcd-");
     }
 
     /// Leaves the other four machines to quorate.
@@ -287,7 +287,7 @@ fn settings_command(lab: &Lab) -> String {
 
 /// The number of the line that the checklist shows as wrong, and its right value.
 fn wrong_setting(screen: &str) -> Option<(usize, String)> {
-    let (_, place) = screen.split_once("✗ settings as planned   line ")?;
+    let (_, place) = screen.split_once("✗ the settings are right   line ")?;
     let line = place.split([',', ' ']).next()?.parse().ok()?;
 
     let label = "    should be  ";

@@ -111,7 +111,7 @@ fn wait_for_prompt(session: &mut Session) {
         let last =
             rows.map(|row| row.trim_end_matches([' ', '█', '│'])).rfind(|row| !row.is_empty());
         last.is_some_and(|row| row.ends_with(":~#"))
-            && (screen.contains("Checked every 2 s.") || screen.contains(DONE))
+            && (screen.contains(" done on icc-etcd-") || screen.contains(DONE))
     });
 }
 
@@ -132,7 +132,7 @@ fn open_checklist(session: &mut Session, choice: &str) {
 fn leave(session: &mut Session) {
     wait_for_prompt(session);
     session.press("\r");
-    session.wait_until_gone("by hand ─");
+    session.wait_until_gone("╭ root@");
 }
 
 fn read_run_logs(lab: &Lab) -> String {
@@ -186,7 +186,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     session.press(&format!("{F2}\r"));
     session.wait_longer("Do it by hand", STEP_TIMEOUT_FACTOR);
     let screen = session.text();
-    assert!(screen.contains("Step 5 of 6") && screen.matches("✓ by you").count() == 6, "{screen}");
+    assert!(screen.contains("▸ Start") && screen.matches("✓ by you").count() == 6, "{screen}");
 
     open_checklist(&mut session, "Do it by hand");
     let wrong = ("systemctl enable --runtime etcd", "lasts only until the next boot");
@@ -275,7 +275,7 @@ pub(crate) fn a_rejoin_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let (wrong, right) = (list.replace("a=", "b="), list);
     let attempts = [
         ("", "etcd.default has __IP__"),
-        (&*format!("{wrong} >>/etc/default/etcd"), "✗ settings as planned"),
+        (&*format!("{wrong} >>/etc/default/etcd"), "✗ the settings are right"),
         (&format!("{right} >>/etc/default/etcd"), DONE),
     ];
     by_hand(&mut session, &addresses, on_third, &attempts);
@@ -313,7 +313,7 @@ pub(crate) fn a_restore_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
     session.press("practice\r");
     let shown = |session: &mut Session| {
         session.wait_longer("snapshot restore /root", STEP_TIMEOUT_FACTOR);
-        assert!(session.text().contains("Restore · by hand"), "{}", session.text());
+        assert!(session.text().contains("\n╭ Restore ─"), "{}", session.text());
         shown_command(&session.text()).expect("a command").join("\n").replace("\\\n", "")
     };
 

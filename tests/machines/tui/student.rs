@@ -122,7 +122,7 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
 fn begin_lab(lab: &Lab) -> Session {
     let mut session = start_guided(lab, lab.state(), (80, 24));
     predict(&mut session, "read the private key?", ("2", "no"));
-    session.wait_for("Your course requires this.");
+    session.wait_for("Your course requires this step by hand. quorate does");
     open_shell(&mut session);
     session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
     session.press("mkdir /etc/etcd; install -m 0644 kubernetes-key.pem /etc/etcd/\r");

@@ -62,37 +62,37 @@ fn set_up_with_breaks(
     let mut session = visit();
     choose_guided(&mut session);
     predict(&mut session, "Certificates");
-    take(&mut session, "Run it on ");
+    take(&mut session, "Let quorate do it");
     predict(&mut session, "Install");
     take(&mut session, "Do it by hand");
-    wait(&mut session, "Checked every 2 s.");
+    wait(&mut session, " done on icc-etcd-");
     lab.run_on(NODE, INSTALL);
     wait(&mut session, "All done.");
     super::by_hand::leave_shell(&mut session);
-    take(&mut session, "Run it on ");
+    take(&mut session, "Let quorate do it");
     predict(&mut session, "Configure");
     take(&mut session, "Do it by hand");
-    wait(&mut session, "Checked every 2 s.");
+    wait(&mut session, " done on icc-etcd-");
     quit(session, &format!("{F2}q"));
 
     lab.run_on(NODE, "systemctl restart etcd\n");
     let mut session = resume();
-    wait(&mut session, "Configure · by hand");
-    wait(&mut session, "Checked every 2 s.");
+    wait(&mut session, "\n╭ Configure ─");
+    wait(&mut session, " done on icc-etcd-");
     let farewell = quit(session, &format!("{F2}q"));
     assert!(farewell.contains("Setup of practice ended"), "{farewell}");
     assert!(farewell.contains("what you did by hand on icc-etcd-1"), "{farewell}");
 
     let mut session = resume();
-    wait(&mut session, "Checked every 2 s.");
+    wait(&mut session, " done on icc-etcd-");
     session.press(F2);
     wait(&mut session, "q ");
     session.press(super::exercises::ESC);
-    take(&mut session, "Run it on ");
+    take(&mut session, "Let quorate do it");
     predict(&mut session, "Start");
-    take(&mut session, "Run it on ");
+    take(&mut session, "Let quorate do it");
     predict(&mut session, "Verify");
-    take(&mut session, "Run it on ");
+    take(&mut session, "Let quorate do it");
     wait(&mut session, "Your cluster is up.");
     session
 }

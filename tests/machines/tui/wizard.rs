@@ -29,10 +29,10 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.press("\r");
     session.wait_for("▸ Next: Certificates");
     session.press("\r");
-    for (step, next) in [(2, "Install"), (3, "Configure"), (4, "Start"), (5, "Verify")] {
+    for next in ["Install", "Configure", "Start", "Verify"] {
         start_step(&mut session);
-        session.wait_longer(&format!("Step {step} of 6. Done and checked on all five nodes."), 6);
-        session.wait_for(&format!("▸ Next: {next}"));
+        session.wait_longer(&format!("▸ Next: {next}"), 6);
+        session.wait_for("done and checked on all five nodes.");
         session.press("\r");
     }
     start_step(&mut session);

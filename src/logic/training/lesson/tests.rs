@@ -57,6 +57,7 @@ fn prose<'a>(lesson: &Lesson<'a>) -> Vec<&'a str> {
 fn every_field_of_every_lesson_is_filled() {
     for (step, lesson) in all() {
         assert_eq!(lesson.title, step.title());
+        assert!(lesson.headline.ends_with('.'), "{step}");
         for (field, blocks) in [
             ("why", &lesson.purpose),
             ("lab", &lesson.lab),

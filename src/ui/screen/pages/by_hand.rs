@@ -626,7 +626,7 @@ impl Page for ByHand {
         };
         match watch.looked_ms.filter(|_| self.has_current_results(cx)) {
             None => format!("Checking {name}, now and every 2 s."),
-            Some(_) => format!("{done} of {} done on {name}. Checked every 2 s.", tasks.len()),
+            Some(_) => format!("{done} of {} done on {name}.", tasks.len()),
         }
     }
 

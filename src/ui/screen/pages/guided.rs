@@ -52,6 +52,8 @@ pub struct Guided {
 pub enum GuidedChoice {
     /// Run the step on these nodes.
     Run(Vec<MemberName>),
+    /// Run the step on this node, before the others.
+    TryOn(MemberName),
     /// Do the step by hand on this node.
     ByHand(MemberName),
     /// Run this change to an existing cluster, or what is left of it.
@@ -115,7 +117,7 @@ impl Guided {
             && pending.len() > 1
             && !matches!(step, Step::Start | Step::Verify)
         {
-            choices.push(GuidedChoice::Run(names(&[first])));
+            choices.push(GuidedChoice::TryOn(first.plan.name.clone()));
         }
         // Continue on the node where the step was begun by hand.
         let unfinished = unfinished_node(cx, step);
@@ -243,6 +245,7 @@ impl Guided {
                 cx.node = index.unwrap_or(cx.node);
                 vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
             }
+            GuidedChoice::TryOn(node) => self.run_choice(cx, GuidedChoice::Run(vec![node])),
             GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
             GuidedChoice::RunChange(serial) | GuidedChoice::BeginByHand(serial) => {
                 self.awaits_part = matches!(choice, GuidedChoice::BeginByHand(_));
@@ -266,8 +269,8 @@ impl Page for Guided {
         let choices = self.choices(cx);
         if let Some(choice) = choices.get(self.choice) {
             let label = match choice {
-                GuidedChoice::Run(_) | GuidedChoice::RunChange(_) => "run",
-                GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "open a shell",
+                GuidedChoice::Run(_) | GuidedChoice::TryOn(_) | GuidedChoice::RunChange(_) => "run",
+                GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "do it by hand",
                 GuidedChoice::Next(_) => "next step",
                 GuidedChoice::RunRemaining => "run all",
             };
@@ -285,7 +288,6 @@ impl Page for Guided {
         if self.undo_node(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
         }
-        key_hints.push(KeyHint::new(&[Command::Why], "why"));
         if self.step(cx) == Step::Configure && !cx.run.files.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Diffs], "file"));
         }
@@ -294,6 +296,7 @@ impl Page for Guided {
             let label = if cx.hides_commands() { "" } else { "commands" };
             key_hints.push(KeyHint::new(&[Command::Script], label));
         }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.extend(bookmark(cx));
         if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
@@ -363,8 +366,6 @@ impl Page for Guided {
 
     fn status_line(&self, cx: &Context) -> String {
         let step = self.step(cx);
-        let position = steps(cx).iter().position(|s| *s == step).map_or(0, |position| position + 1);
-        let steps = steps(cx).len();
         let done = cx.run.nodes.iter().filter(|n| n.is_past(step)).count();
         let total = cx.run.nodes.len();
         if cx.run.is_finishing_first {
@@ -382,20 +383,19 @@ impl Page for Guided {
         }
         let nodes = number(total);
         match done {
+            1 if total == 1 => format!("{}: done and checked.", step.title()),
             done if done == total => {
-                format!("Step {position} of {steps}. Done and checked on all {nodes} nodes.")
+                format!("{}: done and checked on all {nodes} nodes.", step.title())
             }
             _ if self.is_running(cx) => {
                 let meaning = if step == Step::Start { quorum::meaning(&cx.cluster()) } else { "" };
-                let status =
-                    format!("Step {position} of {steps}, running. {done} of {total} done.");
+                let status = format!("Running. {done} of {total} done.");
                 let full = format!("{status} {meaning}");
                 if meaning.is_empty() || full.len() > 78 { status } else { full }
             }
             _ => {
                 let choice = self.choices(cx).into_iter().nth(self.choice);
-                let hint = choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default();
-                format!("Step {position} of {steps}. {hint}")
+                choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default()
             }
         }
     }

@@ -10,7 +10,7 @@ use crate::{
         training::{
             change_lesson::{change_lesson, tls_move_lesson},
             exercise::Repair,
-            lesson::{Block, Lesson, backups, lesson_covering_change, lesson_for},
+            lesson::{Block, FileTable, Lesson, backups, lesson_covering_change, lesson_for},
         },
     },
     ui::screen::{
@@ -18,6 +18,9 @@ use crate::{
         live::{exercise, repair_shell},
     },
 };
+
+/// Longer lines are hard to read.
+const MAX_SUMMARY_WIDTH: usize = 90;
 
 /// The lesson for `step`. Its sections about the course's lab are left out for an operator, who
 /// does not follow that lab.
@@ -92,6 +95,11 @@ pub(crate) fn sections(
     writer: &mut RowWriter<'_>,
     all: bool,
 ) {
+    if all && let Some(files) = &lesson.files {
+        writer.lines(file_table(files, theme, writer.width()));
+        writer.blank();
+    }
+
     let parts = [
         ("", &lesson.purpose, all),
         ("", &lesson.background, true),
@@ -119,6 +127,40 @@ pub(crate) fn sections(
             writer.blank();
         }
     }
+}
+
+/// Draws the headline, and as many paragraphs of the step's idea as fit.
+pub(crate) fn summary(lesson: &Lesson<'_>, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let width = writer.width().min(MAX_SUMMARY_WIDTH);
+    writer.line(Span::styled(lesson.headline, theme.strong));
+
+    let mut table = lesson.files.as_ref().map(|files| file_table(files, theme, width));
+    for (index, paragraph) in lesson.purpose.iter().enumerate() {
+        let room = writer.rows_left().saturating_sub(1);
+        let lines = first_sentences(&[*paragraph], theme, width, room);
+        let is_whole = lines == prose::lines(paragraph, theme, width);
+        if index > 0 && !is_whole {
+            return;
+        }
+
+        writer.blank();
+        writer.lines(lines);
+        if let Some(table) = table.take().filter(|table| table.len() <= writer.rows_left()) {
+            writer.lines(table);
+        }
+    }
+}
+
+fn file_table(files: &FileTable<'_>, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let mut lines = prose::lines(&Block::Text(files.caption), theme, width);
+    lines.push(Line::default());
+
+    let column = files.rows.iter().map(|(name, _)| name.len()).max().unwrap_or_default();
+    for (name, purpose) in &files.rows {
+        let name = Span::styled(format!("  {name:column$}   "), theme.busy);
+        lines.push(Line::from(vec![name, (*purpose).to_owned().into()]));
+    }
+    lines
 }
 
 /// Wraps as many whole sentences of the first paragraph as fit in `max_rows` lines.

@@ -59,7 +59,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
         super::tutorial::draw(page, exercise, cx, theme, above, buf);
     } else if rows > 0 {
         let title = page.step.map_or("Repair", |step| title(cx, step));
-        let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
+        let panel = Panel::new(title).active(!page.in_shell);
         let mut writer = panel.draw(theme, above, buf);
         match lines {
             Some(lines) => writer.lines(lines),

@@ -116,6 +116,7 @@ fn label(cx: &Context, choice: &GuidedChoice) -> String {
         (GuidedChoice::Run(nodes), Some(part)) => {
             format!("Run it on {}", describe_nodes(nodes, part.is_begun))
         }
+        (GuidedChoice::TryOn(node), _) => format!("Run it on {node}"),
         (GuidedChoice::Run(_), None) => "Verify the cluster".to_owned(),
         (GuidedChoice::RunChange(_), Some(_)) => format!("Run the rest of step {}", position(cx)),
         (GuidedChoice::RunChange(_), None) if text::width(title) > MAX_TITLE_WIDTH => {

@@ -1,7 +1,10 @@
 //! Draws the progress of each node, the idea of the step, and one row of choices. While the step
 //! runs, the selected node's output replaces the lesson.
 
-use ratatui::{buffer::Buffer, layout::Rect};
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+};
 
 use super::{Guided, GuidedChoice, first_node_done, is_still_required};
 use crate::{
@@ -11,17 +14,16 @@ use crate::{
         widgets::{
             cluster_panel,
             layout::{split_right, split_top},
-            lesson::{self, first_sentences},
-            menu,
-            panel::Panel,
-            progress, step_panels,
+            lesson, menu, progress,
+            row_writer::RowWriter,
+            step_panels,
             theme::Theme,
         },
     },
 };
 
-/// Longer lines are hard to read.
-const MAX_LESSON_WIDTH: usize = 90;
+/// The rows that the main part of a lesson takes at 80 columns.
+const LESSON_ROWS: u16 = 9;
 
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let step = page.step(cx);
@@ -29,10 +31,18 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     if choices.is_empty() && page.is_running(cx) || !theme.has_keys {
         return progress::draw_setup(cx, theme, step, Some(step), area, buf);
     }
-    let labels: Vec<_> = choices.iter().map(|choice| label(cx, choice)).collect();
+
+    let labels: Vec<_> = choices.iter().map(label).collect();
     let above = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
-    let (panels, rest) = split_top(above, step_panels::rows(cx));
+
+    // The blank rows around the panels give way to the lesson.
+    let panel_rows = step_panels::rows(cx);
+    let spare_rows = above.height.saturating_sub(panel_rows + LESSON_ROWS);
+    let (_, rest) = split_top(above, u16::from(spare_rows > 2));
+    let (panels, rest) = split_top(rest, panel_rows);
+    let (_, rest) = split_top(rest, u16::from(spare_rows > 0));
     step_panels::draw(cx, theme, Some(step), panels, buf);
+
     if !progress::is_tall(area) || !progress::has_picture(cx, step) {
         return draw_lesson(cx, step, theme, rest, buf);
     }
@@ -41,33 +51,20 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     cluster_panel::draw(cx, theme, side, buf);
 }
 
-/// As much of the step's idea as fits, in whole sentences.
 fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer =
-        Panel::new(step.title()).summary(theme.key_hint("w: more")).draw(theme, area, buf);
+    let mut writer = RowWriter::new(area.inner(Margin::new(2, 0)), buf);
     if predictions::awaits_answer(cx, step) {
         let text =
             "Predict first: press the number of your answer. The step is explained after that.";
         return writer.paragraph(text);
     }
-    for paragraph in lesson::of(cx, step).purpose {
-        let width = writer.width().min(MAX_LESSON_WIDTH);
-        writer.lines(first_sentences(&[paragraph], theme, width, writer.rows_left()));
-        if writer.rows_left() < 3 {
-            return;
-        }
-        writer.blank();
-    }
+    lesson::summary(&lesson::of(cx, step), theme, &mut writer);
 }
 
-fn label(cx: &Context, choice: &GuidedChoice) -> String {
-    let total = cx.run.nodes.len();
+fn label(choice: &GuidedChoice) -> String {
     match choice {
-        GuidedChoice::Run(nodes) => match nodes.as_slice() {
-            all if all.len() == total => format!("Run it on all {}", number(total)),
-            [node] => format!("Run it on {node}"),
-            others => format!("Run it on the other {}", number(others.len())),
-        },
+        GuidedChoice::Run(_) => "Let quorate do it".to_owned(),
+        GuidedChoice::TryOn(_) => "One node first".to_owned(),
         GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "Do it by hand".to_owned(),
         GuidedChoice::Next(next) => format!("Next: {}", next.title()),
         GuidedChoice::RunChange(_) | GuidedChoice::RunRemaining => {
@@ -82,9 +79,15 @@ pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
     let skips_required =
         || Step::BOOTSTRAP.into_iter().any(|later| later >= step && is_still_required(cx, later));
     match (choice, first_node_done(cx, step)) {
-        (GuidedChoice::ByHand(node), _) if is_required => {
-            format!("Opens a shell on {node}. Your course requires this.")
+        (GuidedChoice::ByHand(_), _) if is_required => {
+            let others = match cx.run.nodes.len() {
+                0 | 1 => String::new(),
+                2 => " quorate does the other machine.".to_owned(),
+                total => format!(" quorate does the other {} machines.", number(total - 1)),
+            };
+            format!("Your course requires this step by hand.{others}")
         }
+        (GuidedChoice::TryOn(node), _) => format!("Runs this step on {node} only, and waits."),
         (GuidedChoice::ByHand(node), _) => format!("Opens a shell on {node}, with a checklist."),
         (GuidedChoice::RunRemaining, _) if skips_required() => {
             "This skips steps that your course requires by hand.".to_owned()
@@ -98,6 +101,10 @@ pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
         (GuidedChoice::Run(_), Some((node, false))) => {
             format!("Done and checked on {node}. The others are next.")
         }
+        (GuidedChoice::Run(nodes), None) => match nodes.as_slice() {
+            [node] => format!("Runs this step on {node}, and waits."),
+            nodes => format!("Runs this step on {} machines, and waits.", number(nodes.len())),
+        },
         _ => choice.usual_hint().to_owned(),
     }
 }
