@@ -114,7 +114,7 @@ enum Command {
 
 /// Parses this process's arguments. Exits after printing the help, the version or a mistake.
 pub fn parse() -> Cli {
-    let mut command = help::with_groups(Cli::command());
+    let mut command = help::with_groups(help::hide_course(Cli::command()));
     let matches = command.get_matches_mut();
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut command).exit())
 }

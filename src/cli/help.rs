@@ -2,23 +2,27 @@
 
 use clap::Command;
 
+/// `kubernetes` and `members` are left out, because `connect` and `check` do their jobs.
 const GROUPS: [(&str, &[&str]); 7] = [
-    ("Learn and teach", &["practice", "report", "course"]),
-    ("Set up", &["plan", "up", "certs", "connect", "kubernetes", "import"]),
-    ("Inspect", &["status", "check", "members", "explain", "shell"]),
+    ("Set up", &["plan", "up", "certs", "connect", "import"]),
+    ("Inspect", &["status", "check", "explain", "shell"]),
     ("Maintain", &["backup", "restart", "defrag", "enable-tls", "reset"]),
     ("Repair", &["replace", "recover", "restore"]),
-    ("Present", &["demo", "replay", "export"]),
     ("Other", &["completions", "man"]),
+    ("Learn and teach", &["practice", "report", "course"]),
+    ("Present", &["demo", "replay", "export"]),
 ];
+
+/// The commands whose help lists `--course`. The others accept it too.
+const WITH_COURSE: [&str; 2] = ["practice", "report"];
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
   quorate                       start the wizard, which guides you all the way
-  quorate practice              create five practice machines, and a cluster
   quorate plan icc-etcd/        show what `up` would do; connects to no machine
   quorate up icc-etcd/          set up the cluster
   quorate check icc-etcd        check the cluster; changes nothing
+  quorate practice              create five practice machines, and a cluster
 
 Exit codes:
   0    done
@@ -46,9 +50,21 @@ pub(super) fn with_groups(command: Command) -> Command {
     command.help_template(template)
 }
 
+/// clap passes a global option on only to the commands that lack one of that name.
+pub(super) fn hide_course(command: Command) -> Command {
+    let Some(course) = command.get_arguments().find(|arg| arg.get_id() == "course").cloned() else {
+        return command;
+    };
+
+    command.mut_subcommands(|subcommand| {
+        let is_listed = WITH_COURSE.contains(&subcommand.get_name());
+        subcommand.arg(course.clone().hide(!is_listed))
+    })
+}
+
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
+    use clap::{CommandFactory, FromArgMatches};
 
     use super::*;
     use crate::cli::Cli;
@@ -59,7 +75,27 @@ mod tests {
         for command in Cli::command().get_subcommands() {
             let start = format!("  {} ", command.get_name());
             let lines: Vec<_> = help.lines().filter(|line| line.starts_with(&start)).collect();
-            assert!(matches!(lines[..], [line] if line.len() <= 80), "{start}: {lines:?}");
+            let is_hidden = ["kubernetes", "members"].contains(&command.get_name());
+            assert_eq!(lines.len(), usize::from(!is_hidden), "{start}");
+            assert!(lines.iter().all(|line| line.len() <= 80), "{lines:?}");
+        }
+    }
+
+    #[test]
+    fn the_course_option_works_where_the_help_hides_it() {
+        let parse = |line: &str| hide_course(Cli::command()).try_get_matches_from(line.split(' '));
+
+        for (name, is_listed) in
+            [("up", false), ("certs renew", false), ("members", false), ("practice", true)]
+        {
+            let help = parse(&format!("quorate {name} --help")).unwrap_err().to_string();
+            assert_eq!(help.contains("--course"), is_listed, "{help}");
+
+            for line in [format!("quorate {name} --course a"), format!("quorate --course a {name}")]
+            {
+                let cli = Cli::from_arg_matches(&parse(&line).unwrap()).unwrap();
+                assert_eq!(cli.global.course.as_deref(), Some("a"), "{line}");
+            }
         }
     }
 }
