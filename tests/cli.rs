@@ -14,7 +14,7 @@ use tempfile::TempDir;
 fn cluster_folder() -> TempDir {
     let dir = TempDir::new().unwrap();
     // The lab's addresses give the IDs that it prints. No test here connects to them.
-    let text = include_str!("../assets/cluster.toml").replace("192.0.2.", "141.22.30.");
+    let text = include_str!("fixtures/cluster.toml").replace("192.0.2.", "141.22.30.");
     fs::write(dir.path().join("cluster.toml"), text).unwrap();
     quorate(&dir, "certs issue --into .").assert().success();
     dir
@@ -348,7 +348,7 @@ fn restore_names_the_right_order_of_swapped_arguments() {
 #[test]
 fn an_export_is_refused_until_the_certificate_has_the_client_address() {
     let dir = cluster_folder();
-    let text = concat!(include_str!("../assets/cluster.toml"), "client_address = '10.0.0.5'\n");
+    let text = concat!(include_str!("fixtures/cluster.toml"), "client_address = '10.0.0.5'\n");
     fs::write(dir.path().join("cluster.toml"), text).unwrap();
     let exports = ["plan --as sh", "plan --as puppet"];
     for export in exports {
@@ -423,7 +423,7 @@ fn advice_names_a_copy_of_the_folder_by_the_path_that_was_typed() {
     for folder in ["icc-etcd", "copy"] {
         fs::create_dir(dir.path().join(folder)).unwrap();
         let file = dir.path().join(folder).join("cluster.toml");
-        fs::write(file, include_str!("../assets/cluster.toml")).unwrap();
+        fs::write(file, include_str!("fixtures/cluster.toml")).unwrap();
     }
     let stderr = |args: &str| {
         String::from_utf8(quorate(&dir, args).assert().success().get_output().stderr.clone())
@@ -510,7 +510,7 @@ fn a_host_name_of_digits_is_never_resolved() {
     listener.set_nonblocking(true).unwrap();
     let port = listener.local_addr().unwrap().port();
     let dir = cluster_folder();
-    let (settings, _) = include_str!("../assets/cluster.toml").split_once("[[members]]").unwrap();
+    let (settings, _) = include_str!("fixtures/cluster.toml").split_once("[[members]]").unwrap();
 
     for host in ["127.1", "2130706433", "0177.0.0.1"] {
         let member =

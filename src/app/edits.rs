@@ -283,7 +283,7 @@ mod tests {
         pki::{Pairs, issue_for},
     };
 
-    const SAMPLE: &str = include_str!("../../assets/cluster.toml");
+    const SAMPLE: &str = include_str!("../../tests/fixtures/cluster.toml");
     const ADD: Edit<'_> = Edit::AddMember { name: "n6", address: "192.0.2.6", ssh_host: "" };
 
     fn folder(pairs: Pairs) -> (TempDir, PathBuf) {

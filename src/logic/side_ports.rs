@@ -108,6 +108,7 @@ mod tests {
         let mut with_defaults = etcd.clone();
         add_defaults(&mut with_defaults, &read.cluster, true);
         assert_eq!(with_defaults, etcd);
+        assert_eq!(etcd.version, Some(crate::cluster::releases::RECOMMENDED));
     }
 
     #[test]

@@ -42,7 +42,7 @@ fn assert_output_sanitized(what: &str, run: &Output) {
 
 /// Creates a cluster whose certificates have control sequences in their names.
 fn cluster(folder: &Path) {
-    fs::write(folder.join("cluster.toml"), include_str!("../../assets/cluster.toml"))
+    fs::write(folder.join("cluster.toml"), include_str!("../fixtures/cluster.toml"))
         .expect("a cluster file");
     let now = jiff::Timestamp::now().as_second();
     let authority = Authority::new(CONTROL_SEQUENCES, now, 30).expect("a CA");
@@ -143,7 +143,7 @@ fn endless_certificate_files_are_refused() {
 #[test]
 fn issued_certificates_have_the_names_of_the_cluster_file() {
     let dir = TempDir::new().expect("a folder");
-    let text = include_str!("../../assets/cluster.toml");
+    let text = include_str!("../fixtures/cluster.toml");
     let text: String = text
         .lines()
         .map(|line| match line.split_once(" = ") {

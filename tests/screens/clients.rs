@@ -31,7 +31,7 @@ use super::{
     words,
 };
 
-const SAMPLE: &str = include_str!("../../assets/cluster.toml");
+const SAMPLE: &str = include_str!("../fixtures/cluster.toml");
 const UFW: &str = "caller 198.18.30.1\nfirewall tool ufw\nfirewall place ufw\n";
 
 #[track_caller]

@@ -21,7 +21,7 @@ use super::{
     FOREIGN_DATA, HEALTHY, NO_PACKAGES, changes::changes, key, model_at, snapshot, ui_text,
 };
 
-const SAMPLE: &str = include_str!("../../assets/cluster.toml");
+const SAMPLE: &str = include_str!("../fixtures/cluster.toml");
 
 pub(super) fn enter(model: &mut Model) -> Vec<Effect> {
     update(model, Msg::Key(KeyCode::Enter.into()))
@@ -85,7 +85,7 @@ pub(super) fn unreadable() -> Model {
     let mut model = Model::from(Context { page: PageId::Unreadable, ..Context::default() });
     let page = &mut model.pages.unreadable;
     "/lab/cluster.toml, line 42: not valid TOML".clone_into(&mut page.error);
-    let mut lines: Vec<_> = include_str!("../../assets/cluster.toml").lines().collect();
+    let mut lines: Vec<_> = include_str!("../fixtures/cluster.toml").lines().collect();
     lines.insert(41, "address = 192.0.2.37");
     (page.file, page.line) = (Some(lines.join("\n")), Some(42));
     model

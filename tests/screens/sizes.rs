@@ -123,7 +123,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
 
 fn disposable() -> Model {
     let mut model = Model::default();
-    let file = include_str!("../../assets/cluster.toml");
+    let file = include_str!("../fixtures/cluster.toml");
     model.spec = Some(Spec::parse(file, "/lab".as_ref(), None).expect("a cluster file"));
     model.page = PageId::Disposable;
     model

@@ -367,6 +367,9 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
     snapshot("etcd-purpose", at_purpose());
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    assert_eq!(answered(&mut model).version, Some(kubeadm::RECOMMENDED), "any other purpose");
+    key(&mut model, KeyCode::Down);
+    key(&mut model, KeyCode::Right);
     let mut package = Etcd::default();
     package.settings.insert("auto-compaction-retention".to_owned(), "1".to_owned());
     assert_eq!(answered(&mut model), package);
@@ -380,6 +383,9 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
         }),
     );
     (0..4).for_each(|_| key(&mut lab, KeyCode::Right));
+    for code in [KeyCode::Down, KeyCode::Right, KeyCode::Up] {
+        key(&mut lab, code);
+    }
     snapshot("etcd-lab", lab);
 
     // The choice right of the lab's package is a custom version. Esc reverts it.
@@ -431,6 +437,8 @@ fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     let mut model = at_purpose();
     assert!(is_closed(&model), "a release");
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    key(&mut model, KeyCode::Down);
+    key(&mut model, KeyCode::Right);
     for (release, expected) in [(Release::Bullseye, false), (Release::Bookworm, true)] {
         let login = logged_in(RootAccess::Sudo, 9, Some(Box::new(Facts::assumed(release))));
         model.answers.nodes.logins.insert("198.18.30.36".parse().expect("an address"), login);

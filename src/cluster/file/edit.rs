@@ -311,7 +311,7 @@ mod tests {
     use super::*;
     use crate::cluster::file::read_all;
 
-    const SAMPLE: &str = include_str!("../../../assets/cluster.toml");
+    const SAMPLE: &str = include_str!("../../../tests/fixtures/cluster.toml");
     const HEAD: &str = "version = 1\nname = \"a\"\ntoken = \"t\"\n\
                         tls = { ca = \"c\", cert = \"c\", key = \"k\" }\n";
     const ADD: Edit<'_> = Edit::AddMember { name: "n9", address: "10.0.0.9", ssh_host: "" };

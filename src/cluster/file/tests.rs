@@ -12,7 +12,7 @@ pub(crate) fn lab() -> Cluster {
     read(&SAMPLE.replace("192.0.2.", "141.22.30."), Path::new("/lab"), None).unwrap().cluster
 }
 
-const SAMPLE: &str = include_str!("../../../assets/cluster.toml");
+const SAMPLE: &str = include_str!("../../../tests/fixtures/cluster.toml");
 
 fn error_message(text: &str) -> String {
     read(text, Path::new("/lab"), Some(Path::new("/home/kim"))).unwrap_err().to_string()

@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::{
-    cluster::Identity,
+    cluster::{Identity, releases},
     ui::screen::{
         BottomPane, Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
@@ -71,7 +71,7 @@ impl Page for Etcd {
     fn status_line(&self, cx: &Context) -> String {
         let form = &cx.answers.etcd.form;
         if form.editing() && form.focus == VERSION_FIELD {
-            return "Type a version, such as 3.6.17.".to_owned();
+            return format!("Type a version, such as {}.", releases::RECOMMENDED);
         }
         let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.answers.etcd.etcd()?)));
         match answers {

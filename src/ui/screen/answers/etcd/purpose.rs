@@ -53,11 +53,10 @@ impl Purpose {
 
     /// The text that this purpose proposes for each field that depends on it.
     fn proposals(self, state: &State) -> [(usize, String); 3] {
-        // Debian's etcd is too old for kubeadm. Debian 12's also cannot raise the revision in a
-        // restore, which the other applications' watches rely on.
+        // etcd's maintainers support none of the versions that distributions package.
         let version = match self {
-            Self::Application(_) => version::RECOMMENDED,
-            Self::Lab | Self::Other => version::PACKAGE,
+            Self::Application(_) | Self::Other => version::RECOMMENDED,
+            Self::Lab => version::PACKAGE,
         };
         let (token, backups) = if self == Self::Lab {
             (LAB_TOKEN.to_owned(), String::new())
@@ -157,8 +156,8 @@ mod tests {
             (Some(Application::K3s), release, None),
             (Some(Application::Patroni), release, Some("1")),
             (Some(Application::Apisix), release, Some("1")),
-            (None, None, Some("1")),
-            (None, None, Some("1")),
+            (None, release, Some("1")),
+            (None, release, Some("1")),
         ] {
             let etcd = state.etcd().unwrap();
             let retention = etcd.settings.get("auto-compaction-retention").map(String::as_str);

@@ -147,7 +147,8 @@ pub(crate) fn restore_if_empty(state: &mut State, before: &str) {
 /// Explains the selected answer: the version, or where the release comes from.
 pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
     let Some(version) = etcd.version else {
-        return "The distribution's own etcd package, with its updates.".to_owned();
+        return "The distribution's package: an older etcd, which only the distribution fixes."
+            .to_owned();
     };
     match &etcd.source {
         _ if state.form.focus == VERSION_FIELD => {
