@@ -116,11 +116,10 @@ pub(super) fn values(
         for (subject, change) in
             [(Subject::Ca, &tls.ca_change), (Subject::Certificate, &tls.certificate_change)]
         {
-            all.extend(
-                change
-                    .clone()
-                    .map(|Replacement { old, new }| Difference::new(subject, old, Some(new))),
-            );
+            all.extend(change.clone().map(|Replacement { old, new, expiries }| Difference {
+                expiries: Some(expiries),
+                ..Difference::new(subject, old, Some(new))
+            }));
         }
         if !tls.new_names.is_empty() {
             let names = tls.new_names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
@@ -271,7 +270,7 @@ pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
 }
 
 pub(super) fn failed_probe(task: &TaskId, lines: &[String]) -> Difference {
-    // A certificate and its key get the same words, which a plan shows once.
+    // Tasks that serve one purpose get the same words, which a plan shows once.
     let words = match (task.step, task.name.as_str()) {
         (Step::Certificates, task_name::CLIENT_CA) => Some("writes the clients' CA file"),
         (Step::Certificates, task_name::CLIENT_CERT | task_name::CLIENT_KEY) => {
@@ -280,6 +279,10 @@ pub(super) fn failed_probe(task: &TaskId, lines: &[String]) -> Difference {
         (Step::Certificates, task_name::ROOT_USER_CERT | task_name::ROOT_USER_KEY) => {
             Some("writes the root user's certificate")
         }
+        (
+            Step::Install,
+            task_name::HOLD_BACK | task_name::LISTS | task_name::PACKAGES | task_name::UNPACK,
+        ) => Some("installs etcd"),
         _ => None,
     };
     let line = words.map(str::to_owned).or_else(|| lines.first().cloned());

@@ -165,8 +165,11 @@ impl World {
     fn change_ca(&mut self) {
         for tls in self.nodes().filter_map(|facts| facts.tls.as_mut()) {
             (tls.trust, tls.certificate) = (Trust::Old, CertificateState::OldCa);
-            tls.ca_change =
-                Some(Replacement { old: Some("old".to_owned()), new: "new".to_owned() });
+            tls.ca_change = Some(Replacement {
+                old: Some("old".to_owned()),
+                new: "new".to_owned(),
+                expiries: <_>::default(),
+            });
         }
     }
 

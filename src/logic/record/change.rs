@@ -7,7 +7,11 @@ use serde::{Deserialize, Serialize};
 pub use crate::event::changes::{Voter, VoterStatus};
 use crate::{
     cluster::MemberName,
-    event::{TaskId, words::count},
+    event::{
+        TaskId,
+        words::{count, list},
+    },
+    logic::survey::facts::Expiries,
 };
 
 /// One numbered step of the plan.
@@ -38,6 +42,9 @@ pub struct Difference {
     /// The nodes with this difference. Empty if all nodes of the change have it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub only_on: Vec<MemberName>,
+    /// Set if the values are fingerprints, except in older logs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expiries: Option<Expiries>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,28 +116,78 @@ pub enum Cost {
 
 impl Difference {
     pub fn new(subject: Subject, old: Option<String>, new: Option<String>) -> Self {
-        Self { subject, old, new, cost: Some(Cost::Nothing), only_on: Vec::new() }
+        Self { subject, old, new, cost: Some(Cost::Nothing), only_on: Vec::new(), expiries: None }
     }
 
     /// Whether both change the same thing in the same way, whatever that costs.
     pub fn is_same(&self, other: &Self) -> bool {
         (&self.subject, &self.old, &self.new) == (&other.subject, &other.old, &other.new)
     }
+
+    /// Describes a change of certificates by their expiry dates, instead of their fingerprints.
+    fn by_expiry(&self) -> Option<String> {
+        let Expiries { removed, added } = self.expiries.as_ref()?;
+        let noun = if self.subject == Subject::Ca { "CA" } else { "certificate" };
+        let old = removed.join(" and ");
+        let new = added.join(" and ");
+
+        match (removed.is_empty(), added.is_empty()) {
+            (true, true) => None,
+            (true, false) => Some(format!("adds a {noun} (expires {new})")),
+            (false, true) => Some(format!("removes a {noun} (expires {old})")),
+            (false, false) if old == new => Some(format!("replaces the {noun} (expires {new})")),
+            (false, false) => Some(format!("replaces the {noun} (expires {old} → {new})")),
+        }
+    }
+}
+
+/// Words `differences` for a reader. Certificates that differ only in their fingerprints share a
+/// clause.
+pub fn clauses(differences: &[Difference]) -> Vec<String> {
+    let mut clauses = Vec::new();
+    for difference in differences {
+        let clause = match difference.by_expiry() {
+            None => difference.to_string(),
+            Some(text) if difference.only_on.is_empty() => text,
+            Some(text) => {
+                let alike = differences.iter().filter(|other| {
+                    other.subject == difference.subject && other.expiries == difference.expiries
+                });
+                let mut nodes: Vec<_> = alike.flat_map(|other| &other.only_on).collect();
+                nodes.sort();
+                format!("{text} on {}", list(&nodes))
+            }
+        };
+
+        if !clauses.contains(&clause) {
+            clauses.push(clause);
+        }
+    }
+    clauses
 }
 
 impl PlannedChange {
     /// The differences in one line; empty if the title says it all.
     pub fn details(&self) -> String {
+        clauses(&self.differences).join("; ")
+    }
+
+    /// The change with its fingerprints: for `--json`, a saved plan and the plan's number.
+    pub fn exact(&self) -> String {
         let mut all: Vec<_> = self.differences.iter().map(ToString::to_string).collect();
         all.dedup();
-        all.join("; ")
+        self.title_with(&all.join("; "))
+    }
+
+    fn title_with(&self, details: &str) -> String {
+        let colon = if self.differences.is_empty() { "" } else { ": " };
+        format!("{}{colon}{details}", self.title)
     }
 }
 
 impl fmt::Display for PlannedChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let colon = if self.differences.is_empty() { "" } else { ": " };
-        write!(f, "{}{colon}{}", self.title, self.details())
+        f.write_str(&self.title_with(&self.details()))
     }
 }
 
@@ -184,5 +241,40 @@ impl fmt::Display for Difference {
         let Some(Cost::DeletesBackups(nodes)) = &self.cost else { return Ok(()) };
         let on_node = |(node, &n): (_, &u32)| format!("{} on {node}", count(n as usize, "backup"));
         write!(f, " (deletes {})", nodes.iter().map(on_node).collect::<Vec<_>>().join(", "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reader_gets_expiry_dates_where_a_saved_plan_has_fingerprints() {
+        let renewal = |node: &str, removed: &str| Difference {
+            only_on: vec![node.parse().unwrap()],
+            expiries: Some(Expiries {
+                removed: vec![removed.to_owned()],
+                added: vec!["2028-01-01".to_owned()],
+            }),
+            ..Difference::new(
+                Subject::Certificate,
+                Some(format!("01{node}")),
+                Some(format!("02{node}")),
+            )
+        };
+        let differences = vec![
+            renewal("c", "2027-01-01"),
+            renewal("b", "2027-06-01"),
+            renewal("a", "2027-01-01"),
+        ];
+        let change =
+            PlannedChange { serial: 0, title: "Renew".to_owned(), differences, removes: None };
+
+        assert_eq!(
+            change.to_string(),
+            "Renew: replaces the certificate (expires 2027-01-01 → 2028-01-01) on a and c; \
+             replaces the certificate (expires 2027-06-01 → 2028-01-01) on b"
+        );
+        assert!(change.exact().starts_with("Renew: certificate 01c → 02c (c only); "));
     }
 }

@@ -18,13 +18,14 @@ use crate::{
     },
     event::{
         FileChange, Step, TaskPlan,
+        observation::KnownMember,
         table::{member_table, predicted},
     },
     logic::{
         findings::Diagnosis,
         plan::{ChangeKind, Plan, Round},
         reconcile::{self, Assessment, start_over::EarlierAttempt, tasks},
-        record::change::{Cost, Difference, Subject},
+        record::change::{Cost, Difference, PlannedChange, Subject},
         script::{Script, Task, task_name},
         steps::{
             self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
@@ -58,6 +59,17 @@ impl fmt::Display for Basis {
     }
 }
 
+/// How much a printed plan shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Form {
+    /// Only what helps to decide.
+    Brief,
+    /// With fingerprints and IDs. It is saved, and compared line by line with a later plan.
+    Ticket,
+    /// With fingerprints, IDs and scripts.
+    Verbose,
+}
+
 /// A printable plan, with the tasks of each step on each node.
 #[derive(Clone, Debug)]
 pub struct PlanText<'a> {
@@ -87,7 +99,7 @@ pub struct PlanText<'a> {
 #[derive(Clone, Debug)]
 struct Changes<'a> {
     plan: Plan,
-    lines: Vec<String>,
+    described: Vec<PlannedChange>,
     /// The tasks of each change, predicted from the current facts.
     tasks: Vec<Vec<(&'a Member, Task)>>,
     costs: Vec<Diagnosis>,
@@ -208,10 +220,10 @@ impl<'a> PlanText<'a> {
         let described = reconcile::describe(cluster, surveys, &plan);
         let differences = described.iter().flat_map(|change| &change.differences);
         let changes = Changes {
-            lines: described.iter().map(ToString::to_string).collect(),
             deletions: differences.filter_map(deletion).collect(),
             tasks: tasks.collect(),
             costs: reconcile::costs(cluster, assessment, &plan),
+            described,
             plan,
         };
         Self { changes: Some(changes), ..self }
@@ -235,8 +247,12 @@ impl<'a> PlanText<'a> {
     }
 
     /// The changes to an existing cluster, one line each.
-    pub fn change_lines(&self) -> &[String] {
-        self.changes.as_ref().map_or(&[], |changes| &changes.lines)
+    pub fn change_lines(&self) -> Vec<String> {
+        self.changes
+            .iter()
+            .flat_map(|changes| &changes.described)
+            .map(PlannedChange::exact)
+            .collect()
     }
 
     /// The diff of each file on each node.
@@ -247,6 +263,10 @@ impl<'a> PlanText<'a> {
     /// The member table expected after the run.
     pub fn table(&self) -> String {
         let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
+        member_table(&self.members_after(), knows_learners)
+    }
+
+    fn members_after(&self) -> Vec<KnownMember> {
         let existing = self.existing.as_ref().zip(self.changes.as_ref());
         let after = existing.and_then(|(e, changes)| e.members_after(self.cluster, &changes.plan));
         let mut members = after.unwrap_or_else(|| {
@@ -262,7 +282,7 @@ impl<'a> PlanText<'a> {
                 member.client_urls = vec![url.clone()];
             }
         }
-        member_table(&members, knows_learners)
+        members
     }
 
     /// Renders the plan for a change ticket, with file diffs and the command that runs it.
@@ -275,7 +295,7 @@ impl<'a> PlanText<'a> {
              quorate up {argument} --plan {number}\n\n\
              It runs only if the machines, the cluster file and the certificates have not changed\n\
              since this review. Otherwise it tells you what has, and changes nothing.\n",
-            text = self.text(&self.table(), false),
+            text = self.render(&self.table(), Form::Ticket),
             files = files::render(&self.files),
             argument = self.argument,
             number = self.number(),
@@ -298,7 +318,7 @@ impl<'a> PlanText<'a> {
             .flat_map(|(m, description)| [m.name.to_string(), description.clone()]);
         let machines = machines.chain(self.moved_aside.iter().cloned());
         // The order of the changes depends on the current leader.
-        let mut changes = self.change_lines().to_vec();
+        let mut changes = self.change_lines();
         changes.sort();
         let machines = machines.chain(changes);
         // Length prefixes make the concatenation unambiguous.
@@ -320,8 +340,13 @@ impl<'a> PlanText<'a> {
         format!("{first}-{second}")
     }
 
-    /// Renders the plan, ending with the member `table`.
-    pub fn text(&self, table: &str, show_scripts: bool) -> String {
+    /// Renders the plan. It ends with the member `table` if the cluster is new, or if `is_verbose`.
+    pub fn text(&self, table: &str, is_verbose: bool) -> String {
+        self.render(table, if is_verbose { Form::Verbose } else { Form::Brief })
+    }
+
+    fn render(&self, table: &str, form: Form) -> String {
+        let show_scripts = form == Form::Verbose;
         let cluster = self.cluster;
         let members = cluster.members.len();
         let quorum = cluster.quorum();
@@ -336,9 +361,10 @@ impl<'a> PlanText<'a> {
                 format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, show_scripts))
             })
             .collect();
-        let steps =
-            self.changes.as_ref().map_or(steps, |changes| self.changes(changes, show_scripts));
-        let is_up_to_date = self.changes.as_ref().is_some_and(|changes| changes.lines.is_empty());
+        let steps = self.changes.as_ref().map_or(steps, |changes| self.changes(changes, form));
+
+        let is_up_to_date =
+            self.changes.as_ref().is_some_and(|changes| changes.described.is_empty());
         let aside = if self.moved_aside.is_empty() {
             "nothing".to_owned()
         } else {
@@ -354,6 +380,7 @@ impl<'a> PlanText<'a> {
             [] => "Nothing is deleted".to_owned(),
             all => format!("Deleted: only {}", all.join("; ")),
         };
+
         let is_restore = self.operation == OperationKind::Restore;
         let moves_to_tls = self.changes.as_ref().is_some_and(|c| c.plan.has(ChangeKind::MoveToTls));
         let undo = match self.changes {
@@ -367,14 +394,32 @@ impl<'a> PlanText<'a> {
                 self.argument
             ),
         };
+
         let result = if is_restore || moves_to_tls {
             "The cluster and all its members get new IDs.".to_owned()
+        } else if form == Form::Brief && self.changes.is_some() {
+            let members = self.members_after().into_iter();
+            // A member that has never started has no name.
+            let mut names: Vec<_> =
+                members
+                    .map(|member| {
+                        if member.name.is_empty() {
+                            member.peer_urls.join(" ")
+                        } else {
+                            member.name
+                        }
+                    })
+                    .collect();
+            names.sort();
+            let label = if is_up_to_date { "Members" } else { "Members afterwards" };
+            format!("{label}: {}.", names.join(", "))
         } else {
             let tense = if is_up_to_date { "as it is" } else { "you will get" };
             let predicted = || Identity::predict(cluster).cluster;
             let id = self.existing.as_ref().map_or_else(predicted, |existing| existing.id);
             format!("The cluster {tense}, {id}:\n\n{}", table.trim_end())
         };
+
         let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
         format!(
             "Plan {number} for {name}: {members} members, quorum {quorum}, {can_fail} can fail\n\n\
@@ -393,19 +438,22 @@ impl<'a> PlanText<'a> {
         )
     }
 
-    fn changes(&self, changes: &Changes<'_>, show_scripts: bool) -> String {
-        if changes.lines.is_empty() {
+    fn changes(&self, changes: &Changes<'_>, form: Form) -> String {
+        if changes.described.is_empty() {
             let verdict = match changes.plan.blocker {
                 None => "No changes: the machines are as the cluster file says",
                 Some(_) => "Nothing can be changed now, but the cluster needs attention",
             };
             return format!("\n{verdict}.\n");
         }
-        let lines =
-            changes.lines.iter().zip(&changes.tasks).zip(1..).map(|((line, tasks), number)| {
-                let tasks = if show_scripts { self.tasks(tasks, true) } else { String::new() };
+        let lines = changes.described.iter().zip(&changes.tasks).zip(1..).map(
+            |((change, tasks), number)| {
+                let line = if form == Form::Brief { change.to_string() } else { change.exact() };
+                let tasks =
+                    if form == Form::Verbose { self.tasks(tasks, true) } else { String::new() };
                 format!("    {number}. {line}\n{tasks}")
-            });
+            },
+        );
         let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
         let costs = changes
             .costs

@@ -126,6 +126,7 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
         new: None,
         cost: None,
         only_on: Vec::new(),
+        expiries: None,
     };
     PlannedChange {
         serial,

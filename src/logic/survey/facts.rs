@@ -7,6 +7,7 @@ use std::{
 };
 
 use openssl::base64::decode_block;
+use serde::{Deserialize, Serialize};
 
 use super::{
     attempt::Attempt,
@@ -208,6 +209,14 @@ pub struct Replacement {
     /// `None`: the node has none.
     pub old: Option<String>,
     pub new: String,
+    pub expiries: Expiries,
+}
+
+/// The days on which the certificates of a [`Replacement`] expire, such as `2027-03-01`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Expiries {
+    pub removed: Vec<String>,
+    pub added: Vec<String>,
 }
 
 /// The result of a TCP connection attempt from the node.

@@ -95,7 +95,13 @@ fn compare_plan_with_reality(cluster: &Scenario<'_>) {
             assert!(is_planned, "{node}: {item} is not in the plan:\n{}", text.stdout);
         }
         for difference in planned {
-            text.assert_prints(&difference.to_string());
+            if let Some(expiries) = &difference.expiries {
+                for day in expiries.removed.iter().chain(&expiries.added) {
+                    text.assert_prints(day);
+                }
+            } else {
+                text.assert_prints(&difference.to_string());
+            }
             let has_happened = match (&difference.subject, difference.new.as_ref()) {
                 (Subject::Setting { flag }, value) => new.get(&variable(flag)) == value,
                 (Subject::DataDir, Some(dir)) => new["data"] == format!("{dir}/member/snap/db"),

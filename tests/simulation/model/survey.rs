@@ -148,7 +148,11 @@ impl Operator {
         let (machine, ours) = (&world.machines[node], self.cas());
         let others = (0..8).filter(|ca| machine.trusted_cas & !ours & 1 << ca != 0);
         let replacement = |old: u8, new: u8| {
-            (old != new).then(|| Replacement { old: Some(old.to_string()), new: new.to_string() })
+            (old != new).then(|| Replacement {
+                old: Some(old.to_string()),
+                new: new.to_string(),
+                expiries: <_>::default(),
+            })
         };
         Tls {
             ca_change: replacement(machine.trusted_cas, ours),

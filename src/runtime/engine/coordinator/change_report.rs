@@ -23,7 +23,7 @@ pub(super) fn entries(remaining: Vec<PlannedChange>, voters: Vec<Voter>) -> Vec<
     };
     let mut entries: Vec<_> = voters.iter().map(observe).collect();
     let what =
-        Observation::Changes { changes: remaining.iter().map(ToString::to_string).collect() };
+        Observation::Changes { changes: remaining.iter().map(PlannedChange::exact).collect() };
     entries.push(Entry::new(RunEvent::Seen { what }, Detail::Changes { remaining, voters }));
     entries
 }

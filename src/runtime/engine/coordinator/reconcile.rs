@@ -9,7 +9,7 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
-        record::{Detail, Entry, guidance::PausedChange},
+        record::{Detail, Entry, change::clauses, guidance::PausedChange},
         survey::records::FileVersion,
         training::manual,
     },
@@ -82,10 +82,7 @@ impl Coordinator {
         if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
             self.run.defers_changes = true;
             let finding = found(Key::PENDING_CHANGES, None, values!());
-            self.emit(Diagnosis {
-                evidence: deferred.iter().map(ToString::to_string).collect(),
-                ..finding
-            });
+            self.emit(Diagnosis { evidence: clauses(&deferred), ..finding });
         }
         self.run.defers_changes |=
             matches!(assessment.request.scope, Scope::Database | Scope::Files);

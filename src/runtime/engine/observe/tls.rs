@@ -16,7 +16,7 @@ use crate::{
         steps::NodeFiles,
         survey::{
             Facts,
-            facts::{Replacement, Tls},
+            facts::{Expiries, Replacement, Tls},
             gateway_user,
             inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
         },
@@ -146,12 +146,14 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             &names(&local_chain) - &node_names
         },
         ca_change: replacement(
-            &[cas, node_client_cas],
-            &[local_cas, local_client_cas],
+            &[cas, node_client_cas].concat(),
+            &[local_cas, local_client_cas].concat(),
             identify_cas,
         )
         .filter(|_| !has_same_cas(files, facts)),
-        certificate_change: replacement(&chain, &local_chain, |chain| identify(chain.first()?)),
+        certificate_change: replacement(leaf(&chain), leaf(&local_chain), |leaf| {
+            identify(leaf.first()?)
+        }),
     }
 }
 
@@ -161,26 +163,39 @@ fn only_in(cas: &[X509], others: &[X509]) -> BTreeSet<String> {
     only.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect()
 }
 
-fn replacement<T>(
-    old: &T,
-    new: &T,
-    identify: impl Fn(&T) -> Option<String>,
+fn leaf(chain: &[X509]) -> &[X509] {
+    chain.get(..1).unwrap_or_default()
+}
+
+fn replacement(
+    old: &[X509],
+    new: &[X509],
+    identify: impl Fn(&[X509]) -> Option<String>,
 ) -> Option<Replacement> {
+    let days_only_in = |these: &[X509], others: &[X509]| {
+        these.iter().filter(|cert| !others.contains(cert)).filter_map(expiry_day).collect()
+    };
+    let expiries = Expiries { removed: days_only_in(old, new), added: days_only_in(new, old) };
+
     let (old, new) = (identify(old), identify(new)?);
-    (old.as_ref() != Some(&new)).then_some(Replacement { old, new })
+    (old.as_ref() != Some(&new)).then_some(Replacement { old, new, expiries })
 }
 
 /// The start of each CA's fingerprint: `1a2b3c4d + 5e6f7a8b`.
-fn identify_cas(bundles: &[Vec<X509>; 2]) -> Option<String> {
-    let all: BTreeSet<_> = bundles.iter().flatten().filter_map(fingerprint).collect();
+fn identify_cas(cas: &[X509]) -> Option<String> {
+    let all: BTreeSet<_> = cas.iter().filter_map(fingerprint).collect();
     (!all.is_empty()).then(|| Vec::from_iter(all).join(" + "))
 }
 
 /// `1a2b3c4d (expires 2027-03-01)`
 fn identify(certificate: &X509) -> Option<String> {
+    Some(format!("{} (expires {})", fingerprint(certificate)?, expiry_day(certificate)?))
+}
+
+fn expiry_day(certificate: &X509) -> Option<String> {
     let since_epoch = Asn1Time::from_unix(0).ok()?.diff(certificate.not_after()).ok()?;
     let end = jiff::Timestamp::from_second(i64::from(since_epoch.days) * 86_400).ok()?;
-    Some(format!("{} (expires {})", fingerprint(certificate)?, utc_time(end, TimeStyle::IsoDay)))
+    Some(utc_time(end, TimeStyle::IsoDay))
 }
 
 fn fingerprint(certificate: &X509) -> Option<String> {

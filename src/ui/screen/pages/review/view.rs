@@ -108,15 +108,20 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     };
     inner.lines(lines);
     let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
-    let (title, id) = match unknown_id(cx) {
-        Some(id) => ("The cluster you will get", format!("ID: {id}")),
-        None if cx.run.has_nothing_to_do() => {
-            ("The cluster as it is", started.cluster_id.to_string())
-        }
-        None => ("The cluster you will get, IDs included", started.cluster_id.to_string()),
+    let title = if cx.run.has_nothing_to_do() {
+        "The cluster as it is"
+    } else if shows_ids(cx) && !replaces_ids(cx) {
+        "The cluster you will get, IDs included"
+    } else {
+        "The cluster you will get"
+    };
+    let id = match unknown_id(cx) {
+        Some(id) => format!("cluster ID: {id} · "),
+        None if shows_ids(cx) => format!("cluster {} · ", started.cluster_id),
+        None => String::new(),
     };
     let summary = vec![
-        format!("cluster {id} · preflight: ").into(),
+        format!("{id}preflight: ").into(),
         if checked == total { theme.ok() } else { theme.error() },
         format!(" {checked} of {total}").into(),
     ];
@@ -355,6 +360,12 @@ fn unknown_id(cx: &Context) -> Option<&'static str> {
     replaces_ids(cx).then_some(if is_new { "new" } else { "not known yet" })
 }
 
+/// A setup predicts the IDs, a restore replaces them, and a lab teaches them. In other plans, they
+/// help no decision.
+fn shows_ids(cx: &Context) -> bool {
+    !cx.run.has_existing_cluster() || replaces_ids(cx) || cx.run.course.is_some()
+}
+
 /// The cluster after the run, with its IDs and peer URLs.
 fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let plans = || cx.run.nodes.iter().map(|node| &node.plan);
@@ -367,14 +378,20 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
         let clients = if has_clients { clients } else { "" };
         theme.labeled(id, 18, format!("{name}  {peers:<url_width$}  {clients}"))
     };
-    let head = row("ID", "NAME", "PEER ADDRS", "CLIENT ADDRS").to_string();
+    let head =
+        row(if shows_ids(cx) { "ID" } else { "MEMBER" }, "NAME", "PEER ADDRS", "CLIENT ADDRS")
+            .to_string();
     let mut lines = vec![theme.muted(head).into()];
     // A machine that was not reached cannot join.
     for node in cx.run.nodes.iter().filter(|node| !(node.is_outside() && node.failed())) {
         let plan = &node.plan;
         let address = node.plan.address;
         let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
-        let id = unknown_id.map_or_else(|| plan.id.to_string(), str::to_owned);
+        let id = match unknown_id {
+            Some(word) => word.to_owned(),
+            None if shows_ids(cx) => plan.id.to_string(),
+            None => "stays".to_owned(),
+        };
         lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
     }
     let is_removed = |name: &MemberName| {
