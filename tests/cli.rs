@@ -42,6 +42,27 @@ fn a_plan_connects_to_no_machine_and_predicts_the_member_ids() {
 }
 
 #[test]
+fn a_plan_notes_an_unsupported_or_untested_release_and_succeeds() {
+    let dir = cluster_folder();
+    let file = dir.path().join("cluster.toml");
+    let text = fs::read_to_string(&file).unwrap();
+
+    for (line, expected) in [
+        ("", Some("3.4.23 is no longer supported")),
+        ("version = '3.5.36'", Some("3.5.36 is no longer supported")),
+        ("version = '3.6.17'", None),
+        ("version = '3.7.99'", None),
+        ("version = '3.20.0'", Some("3.20.0 is newer")),
+    ] {
+        fs::write(&file, text.replace("[etcd]\n", &format!("[etcd]\n{line}\n"))).unwrap();
+        let plan = quorate(&dir, "plan").assert().success();
+        let plan = String::from_utf8_lossy(&plan.get_output().stdout);
+        assert_eq!(plan.matches("Note: ").count(), usize::from(expected.is_some()), "{plan}");
+        assert!(expected.is_none_or(|note| plan.contains(note)), "{plan}");
+    }
+}
+
+#[test]
 fn an_import_without_a_valid_login_writes_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
     let mut command = assert_cmd::Command::new(env!("CARGO_BIN_EXE_quorate"));

@@ -18,6 +18,7 @@ mod preflight;
 mod quota;
 mod refusal;
 mod rehearsal;
+mod release_notes;
 mod restart_member;
 mod restore;
 mod round;
@@ -39,6 +40,7 @@ pub use self::{
     observe::addresses_to_query,
     obstacle::clause as takeover_obstacle,
     preflight::{findings as preflight, ignored_settings, unmanageable},
+    release_notes::release_notes,
     round::assignments,
     tasks::{assigned_tasks, probes, tasks},
     unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},

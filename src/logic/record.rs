@@ -8,6 +8,7 @@ pub mod exercise;
 pub mod guidance;
 pub mod mistake;
 pub mod prediction;
+pub mod release_note;
 pub mod shell;
 pub mod syllabus;
 pub mod wizard;
@@ -22,6 +23,7 @@ use self::{
     guidance::{ManualMode, Pause},
     mistake::Mistake,
     prediction::PredictionEvent,
+    release_note::ReleaseNote,
     shell::ShellPurpose,
     syllabus::Syllabus,
     wizard::WizardAnswers,
@@ -110,6 +112,10 @@ pub enum Detail {
     /// Preflight has found that the file's cluster does not exist yet, whatever else runs on its
     /// nodes.
     NoCluster,
+    /// With [`RunEvent::Numbered`], or after the preflight of a check.
+    ReleaseNotes {
+        notes: Vec<ReleaseNote>,
+    },
     /// With a node's survey, if its member has answered.
     Leadership {
         id: MemberId,

@@ -41,8 +41,8 @@ use crate::{
     logic::{
         findings::{Diagnosis, FindingId, Fix, Tag, UNKNOWN_CLUSTER, has_tag},
         record::{
-            Detail, Record, exercise::ExerciseEvent, shell::ShellPurpose, syllabus::Syllabus,
-            wizard::WizardAnswers,
+            Detail, Record, exercise::ExerciseEvent, release_note::ReleaseNote,
+            shell::ShellPurpose, syllabus::Syllabus, wizard::WizardAnswers,
         },
         script::task_name,
         status::{Health, Status},
@@ -74,6 +74,7 @@ pub struct RunView {
     pub by_hand: WorkByHand,
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
+    pub release_notes: Vec<ReleaseNote>,
     /// The cluster file says that Kubernetes uses the cluster.
     pub is_for_kubeadm: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
@@ -293,6 +294,7 @@ impl RunView {
             }
             (Detail::CommandRevealed { node, task }, _) => self.by_hand.reveal(node, task),
             (Detail::MistakeCaught(mistake), _) => self.by_hand.add_mistake(mistake),
+            (Detail::ReleaseNotes { notes }, _) => self.release_notes.clone_from(notes),
             (Detail::NoCluster, _) => self.tracker.set_unformed(),
             (Detail::FinishingFirst, _) => self.is_finishing_first = true,
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),

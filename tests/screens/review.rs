@@ -8,7 +8,7 @@ use quorate::{
     event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
         findings::{Key, found, values},
-        record::Record,
+        record::{Detail, Entry, Record, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText},
         steps::{NodeFiles, Operation},
         survey::Facts,
@@ -77,6 +77,19 @@ fn review(log: &str, numbered: RunEvent) -> Model {
     let now = std::time::Duration::from_millis(model.run.ms);
     update(&mut model, Msg::Tick(now));
     model
+}
+
+#[test]
+fn a_note_on_the_release_is_no_warning() {
+    let mut model = review(NO_PACKAGES, numbered(|_| ()));
+    let notes = vec![ReleaseNote::Unsupported(Release::Bookworm.etcd())];
+    let entry = Entry::new(numbered(|_| ()), Detail::ReleaseNotes { notes });
+    let record = Record::new(model.run.ms, entry);
+    update(&mut model, Msg::Run(Box::new(record)));
+
+    let screen = ui_text(&model);
+    assert!(screen.contains("│ Note: etcd 3.4.23 is no longer supported"), "{screen}");
+    assert!(!screen.contains("! ") && !screen.contains("warning"), "{screen}");
 }
 
 #[test]

@@ -8,8 +8,11 @@ use super::{
     profile::{Api, OLDEST_PATRONI_WITH_USERS, needs_new_patroni},
 };
 use crate::{
-    cluster::{EtcdVersion, MemberName, kubeadm, releases::OLDEST_FOR_APISIX},
-    event::words::all,
+    cluster::{
+        EtcdVersion, MemberName, kubeadm,
+        releases::{Feature, OLDEST_FOR_APISIX},
+    },
+    event::words::{all, list},
     logic::{spec::Application, survey::gateway_user::delete_commands},
 };
 
@@ -258,6 +261,24 @@ impl Outcome {
         })
     }
 
+    /// A way around etcd's authentication that the test has found, or that the release is known for.
+    fn authentication_flaw(&self) -> Option<String> {
+        let flaw = if self.has(&Authentication::SkipsChecks) {
+            "checks no permissions inside nested transactions (CVE-2026-33343), so the certificate \
+             alone opens every key"
+        } else if self.needs_user() && self.version?.lacks(Feature::UserIsolation) {
+            "can give a user keys outside its role"
+        } else {
+            return None;
+        };
+
+        Some(format!(
+            "This etcd {flaw}. Roles keep users apart from {} on. To upgrade, set `version` in \
+             [etcd] of the cluster file.",
+            list(Feature::UserIsolation.first_releases())
+        ))
+    }
+
     fn advice(&self) -> Vec<String> {
         let client = self.client();
         let mut advice = Vec::new();
@@ -293,14 +314,7 @@ impl Outcome {
                 ));
             }
         }
-        if self.has(&Authentication::SkipsChecks) {
-            advice.push(
-                "This etcd checks no permissions inside nested transactions (CVE-2026-33343), so the \
-                 certificate alone opens every key. etcd has fixed that in 3.4.42, 3.5.28 \
-                 and 3.6.9. To upgrade, set `version` in [etcd] of the cluster file."
-                    .to_owned(),
-            );
-        }
+        advice.extend(self.authentication_flaw());
         let has_kubernetes = self.earlier.iter().any(|other| other.client.kind.is_kubernetes());
         if client.api() == Api::Gateway && !self.compacts && !has_kubernetes {
             advice.push(format!(

@@ -25,7 +25,10 @@ use crate::{
         findings::Diagnosis,
         plan::{ChangeKind, Plan, Round},
         reconcile::{self, Assessment, start_over::EarlierAttempt, tasks},
-        record::change::{Cost, Difference, PlannedChange, Subject},
+        record::{
+            change::{Cost, Difference, PlannedChange, Subject},
+            release_note::ReleaseNote,
+        },
         script::{Script, Task, task_name},
         steps::{
             self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
@@ -86,6 +89,7 @@ pub struct PlanText<'a> {
     files: Vec<FileChange>,
     /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
     version: Option<EtcdVersion>,
+    release_notes: Vec<ReleaseNote>,
     existing: Option<Arc<ExistingCluster>>,
     /// By member name, where a `client_address` is set or was removed.
     client_urls: BTreeMap<&'a str, String>,
@@ -163,6 +167,7 @@ impl<'a> PlanText<'a> {
             machines,
             files,
             version,
+            release_notes: reconcile::release_notes(cluster, surveys, &[]),
             existing,
             client_urls,
             operation,
@@ -180,12 +185,13 @@ impl<'a> PlanText<'a> {
     /// Shows the planner's changes instead of the steps, unless the cluster is new.
     #[must_use]
     pub fn with_changes(
-        self,
+        mut self,
         node_files: &BTreeMap<MemberName, NodeFiles>,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
         assessment: &Assessment,
         plan: Plan,
     ) -> Self {
+        self.release_notes = reconcile::release_notes(self.cluster, surveys, &plan.changes);
         if let Some(attempt) = &assessment.attempt {
             return self.after_attempt(attempt);
         }
@@ -420,6 +426,13 @@ impl<'a> PlanText<'a> {
             format!("The cluster {tense}, {id}:\n\n{}", table.trim_end())
         };
 
+        // The notes change with quorate's version, and a saved plan must not.
+        let notes: String = match form {
+            Form::Ticket => String::new(),
+            Form::Brief | Form::Verbose => {
+                self.release_notes.iter().map(|note| format!("{note}\n")).collect()
+            }
+        };
         let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
         format!(
             "Plan {number} for {name}: {members} members, quorum {quorum}, {can_fail} can fail\n\n\
@@ -427,6 +440,7 @@ impl<'a> PlanText<'a> {
              {machines}\
              {steps}\n\
              {rules}\
+             {notes}\
              {kubernetes}\n\
              {result}\n",
             basis = self.basis,

@@ -402,6 +402,12 @@ impl Coordinator {
                 self.report_differences(node, Vec::new());
             }
         }
+        if self.config.intent == Intent::Check
+            && let Some(note) = super::evaluate::authentication_note(&self.config, &overview)
+        {
+            self.emit(note);
+        }
+
         let is_up = self.config.intent == Intent::Up;
         stop |= is_up && overview.plan.refusal().is_some();
         // A machine that the user does not trust must not get into firewalls and certificates.

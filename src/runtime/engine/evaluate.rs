@@ -20,6 +20,7 @@ use crate::{
         findings::{self, Diagnosis, FindingId, Fix, Key, Tag, values},
         plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
         reconcile::{self, Assessment, Inputs, KnownCluster, start_over},
+        record::{Detail, Entry, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
         script::quote,
@@ -346,12 +347,23 @@ pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Obser
 }
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
-pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
-    with_plan_text(config, overview, |plan| RunEvent::Numbered {
+pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> Entry {
+    let event = with_plan_text(config, overview, |plan| RunEvent::Numbered {
         plan: plan.number(),
         text: plan.ticket(),
         files: plan.files().to_vec(),
-    })
+    });
+
+    let notes =
+        reconcile::release_notes(&config.cluster, &overview.surveys, &overview.plan.changes);
+    if notes.is_empty() { event.into() } else { Entry::new(event, Detail::ReleaseNotes { notes }) }
+}
+
+/// The only release note of a check, because users turn authentication on without a plan.
+pub fn authentication_note(config: &RunConfig, overview: &Overview) -> Option<Entry> {
+    let mut notes = reconcile::release_notes(&config.cluster, &overview.surveys, &[]);
+    notes.retain(|note| matches!(note, ReleaseNote::WeakAuthentication(_)));
+    (!notes.is_empty()).then(|| Entry::new(RunEvent::Unknown, Detail::ReleaseNotes { notes }))
 }
 
 /// Stops the run if the plan has changed since it was reviewed.

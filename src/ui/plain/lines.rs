@@ -9,7 +9,7 @@ use crate::{
     },
     logic::{
         findings::FindingId,
-        record::Record,
+        record::{Detail, Record},
         run_view::{RunView, changes::Changes},
     },
 };
@@ -42,6 +42,10 @@ impl Paint {
 
 /// Formats an event, which must already be applied to `state`.
 pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
+    if let Some(Detail::ReleaseNotes { notes }) = event.detail.as_deref() {
+        return notes.iter().map(ToString::to_string).collect();
+    }
+
     let row = |node: &str, step: &str, text: &str| {
         let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
         format!("{:>6}  {node:width$}  {step:12}  {text}", units::short_duration(event.ms))

@@ -5,6 +5,7 @@ use crate::{
     event::{Step, TaskId},
     logic::{
         plan::{CaStage, Decision, Reconciler},
+        record::release_note::ReleaseNote,
         script::task_name,
         steps::Operation,
     },
@@ -62,6 +63,24 @@ fn users_prevent_the_upgrade_from_3_4() {
     let mut world = upgrade("3.4.23", "3.5.36");
     world.etcd(1).access = Access::Granted;
     assert_eq!(refusal(&mut world), Some(Reason::UpgradeWithAuth));
+}
+
+#[test]
+fn the_notes_are_about_the_release_that_the_plan_leaves_running() {
+    let notes = |from, to, access| {
+        let mut world = upgrade(from, to);
+        world.etcd(1).access = access;
+        let plan = world.assess().plan();
+        crate::logic::reconcile::release_notes(&world.cluster, &world.surveys, &plan.changes)
+    };
+    let unsupported = ReleaseNote::Unsupported("3.5.36".parse().unwrap());
+    let weak = ReleaseNote::WeakAuthentication("3.6.13".parse().unwrap());
+
+    assert_eq!(notes("3.5.16", "3.5.36", Access::Granted), [unsupported]);
+    assert_eq!(notes("3.5.36", "3.6.17", Access::Granted), []);
+    assert_eq!(notes("3.5.36", "3.7.4", Access::Open), [unsupported], "the upgrade is refused");
+    assert_eq!(notes("3.6.9", "3.6.13", Access::Granted), [weak]);
+    assert_eq!(notes("3.6.9", "3.6.13", Access::Open), []);
 }
 
 #[test]

@@ -164,6 +164,16 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
     }
     let rows = max_rows.saturating_sub(lines.len());
     lines.extend(warnings::lines(&warnings, "", theme, (width, rows)));
+
+    // A lab prescribes its release. The overlay has the notes that are left out here.
+    if cx.run.course.is_none() {
+        for note in &cx.run.release_notes {
+            let note = hanging("".into(), &note.to_string(), width);
+            if lines.len() + note.len() <= max_rows {
+                lines.extend(note);
+            }
+        }
+    }
     if !cx.run.has_nothing_to_do() && lines.len() + wrap(&deleted).count() <= max_rows {
         lines.extend(wrap(&deleted));
     }
@@ -433,6 +443,10 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         let numbered = cx.run.changes.rows().iter().zip(1..);
         lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
         lines.push(String::new());
+    }
+    if cx.overlay == Some(Overlay::Why) {
+        lines
+            .extend(cx.run.release_notes.iter().flat_map(|note| [note.to_string(), String::new()]));
     }
     lines.extend(kubernetes::refusal(
         cx.version().filter(|_| !cx.practice() && kubernetes::is_for_kubeadm(cx)),

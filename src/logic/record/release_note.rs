@@ -1,0 +1,42 @@
+//! What a user should know about the cluster's etcd release. A note is no finding: nothing is
+//! broken, so it is no warning, and changes no exit code.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    cluster::{
+        EtcdVersion,
+        releases::{Feature, RECOMMENDED},
+    },
+    event::words::list,
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReleaseNote {
+    Unsupported(EtcdVersion),
+    Untested(EtcdVersion),
+    /// Authentication is on, and the release has known ways around it.
+    WeakAuthentication(EtcdVersion),
+}
+
+impl fmt::Display for ReleaseNote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unsupported(version) => {
+                write!(f, "Note: etcd {version} is no longer supported upstream; {RECOMMENDED} is.")
+            }
+            Self::Untested(version) => write!(
+                f,
+                "Note: etcd {version} is newer than any release that quorate was tested with."
+            ),
+            Self::WeakAuthentication(version) => write!(
+                f,
+                "Note: etcd {version} can give a user keys outside its role. That is fixed in {}.",
+                list(Feature::UserIsolation.first_releases())
+            ),
+        }
+    }
+}
