@@ -335,6 +335,11 @@ fn a_refused_connection_leaves_no_file() {
 
     fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
     let refusal = connect(&dir, "patroni", 3);
+    assert!(refusal.contains("original folder") && refusal.contains("--new-ca"), "{refusal}");
+
+    let company = quorate::pki::Authority::new("Company Root", 0, 36_500).unwrap();
+    fs::write(dir.path().join("ca.pem"), company.cert_pem().unwrap()).unwrap();
+    let refusal = connect(&dir, "patroni", 3);
     assert!(
         refusal.contains("ca-key.pem") && refusal.contains("without a common name"),
         "{refusal}"

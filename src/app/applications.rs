@@ -16,7 +16,10 @@ pub(crate) use self::client_status::client_statuses;
 use self::{certificate::Certified, proof::Tester};
 use super::{
     Exit, FailedTo, Result,
-    certificates::renewal::{Renewal, RenewalError, RenewedFiles},
+    certificates::{
+        ca_key,
+        renewal::{Renewal, RenewalError, RenewedFiles},
+    },
     cluster_file::LoadedCluster,
     machines::ensure_readable,
 };
@@ -64,9 +67,9 @@ pub(crate) enum ApplicationError {
     FolderInUse { folder: PathBuf, owner: Client },
     #[error(
         "nothing was written: no certificate for {client}: {error}{}",
-        key_advice(client, folder, error)
+        ca_key::advice_for_own(error, cluster).unwrap_or_else(|| key_advice(client, folder, error))
     )]
-    NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority> },
+    NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority>, cluster: String },
     #[error(
         "nothing was written: APISIX needs one DNS name that all members' certificates have; \
          add one to extra_names in [tls], and run `quorate up {cluster}`"

@@ -1,5 +1,6 @@
 //! Issues, renews, inspects and requests a cluster's certificates on this computer.
 
+pub(crate) mod ca_key;
 pub mod client_expiry;
 pub mod folder_scan;
 pub(crate) mod from_nodes;
@@ -24,8 +25,8 @@ use crate::{
     cluster::{Member, TlsPaths},
     event::words::count,
     pki::{
-        Authority, BadAuthority, BadFiles, Check, Need, Requirement, Set, Verdict, WriteError,
-        extra_names, files, gitignore,
+        BadAuthority, BadFiles, Check, Need, Requirement, Set, Verdict, WriteError, extra_names,
+        files, gitignore,
         inspect::SOON,
         inspect_files,
         missing::{Issued, OldCertificates, Wanted},
@@ -79,7 +80,7 @@ impl CertificateError {
     }
 }
 
-fn renew_advice(error: &RenewalError, cluster: &str) -> String {
+pub(super) fn renew_advice(error: &RenewalError, cluster: &str) -> String {
     match error {
         RenewalError::Authority(error) => issue_advice(error, cluster),
         _ => String::new(),
@@ -88,9 +89,7 @@ fn renew_advice(error: &RenewalError, cluster: &str) -> String {
 
 fn issue_advice(error: &BadAuthority, cluster: &str) -> String {
     match error {
-        BadAuthority::NoKey { .. } => {
-            format!("; to ask its CA team: quorate certs request {cluster}")
-        }
+        BadAuthority::NoKey { ca, .. } => ca_key::advice(ca, cluster),
         _ => String::new(),
     }
 }
@@ -115,9 +114,8 @@ pub(crate) fn issue(
     let now = Timestamp::now().as_second();
     let ca = &loaded.cluster.tls.ca;
     // A company CA also signs unrelated certificates, so give clients a dedicated CA.
-    let is_company_ca = loaded.etcd.client_ca.is_none()
-        && !new_ca
-        && matches!(Authority::read(ca, now), Err(BadAuthority::NoKey { .. }));
+    let is_company_ca =
+        loaded.etcd.client_ca.is_none() && !new_ca && ca_key::is_missing(ca) && !ca_key::is_own(ca);
     let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
     let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };

@@ -65,10 +65,10 @@ pub(crate) enum EditError {
     ChangedMeanwhile,
     #[error("the folder under \"Release from\" has no {0}")]
     NoArchive(String),
-    #[error("{member} needs a certificate in {}, and quorate cannot issue it: {error}", path.display())]
-    NoCertificate { member: MemberName, path: PathBuf, error: Box<RenewalError> },
-    #[error(transparent)]
-    Renewal(RenewalError),
+    #[error("{member} needs a certificate in {}, and quorate cannot issue it: {error}{}", path.display(), certificates::renew_advice(error, cluster))]
+    NoCertificate { member: MemberName, path: PathBuf, error: Box<RenewalError>, cluster: Box<str> },
+    #[error("{error}{}", certificates::renew_advice(error, cluster))]
+    Renewal { error: RenewalError, cluster: String },
 }
 
 /// The edits to one cluster's files that are not written yet. Clones share them.
@@ -114,7 +114,8 @@ impl PendingEdits {
     pub(crate) fn renew(&self, days: u32) -> Result<()> {
         let mut edits = self.lock();
         let (_, loaded) = self.read(&mut edits)?;
-        edits.renewals.push(renewal::issue_all(&loaded, days).map_err(EditError::Renewal)?);
+        let failed = |error| EditError::Renewal { error, cluster: loaded.argument() };
+        edits.renewals.push(renewal::issue_all(&loaded, days).map_err(failed)?);
         Ok(())
     }
 
@@ -267,6 +268,7 @@ fn ensure_certificate(loaded: &LoadedCluster, name: &MemberName) -> Result<Optio
         member: name.clone(),
         path: tls.cert_of(name),
         error: Box::new(error),
+        cluster: loaded.argument().into(),
     };
     Ok(Some(renewal::issue_for(loaded, name).map_err(failed)?))
 }

@@ -39,7 +39,7 @@ pub(crate) enum PlanError {
     ClusterExists { name: ClusterName, cluster: String },
     #[error(
         "a member's certificate lacks its client address: {addresses}; with the CA's key, run \
-         `quorate certs renew {cluster}`, and otherwise `quorate certs request {cluster}`"
+         `quorate certs renew {cluster}`, or for a company's CA, `quorate certs request {cluster}`"
     )]
     Uncertified { addresses: String, cluster: String },
     #[error("not saved: {0}")]

@@ -64,8 +64,8 @@ pub(crate) fn require(
         row.verdict = Verdict::Look;
         row.says = format!("{}, but not for {}", row.says, missing.join(", "));
         row.remedy = Some(format!(
-            "With the CA's key, `quorate certs renew {cluster}` adds them. Otherwise, ask your CA \
-             team: quorate certs request {cluster}"
+            "With the CA's key, `quorate certs renew {cluster}` adds them. For a company's \
+             CA: quorate certs request {cluster}"
         ));
     }
 }

@@ -216,6 +216,17 @@ impl Authority {
     }
 }
 
+/// Whether `ca` has the shape that quorate gives its own CAs. A company's root has an organization
+/// in its name, or allows intermediates.
+pub(crate) fn is_own_ca(ca: &X509) -> bool {
+    let key = ca.public_key().and_then(|key| key.ec_key());
+    super::describe::self_issued(ca)
+        && ca.pathlen() == Some(0)
+        && ca.subject_name().entries().count() == 1
+        && super::describe::subject(ca).ends_with(" CA")
+        && key.is_ok_and(|key| key.group().curve_name() == Some(Nid::X9_62_PRIME256V1))
+}
+
 /// A member uses one certificate as both server and client. So does etcd's gateway on the client
 /// port.
 fn member_usage() -> Result<X509Extension, ErrorStack> {

@@ -196,6 +196,12 @@ fn obtain(
     };
     wanted.obtain().map_err(|error| {
         let (client, folder) = (client.clone(), folder.to_owned());
-        ApplicationError::NoCertificate { client, folder, error: Box::new(error) }.into()
+        ApplicationError::NoCertificate {
+            client,
+            folder,
+            error: Box::new(error),
+            cluster: loaded.argument(),
+        }
+        .into()
     })
 }

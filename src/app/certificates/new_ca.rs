@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
-use super::renewal::{DAY_SECS, Renewal, RenewalError};
+use super::{
+    ca_key,
+    renewal::{DAY_SECS, Renewal, RenewalError},
+};
 use crate::{
     app::cluster_file::LoadedCluster,
     pki::{
@@ -33,7 +36,7 @@ fn is_postdated(loaded: &LoadedCluster, now_unix: i64) -> bool {
 }
 
 /// Issues all certificates again, with their old names. The members get a new CA if
-/// `replaces_members_ca` is set, and so do the clients if the key of their CA is here. Any CA that
+/// `replaces_members_ca` is set, and so do the clients unless their CA is a company's. Any CA that
 /// has expired, or soon will, is replaced too.
 pub(crate) fn issue(
     loaded: &LoadedCluster,
@@ -44,13 +47,25 @@ pub(crate) fn issue(
     let folder = ca.parent().unwrap_or(Path::new("."));
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
+
+    // The loss of the clients' key must not cost the members their company's CA.
+    let is_only_for_clients = replaces_members_ca
+        && client_ca.is_some_and(|ca| ca_key::is_own(ca) && ca_key::is_missing(ca))
+        && !ca_key::is_own(ca)
+        && ca_key::is_missing(ca);
     let is_due = |path: &Path| {
-        replaces_members_ca && (path == ca || Authority::read(path, now).is_ok())
+        replaces_members_ca
+            && (path == ca || ca_key::is_own(path) || Authority::read(path, now).is_ok())
             || has_expired(path, now + i64::from(SOON) * DAY_SECS)
             || path == ca && is_postdated(loaded, now)
     };
     let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
     old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));
+    if is_only_for_clients {
+        let (tls, members) = (&loaded.cluster.tls, &loaded.cluster.members);
+        old.retain(|path| path != ca && members.iter().all(|m| tls.cert_of(&m.name) != *path));
+    }
+
     let issued = wanted.reissue(
         &OldCertificates::read(&old),
         &|member| loaded.certificate_names(member),
@@ -73,6 +88,30 @@ mod tests {
         app::{certificates::are_usable, cluster_file},
         pki::{Pairs, issue_for},
     };
+
+    #[test]
+    fn a_lost_client_ca_is_replaced_and_a_companys_ca_stays() {
+        for is_company in [false, true] {
+            let dir = tempfile::tempdir().unwrap();
+            let path = |name| dir.path().join(name);
+            let text = include_str!("../../../assets/cluster.toml")
+                .replace("\n[tls]\n", "\n[tls]\nclient_ca = 'client-ca.pem'\n");
+            let loaded = cluster_file::parse(&path("cluster.toml"), &text).unwrap();
+            if is_company {
+                let company = Authority::new("Company Root", 0, 36_500).unwrap();
+                fs::write(path("ca.pem"), company.cert_pem().unwrap()).unwrap();
+                fs::write(path("ca-key.pem"), company.key_pem().unwrap().reveal()).unwrap();
+            }
+            crate::app::certificates::issue(&loaded, dir.path(), 365, false).unwrap();
+            fs::remove_file(path("ca-key.pem")).unwrap();
+            fs::remove_file(path("client-ca-key.pem")).unwrap();
+
+            let written = issue(&loaded, 365, true).unwrap().write().unwrap().written;
+            assert!(written.contains(&path("client-ca-key.pem")));
+            assert_eq!(written.contains(&path("ca.pem")), !is_company);
+            assert!(are_usable(&loaded.cluster.tls, &loaded.cluster.members[0]));
+        }
+    }
 
     #[test]
     fn a_postdated_ca_is_replaced_unless_a_cluster_has_it() {

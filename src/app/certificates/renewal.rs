@@ -139,10 +139,10 @@ pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
     reissue(loaded, days, |_| true)
 }
 
-/// Whether the members' CA is someone else's, and the clients have one of their own.
+/// Whether the key of the members' CA is elsewhere, and the clients have a CA of their own.
 pub(crate) fn can_renew_only_clients(loaded: &LoadedCluster) -> bool {
     let read = |ca: &Path| Authority::read(ca, jiff::Timestamp::now().as_second());
-    matches!(read(&loaded.cluster.tls.ca), Err(BadAuthority::NoKey { .. }))
+    super::ca_key::is_missing(&loaded.cluster.tls.ca)
         && loaded.etcd.client_ca.as_deref().is_some_and(|ca| read(ca).is_ok())
 }
 

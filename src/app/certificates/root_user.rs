@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{CertificateError, renewal::Renewal};
+use super::{CertificateError, ca_key, renewal::Renewal};
 use crate::{
     app::{Result, cluster_file::LoadedCluster},
     pki::{
@@ -23,7 +23,7 @@ pub(crate) fn issue(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
     let issued = Authority::read(signer, now)
         .and_then(|ca| Ok(ca.issue_client(root_user::NAME, now, days)?));
     let pair = issued.map_err(|error| match error {
-        BadAuthority::NoKey { .. } => {
+        BadAuthority::NoKey { ref ca, .. } if !ca_key::is_own(ca) => {
             CertificateError::NoKeyForRootUser { error: Box::new(error), paths: paths.clone() }
         }
         error => CertificateError::issue(loaded, error),
@@ -95,10 +95,15 @@ mod tests {
     }
 
     #[test]
-    fn without_the_cas_key_the_message_says_what_to_ask_for() {
+    fn without_the_cas_key_the_message_says_where_to_get_the_pair() {
         let dir = tempfile::tempdir().unwrap();
         let loaded = load(dir.path(), "");
         fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
+        let message = issue(&loaded, 365).unwrap_err().to_string();
+        assert!(message.contains("original folder"), "{message}");
+
+        let company = Authority::new("Company Root", 0, 36_500).unwrap();
+        fs::write(&loaded.cluster.tls.ca, company.cert_pem().unwrap()).unwrap();
         let message = issue(&loaded, 365).unwrap_err().to_string();
         for part in ["the common name root", "/root-user.pem and ", "/root-user-key.pem"] {
             assert!(message.contains(part), "{message}");

@@ -15,7 +15,7 @@ use self::table::print_checks;
 use crate::{
     app::{
         Exit, applications,
-        certificates::{self, IssuedFiles, renewal, root_user},
+        certificates::{self, IssuedFiles, ca_key, renewal, root_user},
         cluster_file::LoadedCluster,
     },
     cli::args::{GlobalArgs, Target},
@@ -53,7 +53,7 @@ pub(crate) enum CertsCommand {
         /// How many days they are valid [default: 365, or as long as the old ones if that is longer]
         #[arg(long)]
         days: Option<u32>,
-        /// Replace the CA too; one that has expired is always replaced
+        /// Replace the CA too, even if its key is lost; one that has expired is always replaced
         #[arg(long)]
         new_ca: bool,
     },
@@ -113,9 +113,9 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             if !new_ca && renewal::can_renew_only_clients(&loaded) {
                 writeln!(
                     io::stderr(),
-                    "quorate: only the clients' certificates are new; to ask the CA team for the \
-                     members': quorate certs request {}",
-                    loaded.argument()
+                    "quorate: only the clients' certificates are new: the key of {} is not beside it{}",
+                    loaded.cluster.tls.ca.display(),
+                    ca_key::advice(&loaded.cluster.tls.ca, &loaded.argument())
                 )?;
                 return Ok(Exit::NeedsAttention);
             }

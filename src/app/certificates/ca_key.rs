@@ -1,0 +1,41 @@
+//! What to do if a CA's key is not on this computer.
+
+use std::path::Path;
+
+use crate::pki::{Authority, BadAuthority, files, issue::is_own_ca, pem};
+
+pub(super) fn is_missing(ca: &Path) -> bool {
+    let now_unix = jiff::Timestamp::now().as_second();
+    matches!(Authority::read(ca, now_unix), Err(BadAuthority::NoKey { .. }))
+}
+
+/// Whether quorate has created this CA, so that there is no CA team to ask.
+pub(super) fn is_own(ca: &Path) -> bool {
+    let cas = files::read(ca).ok().and_then(|content| pem::certificates(&content).ok());
+    cas.is_some_and(|cas| cas.iter().all(is_own_ca))
+}
+
+/// The sentences that continue the message of `error`. `None` unless it is about the missing key of a
+/// CA that quorate has created. `cluster` is the cluster's argument in a command.
+pub(crate) fn advice_for_own(error: &BadAuthority, cluster: &str) -> Option<String> {
+    match error {
+        BadAuthority::NoKey { ca, .. } if is_own(ca) => Some(advice(ca, cluster)),
+        _ => None,
+    }
+}
+
+/// Continues a message that says that the key of `ca` is missing.
+pub(crate) fn advice(ca: &Path, cluster: &str) -> String {
+    let replace = format!("replace the CA: quorate certs renew {cluster} --new-ca");
+    if is_own(ca) {
+        format!(
+            "\nThe key is in the original folder, where quorate created this CA; no node has it. \
+             Copy it here, or run this command there.\nIf the key is lost, {replace}"
+        )
+    } else {
+        format!(
+            "\nPut the key there, or ask its CA team: quorate certs request {cluster}\n\
+             If nobody has the key, {replace}"
+        )
+    }
+}
