@@ -158,7 +158,10 @@ fn pairs_before_client_ca(loaded: &LoadedCluster, wanted: &Wanted<'_>) -> Vec<Pa
 /// [`renewal::can_renew_only_clients`]. Returns the new files.
 pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<Vec<PathBuf>> {
     let issued = if new_ca {
-        new_ca::issue(loaded, days, true)
+        new_ca::issue(loaded, days, true).and_then(|renewal| {
+            new_ca::keep_for_unknown_clients(loaded)?;
+            Ok(renewal)
+        })
     } else if renewal::can_renew_only_clients(loaded) {
         renewal::issue_for_clients(loaded, days)
     } else {

@@ -50,6 +50,7 @@ pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
         members,
         client_listeners: lock.client_listeners,
         lacks_certificates,
+        former_cas: lock.former_cas,
     }
 }
 
@@ -57,6 +58,15 @@ pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
 pub(crate) fn is_behind(loaded: &LoadedCluster, reader: &StatusReader, members: &[&str]) -> bool {
     let seen = cluster_lock::read(&loaded.file).ok().flatten().and_then(|lock| lock.serial);
     seen.is_some_and(|seen| reader.applied_serial(members) > Some(seen))
+}
+
+impl StoredLock {
+    fn store(&self, lock: Option<&ClusterLock>) {
+        // A read-only folder should not stop the run.
+        if let Err(error) = cluster_lock::write(&self.cluster_file, lock) {
+            tracing::warn!(%error, "failed to write cluster.lock");
+        }
+    }
 }
 
 impl LockFile for StoredLock {
@@ -87,7 +97,11 @@ impl LockFile for StoredLock {
                 known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
             lock.accepts_old_ca = known.accepts_old_ca;
             lock.client_listeners = known.client_listeners;
-            lock.index = content.as_ref().and_then(|old| old.index);
+            if let Some(old) = &*content {
+                lock.index = old.index;
+                lock.has_unknown_clients = old.has_unknown_clients;
+                lock.former_cas.clone_from(&old.former_cas);
+            }
             lock
         });
         // The index grows with every write, which alone should not change a file in version control.
@@ -97,10 +111,15 @@ impl LockFile for StoredLock {
         if let Some(lock) = &mut new {
             lock.index = index;
         }
-        // A read-only folder should not stop the run.
-        if let Err(error) = cluster_lock::write(&self.cluster_file, new.as_ref()) {
-            tracing::warn!(%error, "failed to write cluster.lock");
-        }
+        self.store(new.as_ref());
         *content = new;
+    }
+
+    fn release_former_cas(&self) {
+        let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(lock) = content.as_mut() else { return };
+        lock.former_cas.clear();
+        lock.has_unknown_clients = false;
+        self.store(Some(lock));
     }
 }

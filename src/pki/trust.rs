@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use openssl::x509::{X509, X509VerifyResult};
+use openssl::{
+    asn1::Asn1Time,
+    x509::{X509, X509VerifyResult},
+};
 
 use super::{describe, pem};
 
@@ -19,6 +22,15 @@ pub(crate) fn is_signed(chain: &[X509], cas: &[X509]) -> bool {
 /// Each certificate of a bundle as PEM in one spelling, so that equal ones compare equal.
 pub(crate) fn cas(bundle: &[u8]) -> BTreeSet<String> {
     encode(pem::certificates(bundle).unwrap_or_default())
+}
+
+/// Those of [`cas`] that have not expired.
+pub(crate) fn unexpired_cas(bundle: &[u8], now_unix: i64) -> BTreeSet<String> {
+    let mut cas = pem::certificates(bundle).unwrap_or_default();
+    if let Ok(now) = Asn1Time::from_unix(now_unix) {
+        cas.retain(|ca| ca.not_after() > now);
+    }
+    encode(cas)
 }
 
 /// Those of [`cas`] that have signed a certificate of the chain.

@@ -1,6 +1,6 @@
 //! Replaces a cluster's CA, and every certificate that it has signed.
 
-use std::path::Path;
+use std::{io, path::Path};
 
 use super::{
     ca_key,
@@ -12,6 +12,7 @@ use crate::{
         Authority, BadAuthority, files,
         inspect::SOON,
         missing::{OldCertificates, Wanted},
+        trust,
     },
     runtime::history::cluster_lock,
 };
@@ -73,6 +74,21 @@ pub(crate) fn issue(
         days,
     )?;
     Ok(Renewal::of(folder, issued.set))
+}
+
+/// Notes the clients' present CA in `cluster.lock`, if its certificates were issued from another
+/// folder. The run that applies the new CA then keeps accepting this one.
+pub(super) fn keep_for_unknown_clients(loaded: &LoadedCluster) -> io::Result<()> {
+    let ca = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
+    let Some(mut lock) = cluster_lock::read(&loaded.file)? else { return Ok(()) };
+    let knows_all_clients = !lock.has_unknown_clients && !ca_key::is_missing(ca);
+    // A CA that is noted already is the one in use: its successor has not been applied.
+    if knows_all_clients || !lock.former_cas.is_empty() || !ca.exists() {
+        return Ok(());
+    }
+
+    lock.former_cas = trust::unexpired_cas(&files::read(ca)?, jiff::Timestamp::now().as_second());
+    cluster_lock::write(&loaded.file, Some(&lock))
 }
 
 fn has_expired(ca: &Path, now_unix: i64) -> bool {

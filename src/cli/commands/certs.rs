@@ -108,6 +108,9 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             print_paths(&certificates::renew(&loaded, days, *new_ca)?)?;
             if !global.quiet {
                 print_applications_first(&loaded)?;
+                if *new_ca {
+                    print_unknown_applications(&loaded)?;
+                }
                 print_next_step(&loaded)?;
             }
             if !new_ca && renewal::can_renew_only_clients(&loaded) {
@@ -175,6 +178,15 @@ fn print_applications_first(loaded: &LoadedCluster) -> io::Result<()> {
         let (client, command) = (&known.client, known.command());
         writeln!(io::stderr(), "quorate: before `up`, let {client} trust the new CA: {command}")
     })
+}
+
+fn print_unknown_applications(loaded: &LoadedCluster) -> io::Result<()> {
+    writeln!(
+        io::stderr(),
+        "quorate: before `up`, connect each application that this folder does not know: \
+         quorate connect KIND {}",
+        loaded.argument()
+    )
 }
 
 fn print_issued(

@@ -7,6 +7,7 @@ use crate::{
     cluster::{Member, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, found, values},
+        plan::Trust,
         script::quote,
         steps::{
             NodeContext,
@@ -123,7 +124,11 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
     if facts.lacks_tls() {
         return None;
     }
-    if facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty()) {
+    // An old CA that is only kept for clients does not make the peers accept the new one.
+    let has_other_ca = facts.tls.as_ref().is_some_and(|tls| {
+        !tls.other_cas.is_empty() || tls.keeps_old_ca && tls.trust == Trust::Old
+    });
+    if has_other_ca {
         let why =
             "it trusts a CA that is not in the cluster file, whose clients would be locked out";
         let files = ["ETCD_TRUSTED_CA_FILE", "ETCD_PEER_TRUSTED_CA_FILE"];

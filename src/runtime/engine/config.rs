@@ -59,6 +59,8 @@ pub trait LockFile: Send + Sync {
     fn read(&self) -> Option<KnownCluster>;
     /// `None` removes the file.
     fn write(&self, known: Option<KnownCluster>);
+    /// Lets the next run drop the CAs that this one has kept for unknown clients.
+    fn release_former_cas(&self);
 }
 
 /// The cluster's backups on this computer.

@@ -500,7 +500,9 @@ fn add_client_findings(
         MembersCa::Unseen
     } else if !nodes.iter().all(has_new_ca) {
         MembersCa::Old
-    } else if config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both) {
+    } else if config.vault.keeps_former_ca()
+        || config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both)
+    {
         MembersCa::Both
     } else {
         MembersCa::Current

@@ -23,7 +23,7 @@ use crate::{
         spec::{ExtraName, Spec},
         steps::{ClientFiles, NodeFiles, RootUserFiles},
     },
-    pki::{client::Client, extra_names, files, pem::normalize, root_user},
+    pki::{client::Client, extra_names, files, pem::normalize, root_user, trust},
     runtime::ssh::https::TlsClient,
 };
 
@@ -52,6 +52,8 @@ pub struct Listing {
     pub client_listeners: BTreeMap<MemberName, IpAddr>,
     /// The files in `[tls]` do not exist yet, and the cluster works without them.
     pub lacks_certificates: bool,
+    /// The replaced CAs that unknown clients may still need, as PEM.
+    pub former_cas: BTreeSet<String>,
 }
 
 pub(crate) type ReadFile<'a> = dyn Fn(&Path) -> io::Result<Vec<u8>> + 'a;
@@ -141,15 +143,32 @@ impl Vault {
         Ok(vault)
     }
 
-    /// Adds the connected applications. The members keep the old CAs that those still need.
+    /// Adds the connected applications. The members keep the old CAs that those still need, and
+    /// [`Listing::former_cas`].
     #[must_use]
     pub(crate) fn with_applications(mut self, applications: Vec<ClientStatus>) -> Self {
+        // The lock's text ends up in the members' CA file, so only certificates are taken from it.
+        let former = self.listing.former_cas.iter().flat_map(|ca| trust::cas(ca.as_bytes()));
+        let mut former: BTreeSet<_> = former.collect();
+        if !former.is_empty()
+            && let Some(files) = self.node_files.values().next()
+        {
+            former = &former - &trust::cas(files.clients_ca().as_bytes());
+        }
+        self.listing.former_cas = former;
+
         let kept = applications.iter().filter_map(|application| application.kept_ca.as_deref());
+        let kept = kept.chain(self.listing.former_cas.iter().map(String::as_str));
         let kept: String = kept.collect::<BTreeSet<_>>().into_iter().collect();
         for files in self.node_files.values_mut() {
             files.client.as_mut().map_or(&mut files.ca, |client| &mut client.ca).push_str(&kept);
         }
         Self { applications, ..self }
+    }
+
+    /// Whether the nodes' files have a replaced CA, for unknown clients.
+    pub fn keeps_former_ca(&self) -> bool {
+        !self.listing.former_cas.is_empty()
     }
 
     pub fn applications(&self) -> &[ClientStatus] {

@@ -4,7 +4,7 @@
 //! when the cluster file lists different machines.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     io::{self, ErrorKind},
     net::IpAddr,
@@ -43,6 +43,12 @@ pub struct ClusterLock {
     /// The members accept a CA that the folder's own CA files do not have.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accepts_old_ca: bool,
+    /// The folder was imported, so it does not know who has certificates from the present CA.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unknown_clients: bool,
+    /// Replaced CAs, as PEM. The run that applies the new CA keeps them, for clients without a record.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub former_cas: BTreeSet<String>,
     /// The imported members that have to be asked at another address than their own, until they are
     /// taken over.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -61,6 +67,8 @@ impl ClusterLock {
             digest: None,
             lacks_certificates: false,
             accepts_old_ca: false,
+            has_unknown_clients: false,
+            former_cas: BTreeSet::new(),
             client_listeners: BTreeMap::new(),
             members,
         }

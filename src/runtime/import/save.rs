@@ -59,6 +59,7 @@ pub fn save(
         let mut lock = ClusterLock::new(found.running.cluster, members);
         lock.index = found.running.quorum.then_some(found.running.index);
         lock.lacks_certificates = found.certificates.is_empty();
+        lock.has_unknown_clients = !lock.lacks_certificates;
         lock.client_listeners.clone_from(&found.client_listeners);
         // The file describes the nodes as they are, so it has seen every earlier run.
         (lock.serial, lock.digest) =

@@ -296,12 +296,31 @@ impl Coordinator {
                 Intent::Reset,
                 _,
             ) => self.write_lock(None),
+            (
+                RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
+                Intent::Up,
+                _,
+            ) => self.release_former_cas(),
             _ => {}
         }
     }
 
+    fn release_former_cas(&self) {
+        let config = &self.config;
+        let has_applied_ca = config.applies_file() || config.request.operation.snapshot().is_some();
+        if has_applied_ca
+            && config.vault.keeps_former_ca()
+            && let Some(lock) = &config.lock
+        {
+            lock.release_former_cas();
+        }
+    }
+
     /// `None` removes the file.
-    fn write_lock(&self, known: Option<KnownCluster>) {
+    fn write_lock(&self, mut known: Option<KnownCluster>) {
+        if let Some(known) = &mut known {
+            known.accepts_old_ca |= self.config.vault.keeps_former_ca();
+        }
         if let Some(lock) = &self.config.lock {
             lock.write(known);
         }
