@@ -4,6 +4,7 @@
 mod certificate;
 pub(crate) mod client_status;
 mod hosts;
+mod old_ca;
 mod proof;
 
 use std::{
@@ -31,7 +32,7 @@ use crate::{
             follow_up::FollowUp,
             outcome::{Outcome, Proof, Route},
             profile::Api,
-            settings::Settings,
+            settings::{Settings, only_destinations},
         },
         side_ports::{metrics_port, metrics_urls},
         spec::Application,
@@ -174,10 +175,20 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         folder: &folder,
         install_dir: install_dir.as_deref(),
     };
-    let instructions = settings.instructions(&loaded.file_argument());
-    let Certified { set, certificate, way_in, mut follow_ups } = certified.unwrap_or_default();
+    let Certified { set, certificate, way_in, mut follow_ups, lacks_pair } =
+        certified.unwrap_or_default();
     let set = settings.files().into_iter().fold(set, |set, (name, text)| set.with(name, text));
     let files = write(&folder, set)?;
+
+    let mut instructions = if lacks_pair {
+        settings.instructions_without_pair(&loaded.file_argument())
+    } else {
+        settings.instructions(&loaded.file_argument())
+    };
+    let is_unseen = has_certificate && certificate.is_none();
+    if is_unseen || before.is_some_and(|before| is_renewal(before, &settings, &files)) {
+        instructions = only_destinations(&instructions);
+    }
 
     let connection = Connection {
         client: client.clone(),
@@ -206,6 +217,14 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     })
 }
 
+/// Whether an application that has had its instructions gets new TLS files, and no new settings.
+fn is_renewal(before: &Connection, settings: &Settings<'_>, files: &RenewedFiles) -> bool {
+    let is_written = |name: &str| files.written.iter().any(|path| path.ends_with(name));
+    before.expires_unix.is_some()
+        && !files.written.is_empty()
+        && !settings.files().iter().any(|(name, _)| is_written(name))
+}
+
 /// Once the CA exists, an application can get its files ahead of the move to TLS, untested.
 fn require_tls(loaded: &LoadedCluster, is_offline: bool) -> Result<()> {
     let ca = &loaded.cluster.tls.ca;
@@ -223,12 +242,12 @@ fn port_remarks(
     before: Option<&Connection>,
     proof: Option<&Proof>,
 ) -> Vec<FollowUp> {
-    let (client, is_keyless) = (&connection.client, connection.expires_unix.is_none());
+    let (client, is_keyless) = (&connection.client, !connection.has_certificate());
     let mut follow_ups = Vec::new();
     if client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
         follow_ups.push(FollowUp::NoMetricsPort { urls: metrics_urls(&loaded.cluster) });
     }
-    if is_keyless && before.is_some_and(|before| before.expires_unix.is_some()) {
+    if is_keyless && before.is_some_and(Connection::has_certificate) {
         follow_ups.push(FollowUp::UnusedKey);
     }
     let admitted = loaded.firewall.as_ref();

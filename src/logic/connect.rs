@@ -47,7 +47,7 @@ pub struct Connection {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub install_dir: Option<String>,
     /// When the certificate expires. The folder may be gone by then. `None`: the client reads the
-    /// metrics port, and has no certificate.
+    /// metrics port, or has a certificate that quorate has not seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_unix: Option<i64>,
     #[serde(flatten)]
@@ -71,6 +71,12 @@ pub struct ClientAccess {
     /// accepting it until the client has a new certificate.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_issuer: bool,
+}
+
+impl Connection {
+    pub fn has_certificate(&self) -> bool {
+        self.expires_unix.is_some() || self.way_in.issuer.is_some()
+    }
 }
 
 impl Client {

@@ -1,7 +1,8 @@
 //! Chooses an application's certificate and CAs by what the members accept now.
 //!
 //! During a change of CA, that takes two runs. The first adds the new CA to those that the
-//! application trusts. The second, after `up`, replaces its certificate.
+//! application trusts. The second, after `up`, replaces its certificate. An application without a
+//! record takes the same way, from the CA on the nodes.
 
 use std::path::Path;
 
@@ -10,7 +11,7 @@ use crate::{
     app::{Error, FailedTo, Result, cluster_file::LoadedCluster},
     logic::{
         connect::{
-            ClientAccess, Connection,
+            ClientAccess, Connection, Expiry,
             client_status::{ClientStatus, Problem},
             follow_up::FollowUp,
             outcome::{Certificate, CertificateChange, Proof},
@@ -19,9 +20,11 @@ use crate::{
         spec::Application,
     },
     pki::{
-        self, Set,
+        self, BadAuthority, Set,
         credentials::{self, Credentials, Origin, read_pair},
-        files, trust,
+        files,
+        inspect::SOON,
+        pem, trust,
     },
     runtime::engine::etcd::RequestError,
 };
@@ -33,6 +36,8 @@ pub(super) struct Certified {
     pub certificate: Option<Certificate>,
     pub way_in: ClientAccess,
     pub follow_ups: Vec<FollowUp>,
+    /// The application keeps a key that is not on this computer.
+    pub lacks_pair: bool,
 }
 
 /// Writes nothing. `before` is the client's last record.
@@ -67,26 +72,38 @@ pub(super) fn get(
         }
         Err(error) => error,
     };
-    let may_keep_old_ca = match &error {
-        _ if tester.is_offline() || request.renews => false,
-        Error::Application(ApplicationError::NotServed { failures, .. }) => {
-            // In TLS 1.3, a member's reset can overtake its alert, and then no reason arrives.
-            let is_refusal = |error: &_| {
-                matches!(
-                    error,
-                    RequestError::Certificate { .. }
-                        | RequestError::Http { .. }
-                        | RequestError::Unusable(_)
-                )
-            };
-            (needs_new_ca || is_moving) && failures.iter().any(|(_, error)| is_refusal(error))
+
+    let is_refused = is_refusal(&error);
+    let unissued = match &error {
+        Error::Application(ApplicationError::NoCertificate { error, .. }) => Some(&**error),
+        _ => None,
+    };
+    let lacks_ca_key = matches!(unissued, Some(BadAuthority::NoKey { .. }));
+    let old = match before.filter(|before| before.way_in.issuer.is_some()) {
+        _ if request.renews => None,
+        Some(before) if lacks_ca_key && is_own_folder && !needs_new_ca && !is_moving => {
+            unchanged(before, now_unix).map(|certified| (certified, None))
+        }
+        _ if tester.is_offline() => None,
+        Some(before) if is_refused && (needs_new_ca || is_moving) => {
+            with_both_cas(tester, before, folder, now_unix)
         }
         // Trusting the new CA needs no key of it.
-        Error::Application(ApplicationError::NoCertificate { .. }) => needs_new_ca,
-        _ => false,
+        Some(before) if unissued.is_some() && needs_new_ca => {
+            with_both_cas(tester, before, folder, now_unix)
+        }
+        None if is_refused || unissued.is_some() => tester.old_access().and_then(|way_in| {
+            let assumed = Connection {
+                client: request.client.clone(),
+                folder: folder.to_owned(),
+                install_dir: None,
+                expires_unix: None,
+                way_in,
+            };
+            with_both_cas(tester, &assumed, folder, now_unix)
+        }),
+        _ => None,
     };
-    let before = before.filter(|_| may_keep_old_ca);
-    let old = before.and_then(|before| with_both_cas(tester, before, folder, now_unix));
     old.ok_or_else(|| match &error {
         Error::Application(ApplicationError::NotServed { failures, .. })
             if tester.is_behind(failures) =>
@@ -95,6 +112,49 @@ pub(super) fn get(
         }
         _ => error,
     })
+}
+
+/// Whether a member has answered the test, but not accepted its certificates.
+fn is_refusal(error: &Error) -> bool {
+    let Error::Application(ApplicationError::NotServed { failures, .. }) = error else {
+        return false;
+    };
+    // In TLS 1.3, a member's reset can overtake its alert, and then no reason arrives.
+    failures.iter().any(|(_, error)| {
+        matches!(
+            error,
+            RequestError::Certificate { .. }
+                | RequestError::Http { .. }
+                | RequestError::Unusable(_)
+        )
+    })
+}
+
+/// Keeps the installed certificate, so that a clone without keys can update the settings. `None` if
+/// the certificate is due, or is used on this computer.
+fn unchanged(before: &Connection, now_unix: i64) -> Option<Certified> {
+    let expiry = Expiry { end_unix: before.expires_unix?, now_unix };
+    if expiry.is_within(SOON) || before.client.kind == Application::Etcdctl {
+        return None;
+    }
+
+    // The user may have appended a root CA to an existing file.
+    let mut set = Set::default();
+    if !before.folder.join(CA_FILE).exists() {
+        let bundle: String = before.way_in.trusted_cas.iter().map(String::as_str).collect();
+        set = set.with(CA_FILE, bundle);
+    }
+    Some(Certified {
+        set,
+        certificate: Some(kept(expiry.end_unix, None)),
+        way_in: before.way_in.clone(),
+        follow_ups: Vec::new(),
+        lacks_pair: true,
+    })
+}
+
+fn kept(end_unix: i64, user: Option<String>) -> Certificate {
+    Certificate { change: CertificateChange::Kept, end_unix, is_due: false, user }
 }
 
 fn from_file_ca(
@@ -128,7 +188,7 @@ fn from_file_ca(
     let (user, end_unix, is_due) = (new.common_name(), new.end_unix, new.is_due);
     let certificate = Some(Certificate { change, end_unix, is_due, user });
     let set = new.into_set(&request.client.file_stem());
-    Ok(Certified { set, certificate, way_in, follow_ups })
+    Ok(Certified { set, certificate, way_in, follow_ups, lacks_pair: false })
 }
 
 /// Keeps the old certificate, and trusts the new CA too. `None` if the members refuse that too.
@@ -138,14 +198,20 @@ fn with_both_cas(
     folder: &Path,
     now_unix: i64,
 ) -> Option<(Certified, Option<Proof>)> {
-    let end_unix = before.expires_unix.filter(|end| *end > now_unix)?;
+    if before.expires_unix.is_some_and(|end| end <= now_unix) {
+        return None;
+    }
     let issuer = Some(before.way_in.issuer.clone()?);
     let mut trusted_cas = trust::cas(&files::read(&tester.loaded.cluster.tls.ca).ok()?);
     trusted_cas.extend(before.way_in.trusted_cas.iter().flat_map(|ca| trust::cas(ca.as_bytes())));
     let bundle: String = trusted_cas.iter().map(String::as_str).collect();
+
     let stem = before.client.file_stem();
     // After its files are installed, the folder may have been deleted.
     let pair = read_pair(&["crt", "key"].map(|end| before.folder.join(format!("{stem}.{end}"))));
+    // A pull brings a colleague's new certificate without its key.
+    let pair = pair.filter(|pair| pem::is_key_of(&pair.key_pem, &pair.cert_pem));
+    let lacks_pair = pair.is_none();
     let (mut set, mut proof, mut user) = (Set::default().with(CA_FILE, bundle.clone()), None, None);
     if let Some(pair) = pair {
         proof = tester.test_certificate(bundle.as_bytes(), &pair).ok()?;
@@ -155,16 +221,13 @@ fn with_both_cas(
             set = set.with_key(&format!("{stem}.key"), pair.key_pem);
         }
     }
+
     let certified = Certified {
         set,
-        certificate: Some(Certificate {
-            change: CertificateChange::Kept,
-            end_unix,
-            is_due: false,
-            user,
-        }),
+        certificate: before.expires_unix.map(|end_unix| kept(end_unix, user)),
         way_in: ClientAccess { trusted_cas, issuer, keeps_issuer: true, ..ClientAccess::default() },
         follow_ups: vec![FollowUp::TrustsBothCas],
+        lacks_pair,
     };
     Some((certified, proof))
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::ApplicationError;
+use super::{ApplicationError, old_ca};
 use crate::{
     app::{
         FailedTo, Result,
@@ -14,7 +14,7 @@ use crate::{
     },
     cluster::MemberName,
     logic::{
-        connect::{Client, outcome::Proof},
+        connect::{Client, ClientAccess, outcome::Proof},
         side_ports::metrics_port,
     },
     pki::Pair,
@@ -67,6 +67,12 @@ impl<'a> Tester<'a> {
             return false;
         };
         lock_file::is_behind(self.loaded, &status_reader(self.loaded, vault, Some(ssh)), &strangers)
+    }
+
+    /// See [`old_ca::on_nodes`].
+    pub(super) fn old_access(&self) -> Option<ClientAccess> {
+        let (ssh, vault) = (self.ssh.clone()?, open_vault(self.loaded).ok()?);
+        old_ca::on_nodes(self.loaded, &status_reader(self.loaded, vault, Some(ssh)))
     }
 
     fn test(&self, entry: Entry) -> Result<Option<Proof>> {

@@ -76,6 +76,12 @@ impl Renewal {
         let old_keys = set.keys().filter(|name| folder.join(name).exists());
         let old_keys: Vec<_> = old_keys.map(|name| format!("{name}.*")).collect();
         gitignore::name_keys(folder, old_keys.iter().map(String::as_str).chain(set.keys()))?;
+
+        // Git has the earlier versions of the other files.
+        let old_files = set.names().filter(|name| folder.join(name).exists());
+        let dated: Vec<_> = old_files.map(|name| format!("{name}.2*")).collect();
+        gitignore::append(folder, "Dated copies", dated.iter().map(String::as_str))?;
+
         for path in set.names().map(|name| folder.join(name)) {
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
             if path.exists() {

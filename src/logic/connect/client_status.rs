@@ -58,11 +58,12 @@ impl ClientStatus {
         let is_foreign =
             |ca: &&String| !required.client_cas.is_empty() && !required.client_cas.contains(*ca);
         let old_issuer = way_in.issuer.as_ref().filter(is_foreign);
-        let is_valid = known.expires_unix.is_some_and(|end| end > now_unix);
+        let is_valid = known.expires_unix.is_none_or(|end| end > now_unix);
         let kept_ca = old_issuer.filter(|_| way_in.keeps_issuer && is_valid).cloned();
-        let has_old_hosts = match known.expires_unix {
-            Some(_) => !required.hosts.is_empty() && way_in.hosts != required.hosts,
-            None => way_in.hosts != required.metrics_hosts,
+        let has_old_hosts = if known.has_certificate() {
+            !required.hosts.is_empty() && way_in.hosts != required.hosts
+        } else {
+            way_in.hosts != required.metrics_hosts
         };
         let distrusts =
             !way_in.trusted_cas.is_empty() && !required.member_cas.is_subset(&way_in.trusted_cas);
@@ -223,6 +224,7 @@ mod tests {
             (way_in("a:2379", "old new", "old", true), Some(99), Some(ForeignCertificate), None),
             (way_in("a:2379", "old new", "new", true), Some(200), None, None),
             (way_in("a:2379 b:2379", "new", "new", false), Some(200), Some(OldHosts), None),
+            (way_in("a:2379", "old new", "old", true), None, Some(Moving), Some("old")),
             (way_in("a:2381", "", "", false), None, None, None),
             (way_in("a:2379", "", "", false), None, Some(OldHosts), None),
         ] {

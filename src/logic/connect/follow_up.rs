@@ -50,7 +50,7 @@ impl FollowUp {
                 client.kind
             ),
             Self::NotAdmitted { .. } => {
-                let key = if connection.expires_unix.is_some() { "clients" } else { "metrics" };
+                let key = if connection.has_certificate() { "clients" } else { "metrics" };
                 format!(
                     "quorate's firewall rules admit no client to this port, only the members. If \
                      {} runs on other machines, add their addresses to `{key}` in [firewall], and \

@@ -80,7 +80,7 @@ pub enum Route {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     pub connection: Connection,
-    /// `None`: the client reads the metrics port.
+    /// `None`: the client reads the metrics port, or keeps a certificate that quorate has not seen.
     pub certificate: Option<Certificate>,
     pub written: Vec<PathBuf>,
     /// The new names of the files that were in the way.
@@ -135,6 +135,13 @@ impl Outcome {
     fn certificate_note(&self) -> (Level, String) {
         let client = self.client();
         let Some(Certificate { change, end_unix, is_due, .. }) = self.certificate else {
+            if self.connection.has_certificate() {
+                let note = format!(
+                    "{client} keeps any certificate that it has. It can get a new one once the \
+                     members have the new CA."
+                );
+                return (Level::Advice, note);
+            }
             return (Level::Done, format!("{client} needs no certificate, and can read no key."));
         };
         let expiry = Expiry { end_unix, now_unix: self.now_unix };
@@ -227,7 +234,7 @@ impl Outcome {
             _ if self.needs_user() || self.has(&Authentication::IgnoresCertificate) => "answered",
             Api::Grpc | Api::Gateway => "served a read",
         };
-        let how = if self.certificate.is_some() { "With this" } else { "Without a" };
+        let how = if self.connection.has_certificate() { "With this" } else { "Without a" };
         Some(format!("{how} certificate, {members} {served}."))
     }
 

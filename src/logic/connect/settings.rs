@@ -45,8 +45,17 @@ impl Settings<'_> {
     /// Explains where the files go. Indented lines are file names and commands. `cluster_arg` names
     /// the cluster in a command.
     pub fn instructions(&self, cluster_arg: &str) -> String {
+        self.instructions_for(self.tls_files().into(), cluster_arg)
+    }
+
+    /// Like [`Self::instructions`], for a folder that lacks the application's key.
+    pub fn instructions_without_pair(&self, cluster_arg: &str) -> String {
+        self.instructions_for(vec![CA_FILE.to_owned()], cluster_arg)
+    }
+
+    /// `names` are the TLS files to install.
+    fn instructions_for(&self, mut names: Vec<String>, cluster_arg: &str) -> String {
         let (templates, text) = self.client.templates();
-        let mut names = Vec::from(self.tls_files());
         names.retain(|_| self.has_certificate);
         names.extend((self.client.kind == Application::Prometheus).then(|| ALERTS.to_owned()));
         let width = names.iter().map(String::len).max().unwrap_or_default();
@@ -127,6 +136,12 @@ impl Settings<'_> {
         ];
         fill(template, &values)
     }
+}
+
+/// Shortens instructions for an application that is set up. Each template's first paragraph says
+/// where the files go.
+pub fn only_destinations(instructions: &str) -> String {
+    instructions.split_inclusive('\n').take_while(|line| *line != "\n").collect()
 }
 
 /// Quotes all but plain paths and URLs: YAML would read a name such as `no` or `1e3` as another

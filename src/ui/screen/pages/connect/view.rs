@@ -82,6 +82,9 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
         return vec![theme.muted(profile::summary(client.kind))];
     };
     let Some(end_unix) = connection.expires_unix else {
+        if connection.has_certificate() {
+            return vec![theme.warning(), " its certificate is from the old CA".into()];
+        }
         return vec![theme.ok(), " it needs no certificate".into()];
     };
     let expiry = Expiry { end_unix, now_unix: cx.timestamp().as_second() };
