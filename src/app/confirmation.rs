@@ -2,9 +2,11 @@
 //!
 //! The user types `go`, or before a dangerous change, the cluster's name.
 
+use super::cluster_file::LoadedCluster;
 use crate::{
     cluster::ClusterName,
     logic::{findings::FindingId, run_view::RunView, steps::OperationKind},
+    runtime::history::connections,
 };
 
 /// What the user is asked to agree to.
@@ -169,6 +171,18 @@ impl Confirmation {
         };
         format!("{}: there is no terminal to ask whether to start; {advice}", self.unchanged())
     }
+}
+
+/// The sentence that comes before [`Confirmation::Reset`], if applications are connected.
+pub(crate) fn reset_warning(loaded: &LoadedCluster) -> Option<String> {
+    let names: Vec<_> = match connections::read(&loaded.file) {
+        Ok(connected) => connected.iter().map(|known| known.client.to_string()).collect(),
+        Err(error) => return Some(format!("The connected applications are unknown: {error}")),
+    };
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!("A reset takes etcd away from the connected applications: {}", names.join(", ")))
 }
 
 /// The last line of a question that only `word` confirms.

@@ -1,12 +1,19 @@
 //! `quorate reset`: ends the cluster after the user confirms the cluster's name.
 
-use std::sync::Arc;
+use std::{
+    io::{self, Write},
+    sync::Arc,
+};
 
 use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
-    app::{self, Exit, confirmation::Confirmation, launch::run_config},
+    app::{
+        self, Exit,
+        confirmation::{Confirmation, reset_warning},
+        launch::run_config,
+    },
     cli::{
         args::{GlobalArgs, Target},
         plain_run::{load_cluster, run_plain},
@@ -33,7 +40,13 @@ pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
     let (name, nodes) = (&loaded.cluster.name, loaded.cluster.members.len());
     let given = args.confirm.as_ref().map(ClusterName::as_str);
+    if given.is_none()
+        && let Some(warning) = reset_warning(&loaded)
+    {
+        writeln!(io::stderr(), "{warning}")?;
+    }
     Confirmation::Reset { nodes }.require(name, given, ask::line).map_err(app::Error::from)?;
+
     let mut config = run_config(&loaded, Intent::Reset)?;
     config.approved = true;
     config.request = Arc::new(Operation::Reset { remove_packages: args.packages }.into());
