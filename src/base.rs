@@ -2,6 +2,7 @@
 
 #[expect(clippy::disallowed_methods, reason = "writes files")]
 pub(crate) mod atomic_file;
+pub(crate) mod bolt;
 #[expect(clippy::disallowed_methods, reason = "reads files")]
 pub(crate) mod input_file;
 #[expect(clippy::disallowed_methods, reason = "spawns threads")]

@@ -151,7 +151,13 @@ fn local_file(name: &str) -> LocalFile {
 fn snapshot() -> Snapshot {
     let content =
         SnapshotContent { revision: 7, version: None, members: vec![], alarms: BTreeSet::new() };
-    Snapshot { file: local_file("a.db"), content, cluster: None, taken_unix: None }
+    Snapshot {
+        file: local_file("a.db"),
+        content,
+        authentication: None,
+        cluster: None,
+        taken_unix: None,
+    }
 }
 
 /// The package; a release with every option; and a release that is uploaded.
@@ -247,6 +253,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
     scripts.add("readiness", [survey::readiness::script(cluster, member, facts)]);
     scripts.add("attempt", [survey::attempt::script(cluster, facts)]);
+    scripts.add("database", [survey::database_blocks::script("/var/lib/a b".as_ref(), 0)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
     scripts.add("query", [local_etcd::query_local(facts), survey::process::script()]);
     let settings = [("ETCD_CERT_FILE".to_owned(), "/etc/etcd/a b.pem".to_owned())].into();

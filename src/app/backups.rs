@@ -7,9 +7,14 @@ use std::{
 
 use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
 use crate::{
-    logic::steps::backup::{
-        snapshot::Snapshot,
-        status::{BackupEntry, BackupStatus},
+    cluster::MemberName,
+    event::Finding,
+    logic::{
+        findings::{Key, found, values},
+        steps::backup::{
+            snapshot::Snapshot,
+            status::{BackupEntry, BackupStatus},
+        },
     },
     runtime::{
         backup::{self, Backup, BackupError, Nodes, Progress},
@@ -33,9 +38,27 @@ fn advice(error: &BackupError, cluster: &str) -> String {
         BackupError::Denied(_) => format!(
             ", or run `quorate certs issue {cluster} --root-user` and then `quorate up {cluster}`"
         ),
+        BackupError::RootUserExpired(node) => {
+            format!(". {}", expired_root_user(node, cluster).remedy)
+        }
         BackupError::NoData => format!("; `quorate check {cluster}` shows why"),
         _ => String::new(),
     }
+}
+
+fn expired_root_user(node: &MemberName, cluster: &str) -> Finding {
+    let reason = BackupError::RootUserExpired(node.clone());
+    found(Key::ROOT_USER_UNUSABLE, None, values!(reason = reason)).for_cluster(cluster).finding()
+}
+
+/// Reasons not to rely on a new backup, or on the next one.
+pub(crate) fn warnings(loaded: &LoadedCluster, backup: &Backup) -> Vec<String> {
+    let mut warnings: Vec<_> = backup.warnings().map(str::to_owned).collect();
+    if backup.is_root_user_expired {
+        let finding = expired_root_user(&backup.metadata.node, &loaded.argument());
+        warnings.push(format!("{} {}", finding.says, finding.remedy));
+    }
+    warnings
 }
 
 impl BackupRequestError {

@@ -53,7 +53,8 @@ use crate::{
         plan::{self, Observed, Plan, Rules, Situation, Trust},
         record::change::Difference,
         steps::{
-            ExistingCluster, Operation, Request, SurveyedNode, backup::v2::V2Api,
+            ExistingCluster, Operation, Request, SurveyedNode,
+            backup::{logins::LoginChange, v2::V2Api},
             firewall::FirewallPlan,
         },
         survey::records::{FileVersion, ReplacedValue, RestoreRecord},
@@ -159,6 +160,8 @@ pub struct Assessment {
     /// Every ID that the file's cluster is known to have had.
     pub lineage: Vec<ClusterId>,
     pub v2_api: V2Api,
+    /// What a restore or recovery does to etcd's authentication.
+    pub logins: LoginChange,
     /// The size of the largest database.
     pub db_bytes: Option<u64>,
     /// The members that have a `client_address`.
@@ -230,6 +233,7 @@ impl Assessment {
                 .iter()
                 .filter_map(|(name, node)| Some((name.clone(), node.inputs.client_address?)))
                 .collect(),
+            logins: restore::login_change(observer),
             v2_api: V2Api::of_cluster(all.values()),
             restored,
             now_unix: inputs.now_unix,

@@ -1,7 +1,9 @@
 //! The read-only script that collects a node's current state.
 
 pub mod attempt;
+pub mod authentication;
 mod data_dir;
+pub mod database_blocks;
 pub mod endpoint;
 pub mod facts;
 pub mod firewall;

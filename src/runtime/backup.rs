@@ -2,7 +2,6 @@
 //!
 //! None of this changes the cluster. A restore does, so it is a request to the planner.
 
-mod bolt;
 mod checksum;
 mod error;
 mod folder;

@@ -419,6 +419,7 @@ fn safety() -> Vec<Test> {
 fn connect() -> Vec<Test> {
     tests! { connect:
         patroni::it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore => cluster(3).machines(5),
+        patroni::with_a_password_it_is_primary_after_the_restart_that_a_restore_advises => cluster(3).machines(5),
         patroni::it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement => with_both_firewalls(5),
         patroni::it_keeps_its_lock_with_its_password_and_loses_it_with_its_user => cluster(3).machines(5),
         patroni::it_stays_primary_while_the_gateway_loses_its_role => cluster(3).machines(5),

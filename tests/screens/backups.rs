@@ -83,7 +83,7 @@ fn verified() -> Snapshot {
     let file = LocalFile { path: "a.db".into(), name: String::new(), bytes: 0, digest };
     let content =
         SnapshotContent { revision: 7, version: None, members: Vec::new(), alarms: [].into() };
-    Snapshot { file, content, cluster: None, taken_unix: None }
+    Snapshot { file, content, authentication: None, cluster: None, taken_unix: None }
 }
 
 #[test]

@@ -60,7 +60,7 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
         .then(|| rehearse(global, &nodes, &backup::open(&backup.path)?))
         .transpose()?;
     let (mut out, paint) = (io::stdout(), Paint(global.output_options().color));
-    let Backup { path, metadata } = &backup;
+    let Backup { path, metadata, .. } = &backup;
     if global.json {
         writeln!(
             out,
@@ -76,7 +76,7 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
             writeln!(out, "{} {}", paint.green("✓"), rehearsal.summary())?;
         }
     }
-    for warning in backup.warnings() {
+    for warning in backups::warnings(&loaded, &backup) {
         writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
     }
     Ok(Exit::Success)

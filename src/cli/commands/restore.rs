@@ -81,12 +81,16 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     })?;
     if args.rehearse {
         let rehearsal = rehearse(global, &nodes, &snapshot)?;
+        let paint = Paint(global.output_options().color);
         let line = if global.json {
             serde_json::to_string_pretty(&rehearsal)?
         } else {
-            format!("{} {}", Paint(global.output_options().color).green("✓"), rehearsal.summary())
+            format!("{} {}", paint.green("✓"), rehearsal.summary())
         };
         writeln!(io::stdout(), "{line}")?;
+        for warning in rehearsal.warnings() {
+            writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
+        }
         return Ok(Exit::Success);
     }
     let (loaded, mut config) =

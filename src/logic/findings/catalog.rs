@@ -84,6 +84,8 @@ pub enum Tag {
     PossibleCause,
     /// Blocks a change, but is only a warning in a read-only run.
     Refusal,
+    /// Leaves work for the user after a successful run, so the result repeats it.
+    Reminder,
     /// No longer true after a successful `up`.
     ResolvedByUp,
     /// The node's change was rolled back.

@@ -239,6 +239,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
                 .then(|| found(Key::V2_API_ENDS, None, values!())),
         );
     }
+    costs.extend(restore::login_costs(assessment, plan));
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
     costs.extend(firewall::cost(assessment, plan));
     costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));

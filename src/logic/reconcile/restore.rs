@@ -8,17 +8,19 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName},
     event::{observation::KnownMember, words::list},
     logic::{
+        connect::profile::Api,
         findings::{Diagnosis, Fix, Key, found, values},
-        plan::{Change, ChangeKind, NodeIndex},
+        plan::{Change, ChangeKind, NodeIndex, Plan},
         script::{layout::MIN_FREE_KIB, quote},
         steps::{
             SurveyedNode,
             backup::{
+                logins::LoginChange,
                 record::highest_revision,
                 snapshot::{Alarm, Snapshot, SnapshotMember, is_database_copy},
             },
         },
-        survey::{endpoint::Url, records::RestoreRecord},
+        survey::{Facts, endpoint::Url, records::RestoreRecord},
     },
 };
 
@@ -70,6 +72,57 @@ pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> 
         .filter(|(applies, _)| *applies)
         .map(|(_, key)| found(key, None, values!()))
         .collect()
+}
+
+/// Compares the cluster's authentication with that of the snapshot. Without one, the newest data
+/// continues.
+pub(super) fn login_change(observer: Observer<'_>) -> LoginChange {
+    let Some(first) = observer.surveys.values().next() else { return LoginChange::default() };
+    let nodes = || observer.surveys.values().map(|node| &node.facts);
+    let snapshot = observer.inputs.request.operation.snapshot();
+
+    // The data of an interrupted restore does not show what the clients had before it.
+    let is_half_restored = |facts: &Facts| {
+        let record = facts.restored.as_ref();
+        record.is_some_and(|record| record.pending.is_some() && record.is_applied(facts))
+    };
+    let lineage = observer.lineage();
+    let is_ours = |facts: &&Facts| facts.owner().is_some_and(|(_, id)| lineage.contains(&id));
+    let (restored, members): (Vec<_>, Vec<_>) =
+        nodes().filter(is_ours).partition(|facts| is_half_restored(facts));
+
+    let mut change = LoginChange::new(&members, None, &first.inputs.etcd);
+    change.after = match (snapshot, restored.first()) {
+        (Some(snapshot), _) => snapshot.authentication.clone(),
+        (None, Some(facts)) => facts.authentication.clone(),
+        (None, None) => change.before.clone(),
+    };
+
+    // Lost members may have had later changes. That is news only for a cluster with a sign of users.
+    if snapshot.is_none() {
+        let has_root_user = nodes().any(Facts::has_root_user);
+        change.before.take_if(|state| {
+            has_root_user || state.users.as_ref().is_none_or(|users| !users.is_empty())
+        });
+    }
+    change
+}
+
+/// What a restore or recovery changes for the clients that log in.
+pub(super) fn login_costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
+    let is_recovery = plan.has(ChangeKind::ContinueAlone);
+    let is_resumed = plan.has(ChangeKind::FinishRestore) && assessment.observed.restore.is_some();
+    if !is_recovery && !is_resumed && !plan.has(ChangeKind::Restore) {
+        return Vec::new();
+    }
+
+    let logins = &assessment.logins;
+    let clients = assessment.applications.iter().map(|application| &application.client);
+    let with_password: Vec<_> =
+        clients.filter(|client| client.api() == Api::Gateway).map(ToString::to_string).collect();
+    let mut costs = logins.differences();
+    costs.extend(logins.restart(&with_password, is_recovery));
+    costs
 }
 
 /// The record that a change leaves on its nodes.

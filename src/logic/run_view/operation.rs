@@ -4,7 +4,7 @@ use super::RunView;
 use crate::{
     event::{Ended, Finding, Intent},
     logic::{
-        findings::{FindingId, Key, placeholder},
+        findings::{FindingId, Key, Tag, has_tag, placeholder},
         steps::OperationKind,
     },
 };
@@ -61,6 +61,14 @@ impl RunView {
     /// Whether the machines have an earlier attempt, instead of the file's cluster.
     pub fn has_earlier_attempt(&self) -> bool {
         self.findings.iter().any(|finding| finding.id == FindingId::EarlierAttempt)
+    }
+
+    /// What the user still has to do after a successful run, such as restarting clients.
+    pub fn reminders(&self) -> impl Iterator<Item = String> {
+        let is_due = |finding: &&Finding| {
+            self.ended == Some(Ended::Well) && has_tag(&finding.id, Tag::Reminder)
+        };
+        self.findings.iter().filter(is_due).map(|due| format!("{} {}", due.says, due.remedy))
     }
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.

@@ -1,5 +1,6 @@
 //! The nodes' part in backups, restores and defragmentation.
 
+pub mod logins;
 pub mod record;
 pub mod restore;
 pub mod save;

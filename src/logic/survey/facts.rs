@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     attempt::Attempt,
+    authentication::Authentication,
     endpoint::Url,
     firewall::Firewall,
     inspect::Inspection,
@@ -162,6 +163,8 @@ pub struct Facts {
     /// certificates that the running gateway may still present. Fetched only if authentication is
     /// on, or the user is about to change.
     pub gateway_users: Vec<GatewayUser>,
+    /// Read from the database, and only for a restore or recovery. `None` is unknown.
+    pub authentication: Option<Authentication>,
     /// Whether the running etcd allows only certain names, which a certificate on this computer
     /// lacks.
     pub refuses_local_certificates: bool,

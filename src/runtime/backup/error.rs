@@ -30,6 +30,8 @@ pub enum BackupError {
          to a user with the role root"
     )]
     Denied(MemberName),
+    #[error("root-user.pem has expired on {0}")]
+    RootUserExpired(MemberName),
     #[error(transparent)]
     Login(LoginError),
     #[error("no reachable node has readable data of this cluster")]

@@ -2,14 +2,15 @@
 
 use serde::Serialize;
 
-use super::{Progress, error::BackupError, nodes::Nodes, nodes::SurveyedLogin};
+use super::{Progress, error::BackupError, nodes::Nodes, nodes::SurveyedLogin, take::cluster_id};
 use crate::{
     cluster::{MemberName, releases},
     event::words::count,
     logic::{
-        steps::backup::{restore, snapshot::Snapshot, v2::V2Api},
+        steps::backup::{logins::LoginChange, restore, snapshot::Snapshot, v2::V2Api},
         survey::Facts,
     },
+    runtime::engine::observe::database,
 };
 
 /// What the scratch etcd served.
@@ -21,17 +22,25 @@ pub struct Rehearsal {
     pub keys: Option<u64>,
     /// The cluster serves the v2 API, whose keys are in no snapshot.
     pub lacks_v2_keys: bool,
+    #[serde(skip)]
+    pub logins: LoginChange,
 }
 
 impl Rehearsal {
     pub fn summary(&self) -> String {
-        let Self { node, revision, keys, lacks_v2_keys } = self;
+        let Self { node, revision, keys, lacks_v2_keys, .. } = self;
         let result = keys.and_then(|keys| usize::try_from(keys).ok()).map_or_else(
             || "started. Authentication is on, so the keys were read offline".to_owned(),
             |keys| format!("served {} at revision {revision}", count(keys, "key")),
         );
         let limit = if *lacks_v2_keys { ", without the keys of the v2 API" } else { "" };
         format!("The backup restores{limit}: a scratch etcd on {node} {result}.")
+    }
+
+    /// What a real restore would change for the clients, as sentences.
+    pub fn warnings(&self) -> Vec<String> {
+        let costs = self.logins.differences().into_iter().chain(self.logins.restart(&[], false));
+        costs.map(|cost| cost.finding().says).collect()
     }
 }
 
@@ -49,8 +58,11 @@ pub fn rehearse(
         |facts: &Facts| facts.running.as_ref().map_or(facts.installed, |etcd| etcd.version);
     let leads =
         |facts: &Facts| facts.running.as_ref().is_some_and(|etcd| etcd.leader == Some(etcd.id));
-    let suitable =
-        nodes.survey_all()?.into_iter().filter(|login| version(&login.facts) >= Some(needed));
+
+    let mut surveyed = nodes.survey_all()?;
+    let logins = login_change(nodes, &mut surveyed, snapshot);
+
+    let suitable = surveyed.into_iter().filter(|login| version(&login.facts) >= Some(needed));
     let SurveyedLogin { member, mut node, facts } =
         suitable.min_by_key(|login| leads(&login.facts)).ok_or(BackupError::NoEtcd(needed))?;
     let nonce = jiff::Timestamp::now().subsec_nanosecond().unsigned_abs();
@@ -65,11 +77,28 @@ pub fn rehearse(
         // Expired leases can raise the revision.
         Some(revision) if revision >= expected => {
             let lacks_v2_keys = V2Api::of(&facts, &nodes.etcd).is_on();
-            Ok(Rehearsal { node: member.name.clone(), revision, keys, lacks_v2_keys })
+            Ok(Rehearsal { node: member.name.clone(), revision, keys, lacks_v2_keys, logins })
         }
         _ => Err(BackupError::node(
             &member.name,
             &format!("the scratch etcd does not serve revision {expected}"),
         )),
     }
+}
+
+fn login_change(
+    nodes: &Nodes,
+    surveyed: &mut [SurveyedLogin<'_>],
+    snapshot: &Snapshot,
+) -> LoginChange {
+    let id = cluster_id(nodes, surveyed);
+    let mut members = Vec::new();
+    for SurveyedLogin { node, facts, .. } in surveyed {
+        if facts.owner().is_some_and(|(_, cluster)| Some(cluster) == id) {
+            facts.authentication =
+                database::authentication(node.host(), facts.data_dir(&nodes.cluster));
+            members.push(&*facts);
+        }
+    }
+    LoginChange::new(&members, snapshot.authentication.clone(), &nodes.etcd)
 }

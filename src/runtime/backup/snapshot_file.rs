@@ -10,13 +10,13 @@ use std::{
 use serde::Deserialize;
 
 use super::{
-    bolt::Database,
     checksum::{CHECKSUM_BYTES, Verifier},
     error::BackupError,
     metadata::Metadata,
 };
 use crate::{
     base::{
+        bolt::Database,
         input_file::{self, FileKind},
         sanitize,
     },
@@ -26,6 +26,7 @@ use crate::{
         steps::backup::snapshot::{
             Alarm, Snapshot, SnapshotContent, SnapshotMember, is_database_copy,
         },
+        survey::authentication::Authentication,
     },
 };
 
@@ -53,7 +54,7 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
         ));
     }
     let file = input_file::open(path, FileKind::SNAPSHOT).map_err(BackupError::io(path))?;
-    database(&file, stat.len()).map_err(invalid)?;
+    let database = database(&file, stat.len()).map_err(invalid)?;
     let mut verifier = Verifier::default();
     io::copy(&mut BufReader::with_capacity(1 << 18, &file), &mut verifier)
         .map_err(BackupError::io(path))?;
@@ -67,6 +68,7 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
             digest,
         },
         content,
+        authentication: Authentication::read(&database),
         cluster: metadata.as_ref().and_then(|metadata| metadata.cluster_id),
         taken_unix: metadata.map(|metadata| metadata.taken_unix),
     })
@@ -200,6 +202,21 @@ mod tests {
             assert_eq!(members, [(MemberId(0x8e9e_05c5_2164_694d), "s390x")]);
             assert_eq!(content.revision, 8);
         }
+    }
+
+    /// `authentication.db` is from etcd 3.6.17.
+    #[test]
+    fn a_snapshot_shows_its_authentication_and_users() {
+        let read = |name| open(&Path::new(SAMPLE).with_file_name(name)).unwrap().authentication;
+        for name in ["practice.db", "s390x.db"] {
+            assert_eq!(read(name), Some(Authentication { is_on: false, users: Some([].into()) }));
+        }
+
+        let state = read("authentication.db").unwrap();
+        assert!(state.is_on && state.is_root("admin") && !state.is_root("patroni"));
+        let users = state.users.iter().flatten();
+        let users: Vec<_> = users.map(|(name, user)| (name.as_str(), user.has_password)).collect();
+        assert_eq!(users, [("admin", true), ("k8s", false), ("patroni", true), ("root", false)]);
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use openssl::{asn1::Asn1Time, x509::X509};
 use serde::Serialize;
 
 use super::{
@@ -18,7 +19,7 @@ use super::{
 use crate::{
     cluster::{ClusterId, ClusterName, Etcd, Member, MemberName},
     logic::{
-        script::Script,
+        script::{Script, layout::ROOT_USER_CERT},
         steps::{
             ExistingCluster,
             backup::{
@@ -42,6 +43,12 @@ pub struct Backup {
     pub path: PathBuf,
     #[serde(flatten)]
     pub metadata: Metadata,
+    /// The member could not be asked for a snapshot, because `root-user.pem` on its node has expired.
+    #[serde(skip)]
+    pub is_root_user_expired: bool,
+    /// Most members run without answering their node's etcdctl, so they may have a quorum.
+    #[serde(skip)]
+    has_silent_majority: bool,
 }
 
 impl Backup {
@@ -53,13 +60,24 @@ impl Backup {
 
     /// Reasons not to rely on this backup, as sentences.
     pub fn warnings(&self) -> impl Iterator<Item = &'static str> {
-        let no_quorum = (self.metadata.quorum == Some(false))
-            .then_some("The cluster has no quorum, so this backup may lack the latest writes.");
+        let may_be_behind = match self.metadata.quorum {
+            Some(true) => None,
+            _ if self.is_root_user_expired => {
+                Some("This backup is a copy of the database file, and may lack the latest writes.")
+            }
+            _ if self.has_silent_majority => Some(
+                "The members run, but could not be asked. This backup may lack the latest writes.",
+            ),
+            Some(false) => {
+                Some("The cluster has no quorum, so this backup may lack the latest writes.")
+            }
+            None => None,
+        };
         let alarms = self.metadata.content.alarms.iter().map(|alarm| match alarm {
             Alarm::NoSpace => "The database is full (NOSPACE). The backup is complete.",
             Alarm::Corrupt => "The alarm CORRUPT is set, so this backup may have wrong values.",
         });
-        no_quorum
+        may_be_behind
             .into_iter()
             .chain(alarms)
             .chain(self.metadata.lacks_v2_keys.then_some(v2::WARNING))
@@ -71,8 +89,12 @@ impl Backup {
 /// # Errors
 /// If no member delivers a valid snapshot, or it cannot be stored.
 pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup, BackupError> {
+    let sources = sources(nodes)?;
+    let silent = sources.iter().filter(|login| is_silent(&login.facts));
+    let has_silent_majority = silent.count() >= nodes.cluster.quorum();
+
     let mut first_error = None;
-    for SurveyedLogin { member, mut node, facts } in sources(nodes)? {
+    for SurveyedLogin { member, mut node, facts } in sources {
         let running = facts.running.as_ref();
         let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
         let taken_unix = jiff::Timestamp::now().as_second();
@@ -85,10 +107,17 @@ pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup,
             nodes.survey(member, &mut node)?;
             result = download(&mut node, &script, dir, expected, progress);
         }
+
+        let is_root_user_expired =
+            is_silent(&facts) && has_expired_root_user(&mut node, &facts, taken_unix);
         match result {
             Ok(file) => {
                 let source = Some((&facts, &*nodes.etcd));
-                return keep(file, &nodes.cluster.name, &member.name, taken_unix, source);
+                let backup = keep(file, &nodes.cluster.name, &member.name, taken_unix, source)?;
+                return Ok(Backup { is_root_user_expired, has_silent_majority, ..backup });
+            }
+            Err(BackupError::Node(_)) if is_root_user_expired => {
+                first_error.get_or_insert(BackupError::RootUserExpired(member.name.clone()));
             }
             // Another member may have the disk space or the rights.
             Err(error) => drop(first_error.get_or_insert(error)),
@@ -149,12 +178,26 @@ fn sources(nodes: &Nodes) -> Result<Vec<SurveyedLogin<'_>>, BackupError> {
     Ok(sources)
 }
 
+fn is_silent(facts: &Facts) -> bool {
+    facts.process.is_some() && facts.may_be_ready() && facts.running.is_none()
+}
+
+/// Judges the certificate by the node's clock, as its etcd does.
+fn has_expired_root_user(node: &mut Node, facts: &Facts, now_unix: i64) -> bool {
+    let Ok(pem) = node.run(&save::read_file(ROOT_USER_CERT)) else { return false };
+    let now = Asn1Time::from_unix(now_unix + facts.ahead_ms / 1000);
+    match (X509::from_pem(pem.as_bytes()), now) {
+        (Ok(certificate), Ok(now)) => certificate.not_after() <= now,
+        _ => false,
+    }
+}
+
 fn has_quorum(facts: &Facts) -> bool {
     facts.running.as_ref().is_some_and(|etcd| etcd.quorum)
 }
 
 /// A backup harms nothing, so without a lock, the only cluster on the nodes is good enough.
-fn cluster_id(nodes: &Nodes, surveyed: &[SurveyedLogin<'_>]) -> Option<ClusterId> {
+pub(super) fn cluster_id(nodes: &Nodes, surveyed: &[SurveyedLogin<'_>]) -> Option<ClusterId> {
     let surveys =
         surveyed.iter().map(|login| (login.member.name.clone(), login.facts.clone().into()));
     let existing = ExistingCluster::detect(&nodes.cluster, &surveys.collect(), nodes.locked);
@@ -218,5 +261,5 @@ fn keep(
             content,
         })
     })?;
-    Ok(Backup { path, metadata })
+    Ok(Backup { path, metadata, is_root_user_expired: false, has_silent_majority: false })
 }

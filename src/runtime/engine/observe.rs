@@ -1,5 +1,6 @@
 //! Read-only surveys of nodes, used by the workers and by commands that need no run.
 
+pub(crate) mod database;
 pub(super) mod examine;
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod restriction;

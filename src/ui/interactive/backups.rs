@@ -37,14 +37,19 @@ fn try_run(
         BackupJob::Poll => listed(backups::status(loaded, ssh)),
         BackupJob::List => listed(backup::list(&backups::listing_nodes(loaded, ssh), &dir)),
         BackupJob::Take => {
-            let backup = backup::take(&nodes()?, &dir, progress)?;
-            let warnings: String = backup.warnings().map(|warning| format!(" {warning}")).collect();
+            let backup = backups::save(loaded, &nodes()?, &dir, progress)?;
+            let warnings: String = backups::warnings(loaded, &backup)
+                .iter()
+                .map(|warning| format!(" {warning}"))
+                .collect();
             BackupReport::Finished(Ok(format!("Saved {}.{warnings}", backup.summary())))
         }
         BackupJob::Rehearse(entry) => {
             let nodes = nodes()?;
             let snapshot = backups::open_entry(loaded, &nodes, &entry, progress)?;
-            BackupReport::Finished(Ok(backup::rehearse(&nodes, &snapshot, progress)?.summary()))
+            let rehearsal = backup::rehearse(&nodes, &snapshot, progress)?;
+            let sentences = [vec![rehearsal.summary()], rehearsal.warnings()].concat();
+            BackupReport::Finished(Ok(sentences.join(" ")))
         }
         BackupJob::Open(entry) => {
             BackupReport::Opened(backups::open_entry(loaded, &nodes()?, &entry, progress)?)

@@ -171,6 +171,9 @@ pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint) -> Stri
         Ended::WithFindings => paint.yellow(&format!("! {}", verdict(state, started, ended))),
         _ => paint.red(&format!("✗ {}", verdict(state, started, ended))),
     };
+    for reminder in state.reminders() {
+        let _ = writeln!(out, "{} {reminder}", paint.yellow("!"));
+    }
     out.push_str(&last);
     out.push('\n');
     out

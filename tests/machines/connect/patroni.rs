@@ -238,6 +238,30 @@ pub(crate) fn it_keeps_its_lock_with_its_password_and_loses_it_with_its_user(lab
     wait_within(Duration::from_mins(2), "the lock expires", || lock(lab).is_null());
 }
 
+pub(crate) fn with_a_password_it_is_primary_after_the_restart_that_a_restore_advises(lab: &Lab) {
+    let (cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
+    start(&cluster, &files);
+    let folder = Folder::of_running(&cluster);
+    let mut steps = commands(PAGE, "Give an application a user and a prefix");
+    let enable = steps.pop().expect("a command");
+    folder.follow(&steps);
+    // The restored cluster must not reach the Raft index of Patroni's login during the test.
+    lab.run_on(N1, "seq 300 | xargs -P 4 -n 1 etcdctl put history\n");
+    add_password(lab);
+    folder.follow(&[enable]);
+    await_leader_with(&cluster, 10);
+
+    lab.run_on(N1, "etcdctl snapshot save /root/saved.db\n");
+    let restore =
+        folder.run(&["restore", &format!("{N1}:/root/saved.db"), "--confirm", "practice"]);
+    restore.assert_exit(0);
+    await_script(&cluster, UNIT, &format!("test $({PSQL} -c 'select pg_is_in_recovery()') = t\n"));
+
+    restore.assert_prints("client with a password must restart after the restore");
+    lab.run_on(SPARE, &format!("systemctl restart {UNIT}\n"));
+    await_leader_with(&cluster, 11);
+}
+
 /// Debian's Patroni is older than this etcd needs, so it takes the longer way.
 pub(crate) fn it_stays_primary_while_the_gateway_loses_its_role(lab: &Lab) {
     let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));

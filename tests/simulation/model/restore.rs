@@ -123,7 +123,7 @@ pub(crate) fn snapshot(release: usize) -> Snapshot {
         members: Vec::new(),
         alarms: [].into(),
     };
-    Snapshot { file, content, cluster: None, taken_unix: None }
+    Snapshot { file, content, authentication: None, cluster: None, taken_unix: None }
 }
 
 /// The operator confirms the plan, and stops the members that it leaves behind, as it advises.

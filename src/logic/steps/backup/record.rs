@@ -181,7 +181,8 @@ mod tests {
         let members = Vec::new();
         let alarms = BTreeSet::new();
         let content = SnapshotContent { revision, version: None, members, alarms };
-        let snapshot = Snapshot { file, content, cluster: None, taken_unix: None };
+        let snapshot =
+            Snapshot { file, content, authentication: None, cluster: None, taken_unix: None };
         let surveys = [("n1".parse().unwrap(), node)].into();
         RestoreRecord::new(&[], &surveys, &[CLUSTER], Some(&snapshot), NOW).unwrap().revision
     }

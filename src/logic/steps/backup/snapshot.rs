@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId},
-    logic::script::LocalFile,
+    logic::{script::LocalFile, survey::authentication::Authentication},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +14,8 @@ pub struct Snapshot {
     /// The digest is that of the database: in a snapshot, the checksum at the end of the file.
     pub file: LocalFile,
     pub content: SnapshotContent,
+    /// `None`: that part of the database cannot be read.
+    pub authentication: Option<Authentication>,
     /// Known only from the metadata file beside the snapshot, like `taken_unix`.
     pub cluster: Option<ClusterId>,
     pub taken_unix: Option<i64>,

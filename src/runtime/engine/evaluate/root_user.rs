@@ -20,7 +20,9 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
     let finding = if config.vault.root_user().is_some() {
         unusable(config)
     } else {
-        only_on_nodes(config, surveys).or_else(|| changed_user(config, surveys))
+        only_on_nodes(config, surveys)
+            .or_else(|| changed_user(config, surveys))
+            .or_else(|| restored_without_root(config))
     };
     finding.map(|finding| if config.is_mutating() { finding } else { finding.look() })
 }
@@ -67,4 +69,23 @@ fn changed_user(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
         (is_root && new.as_ref() != Some(&old.name))
             .then(|| found(Key::ROOT_ROLE_LOST, None, values))
     })
+}
+
+/// The snapshot has authentication on, and gives the nodes' own certificates no rights. That is only
+/// a warning: in an outage, the CA's key may be out of reach.
+fn restored_without_root(config: &RunConfig) -> Option<Diagnosis> {
+    let restored = config.request.operation.snapshot()?.authentication.as_ref()?;
+    let are_nodes_root = config.vault.node_files().values().all(|files| {
+        tls::user_name(files.gateway_cert().as_bytes()).is_some_and(|name| restored.is_root(&name))
+    });
+    if !restored.is_on || are_nodes_root {
+        return None;
+    }
+
+    let key = if config.vault.etcd().backup.is_some() {
+        Key::RESTORED_WITHOUT_ROOT_SCHEDULED
+    } else {
+        Key::RESTORED_WITHOUT_ROOT
+    };
+    Some(found(key, None, values!()))
 }

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{restriction, tls};
+use super::{database, restriction, tls};
 use crate::{
     cluster::{Cluster, Member, MemberName},
     event::{Intent, TaskId},
@@ -14,7 +14,7 @@ use crate::{
         reconcile::{self, KnownCluster, start_over},
         script::Task,
         side_ports,
-        steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},
+        steps::{NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode},
         survey::{
             self, Facts,
             attempt::{self, Attempt},
@@ -134,6 +134,12 @@ impl Examination<'_> {
         if matches!(self.intent, Intent::Up | Intent::Check) {
             facts.gateway_users = gateway_user::find(host, self.files, facts)?;
             facts.attempt = self.read_attempt(host, facts, inputs)?;
+        }
+        let is_restore =
+            matches!(inputs.request.operation, Operation::Restore(_) | Operation::Recover)
+                || facts.restored.as_ref().is_some_and(|record| record.pending.is_some());
+        if is_restore && facts.owner().is_some() {
+            facts.authentication = database::authentication(host, facts.data_dir(self.cluster));
         }
         // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {

@@ -63,6 +63,7 @@ pub fn lines(model: &Model) -> Vec<String> {
         }
     };
     lines.push(model.run.restore_result() + &verdict);
+    lines.extend(model.run.reminders());
     lines.extend(change_line(model));
     // `scripts/try` prints the next commands itself, since its quorate is not in the PATH.
     if model.is_unattended {

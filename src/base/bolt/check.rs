@@ -1,8 +1,6 @@
 //! Walks every page in use. That is the only proof for a database without a checksum: it finds lost,
 //! misplaced and torn pages, but not a changed value.
 
-use std::os::unix::fs::FileExt;
-
 use super::{BRANCH_PAGE, ByteOrder, Database, LEAF_PAGE};
 
 /// As [`super::HEADER_BYTES`].
@@ -27,7 +25,7 @@ impl Subtree {
 
 impl Database<'_> {
     /// Returns the number of the first invalid page. The file must not be shorter than the database.
-    pub(in crate::runtime::backup) fn check_pages(&self) -> Result<(), u64> {
+    pub(crate) fn check_pages(&self) -> Result<(), u64> {
         let mut is_used = vec![false; usize::try_from(self.bytes / self.page_bytes).unwrap_or(0)];
         let mut pending = vec![Subtree::root(self.root.0 / self.page_bytes)];
         while let Some(subtree) = pending.pop() {
@@ -56,7 +54,7 @@ impl Database<'_> {
         flags.fill(true);
         let bytes = pages.checked_mul(self.page_bytes).filter(|bytes| *bytes <= MAX_NODE_BYTES)?;
         let mut node = vec![0; usize::try_from(bytes).ok()?];
-        self.file.read_exact_at(&mut node, offset).ok()?;
+        self.file.fill(&mut node, offset)?;
         Some(node)
     }
 }

@@ -1,4 +1,4 @@
-//! Reads a few keys from etcd's database, so that a snapshot can be judged without etcd's tools.
+//! Reads a few keys from etcd's database, so that it can be judged without etcd's tools.
 //!
 //! The format is bbolt's (`internal/common/{meta,page}.go`): a B+tree of buckets, each a B+tree of
 //! keys. Its numbers have the byte order of the machine that wrote it. Every function returns `None`
@@ -6,7 +6,7 @@
 
 mod check;
 
-use std::{fs::File, os::unix::fs::FileExt};
+use std::{collections::BTreeMap, fs::File, os::unix::fs::FileExt};
 
 use crate::base::input_file::{BOLT_MAGIC, BOLT_MAGIC_OFFSET};
 
@@ -19,21 +19,33 @@ const MAX_PAGES: usize = 64;
 const MAX_ENTRIES: usize = 1000;
 const MAX_VALUE_BYTES: u64 = 8192;
 
-pub(super) struct Database<'a> {
-    file: &'a File,
+/// The bytes of a database.
+pub(crate) trait Source {
+    /// Returns `None` unless the whole buffer could be read.
+    fn fill(&self, buffer: &mut [u8], offset: u64) -> Option<()>;
+}
+
+impl Source for File {
+    fn fill(&self, buffer: &mut [u8], offset: u64) -> Option<()> {
+        self.read_exact_at(buffer, offset).ok()
+    }
+}
+
+pub(crate) struct Database<'a> {
+    file: &'a dyn Source,
     order: ByteOrder,
     page_bytes: u64,
     root: Bucket,
     /// The size according to the meta page.
-    pub(super) bytes: u64,
+    pub(crate) bytes: u64,
 }
 
 /// The file offset of a bucket's root page.
 #[derive(Clone, Copy)]
-pub(super) struct Bucket(u64);
+pub(crate) struct Bucket(u64);
 
-pub(super) struct Entry {
-    pub(super) key: Vec<u8>,
+pub(crate) struct Entry {
+    pub(crate) key: Vec<u8>,
     value_offset: u64,
     value_bytes: u64,
 }
@@ -47,13 +59,13 @@ enum ByteOrder {
 
 impl ByteOrder {
     /// The order in which the file has bbolt's magic number.
-    fn of(file: &File) -> Option<Self> {
+    fn of(file: &dyn Source) -> Option<Self> {
         [Self::Little, Self::Big]
             .into_iter()
             .find(|order| order.read(file, BOLT_MAGIC_OFFSET, 4) == Some(BOLT_MAGIC.into()))
     }
 
-    fn read(self, file: &File, offset: u64, len: u64) -> Option<u64> {
+    fn read(self, file: &dyn Source, offset: u64, len: u64) -> Option<u64> {
         read(file, offset, len).map(|bytes| self.decode(&bytes))
     }
 
@@ -71,12 +83,12 @@ impl ByteOrder {
 }
 
 impl<'a> Database<'a> {
-    pub(super) fn has_magic(file: &File) -> bool {
+    pub(crate) fn has_magic(file: &dyn Source) -> bool {
         ByteOrder::of(file).is_some()
     }
 
     /// Uses the newer of the two meta pages, or like bbolt the other one if that write was torn.
-    pub(super) fn open(file: &'a File) -> Option<Self> {
+    pub(crate) fn open(file: &'a dyn Source) -> Option<Self> {
         let order = ByteOrder::of(file)?;
         let page_bytes = order.read(file, 24, 4).filter(|bytes| *bytes >= 512)?;
         let metas = [0, page_bytes].into_iter().filter(|page| is_valid_meta(file, order, *page));
@@ -85,7 +97,7 @@ impl<'a> Database<'a> {
         Some(Self { file, order, page_bytes, root: Bucket(offset(32)?), bytes: offset(56)? })
     }
 
-    pub(super) fn bucket(&self, name: &str) -> Option<Bucket> {
+    pub(crate) fn bucket(&self, name: &str) -> Option<Bucket> {
         let offset = self.find(self.root, name)?.value_offset;
         match self.number(offset, 8)? {
             // A small bucket's page follows its header.
@@ -94,24 +106,30 @@ impl<'a> Database<'a> {
         }
     }
 
-    pub(super) fn get(&self, bucket: &str, key: &str) -> Option<Vec<u8>> {
+    pub(crate) fn get(&self, bucket: &str, key: &str) -> Option<Vec<u8>> {
         self.value(&self.find(self.bucket(bucket)?, key)?)
+    }
+
+    /// All keys of a bucket with their values, or `None` if they exceed a limit.
+    pub(crate) fn read_bucket(&self, name: &str) -> Option<BTreeMap<Vec<u8>, Vec<u8>>> {
+        let entries = self.entries(self.bucket(name)?).filter(|all| all.len() < MAX_ENTRIES)?;
+        entries.iter().map(|entry| Some((entry.key.clone(), self.value(entry)?))).collect()
     }
 
     fn find(&self, bucket: Bucket, key: &str) -> Option<Entry> {
         self.entries(bucket)?.into_iter().find(|entry| entry.key == key.as_bytes())
     }
 
-    pub(super) fn value(&self, entry: &Entry) -> Option<Vec<u8>> {
+    pub(crate) fn value(&self, entry: &Entry) -> Option<Vec<u8>> {
         read(self.file, entry.value_offset, entry.value_bytes)
     }
 
-    pub(super) fn entries(&self, bucket: Bucket) -> Option<Vec<Entry>> {
+    pub(crate) fn entries(&self, bucket: Bucket) -> Option<Vec<Entry>> {
         self.last_entries(bucket, MAX_ENTRIES)
     }
 
     /// Up to `limit` entries, in descending order of their keys.
-    pub(super) fn last_entries(&self, Bucket(root): Bucket, limit: usize) -> Option<Vec<Entry>> {
+    pub(crate) fn last_entries(&self, Bucket(root): Bucket, limit: usize) -> Option<Vec<Entry>> {
         let mut pages = vec![root];
         let mut entries = Vec::new();
         for _ in 0..MAX_PAGES {
@@ -150,18 +168,18 @@ impl<'a> Database<'a> {
 }
 
 /// A meta page ends with the 64-bit FNV-1a hash of its 56 bytes of fields.
-fn is_valid_meta(file: &File, order: ByteOrder, page: u64) -> bool {
+fn is_valid_meta(file: &dyn Source, order: ByteOrder, page: u64) -> bool {
     let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01B3);
     read(file, page + HEADER_BYTES, 56).is_some_and(|fields| {
         order.read(file, page + 72, 8) == Some(fields.iter().fold(0xCBF2_9CE4_8422_2325, step))
     })
 }
 
-fn read(file: &File, offset: u64, len: u64) -> Option<Vec<u8>> {
+fn read(file: &dyn Source, offset: u64, len: u64) -> Option<Vec<u8>> {
     if len > MAX_VALUE_BYTES {
         return None;
     }
     let mut bytes = vec![0; usize::try_from(len).ok()?];
-    file.read_exact_at(&mut bytes, offset).ok()?;
+    file.fill(&mut bytes, offset)?;
     Some(bytes)
 }

@@ -1,0 +1,51 @@
+//! Reads etcd's authentication from a member's database file. Asking etcd would need a quorum and
+//! the role root, and a restore often has neither.
+
+use std::{cell::RefCell, path::Path};
+
+use crate::{
+    base::bolt::{Database, Source},
+    logic::survey::{
+        authentication::Authentication,
+        database_blocks::{self, BLOCK_BYTES, Blocks},
+    },
+    runtime::{engine::exec::run_one, ssh::Host},
+};
+
+/// A running etcd can reuse a page between two reads.
+const ATTEMPTS: usize = 3;
+/// Limits the round trips for a malformed file.
+const MAX_BLOCKS: usize = 64;
+
+struct RemoteFile<'a> {
+    host: RefCell<&'a mut dyn Host>,
+    data_dir: &'a Path,
+    blocks: RefCell<Blocks>,
+}
+
+/// `None`: the database cannot be read.
+pub(crate) fn authentication(host: &mut dyn Host, data_dir: &Path) -> Option<Authentication> {
+    let file = RemoteFile { host: RefCell::new(host), data_dir, blocks: RefCell::default() };
+    (0..ATTEMPTS).find_map(|_| {
+        file.blocks.borrow_mut().clear();
+        Authentication::read(&Database::open(&file)?)
+    })
+}
+
+impl Source for RemoteFile<'_> {
+    fn fill(&self, buffer: &mut [u8], offset: u64) -> Option<()> {
+        let mut blocks = self.blocks.borrow_mut();
+        let end = offset.checked_add(buffer.len() as u64)?;
+
+        for (position, byte) in (offset..end).zip(buffer) {
+            let number = position / BLOCK_BYTES;
+            if !blocks.contains_key(&number) && blocks.len() < MAX_BLOCKS {
+                let script = database_blocks::script(self.data_dir, number);
+                let output = run_one(&mut **self.host.borrow_mut(), &script).ok()?;
+                blocks.extend(database_blocks::parse(&output)?);
+            }
+            *byte = *blocks.get(&number)?.get(usize::try_from(position % BLOCK_BYTES).ok()?)?;
+        }
+        Some(())
+    }
+}
