@@ -158,6 +158,7 @@ mod tui {
     pub(crate) mod exercise_checks;
     pub(crate) mod exercises;
     pub(crate) mod failure;
+    pub(crate) mod faultless;
     pub(crate) mod faults;
     pub(crate) mod guided;
     pub(crate) mod handout;

@@ -174,11 +174,16 @@ impl Session {
 
     /// Returns every frame drawn so far. Text drawn cell by cell cannot be found in the raw output.
     pub(crate) fn frames(&self) -> Vec<String> {
+        self.map_frames(visible_text)
+    }
+
+    /// Like [`Self::frames`], for more than their text.
+    pub(crate) fn map_frames<T>(&self, inspect: impl Fn(&avt::Terminal) -> T) -> Vec<T> {
         let (columns, rows) = self.size;
         let mut screen = avt::Terminal::new(columns.into(), rows.into()).expect("a screen");
         let render = |frame: &str| {
             screen.feed(frame.chars());
-            visible_text(&screen)
+            inspect(&screen)
         };
         self.raw_text().split_inclusive(FRAME_END).map(render).collect()
     }
