@@ -98,6 +98,14 @@ pub enum Detail {
         commands: BTreeMap<String, String>,
         mode: ManualMode,
     },
+    /// With [`RunEvent::Planned`], for a step that quorate runs.
+    Tasks {
+        /// What a user would type instead, by the name of the task.
+        commands: BTreeMap<String, String>,
+        /// How many of etcd's settings the step writes.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        settings: Option<usize>,
+    },
     /// Where the changes to an existing cluster wait for the user; `None` once they continue.
     Paused {
         pause: Option<Pause>,

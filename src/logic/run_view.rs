@@ -271,6 +271,9 @@ impl RunView {
             (Detail::Checklist { commands, mode }, _) => {
                 self.guidance.set_commands(event, commands, *mode);
             }
+            (Detail::Tasks { commands, settings }, _) => {
+                self.activities.set_tasks(event, commands, *settings);
+            }
             (Detail::Paused { pause }, _) => {
                 if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {
                     self.changes.restart_clock(ms);

@@ -52,7 +52,7 @@ fn open_endless_run() -> Session {
 
     let arguments = [log.path().to_str().expect("a name"), "hold"];
     let mut session = Session::start(&program("screen"), &arguments, (80, 24));
-    session.wait_for("Enter log");
+    session.wait_for("l log");
     session
 }
 
@@ -145,7 +145,7 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
     session.signal(Signal::CONT);
     session.wait_for_raw("?1049h", 2);
     session.wait_for_raw("?1000h", 2);
-    session.wait_for("Enter log");
+    session.wait_for("l log");
     session.press("\x03\x03");
     session.wait_for("You stopped the run");
     session.press("q");

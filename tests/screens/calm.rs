@@ -116,7 +116,7 @@ fn a_repair_follows_its_member_and_shows_the_command_that_matters() {
         for mut model in [model_at(REPAIR, ms), replayed(REPAIR, ms)] {
             save_pictures(&format!("repair-{verb}"), &model);
             let screen = words(&text(&frame(&mut model, (120, 40))));
-            let (node, commands) = screen.split_once("╭ Commands").expect("the panel");
+            let (node, commands) = screen.split_once("$ etcdctl").expect("the command");
             assert!(
                 node.contains("╭ icc-etcd-3") && node.contains("through icc-etcd-1"),
                 "{screen}"

@@ -24,7 +24,7 @@ use super::{
     sizes::{all_pages, page_states},
 };
 
-const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
+pub(super) const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
 const LONG_PREFIX: &str = "sv-production-etcd-frankfurt-";
 
 pub(super) fn with_long_names(log: &str) -> String {
@@ -32,7 +32,7 @@ pub(super) fn with_long_names(log: &str) -> String {
 }
 
 /// Turns the log of five members into one of `total`. Further members behave like the fifth.
-fn with_members(log: &str, total: usize) -> String {
+pub(super) fn with_members(log: &str, total: usize) -> String {
     fn copies(value: &Value, owner: &str, total: usize) -> Vec<Value> {
         let number = owner.strip_prefix("icc-etcd-").and_then(|number| number.parse().ok());
         let copy = |number: usize| {

@@ -33,6 +33,7 @@ mod progress;
 mod recorded_shell;
 mod replay;
 mod review;
+mod setup;
 mod sizes;
 mod stops;
 mod terms;

@@ -17,8 +17,8 @@ const CONTRADICTIONS: [(&str, &str); 17] = [
     ("✓ restart", " and you stopped "),
     ("✗ stopped by you", "Stop the leader while one client"),
     ("✓ Install ─", "free, no etcd"),
-    ("▸ Verify", "╭ Commands"),
-    ("╭ Commands", "() {"),
+    ("▸ Verify", "│     $ "),
+    ("│     $ ", "() {"),
 ];
 
 /// What is wrong with a frame, which has one line for each row.

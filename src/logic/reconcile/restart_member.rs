@@ -157,6 +157,7 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         probe.build(),
         change.build().with_timeout(TIMEOUT),
     )
+    .with_caption("systemctl restart etcd")
 }
 
 /// etcd shortens its first election timeout, so a restarted member may call an election before it

@@ -1,14 +1,20 @@
-//! What each node's current task has printed and transferred.
+//! What each node's current task has printed and transferred, and the command that sums it up.
 
 use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, TaskId},
+    event::{RunEvent, Step, TaskId, TaskPlan},
+    logic::script::excerpt::main_command,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Activities(BTreeMap<MemberName, Activity>);
+pub struct Activities {
+    current: BTreeMap<MemberName, Activity>,
+    /// By the name of the task.
+    commands: BTreeMap<(MemberName, Step), BTreeMap<String, String>>,
+    settings: BTreeMap<MemberName, usize>,
+}
 
 /// The task that a node has started last.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,14 +33,38 @@ pub fn logged_lines(lines: usize, left_out: u64) -> usize {
 
 impl Activities {
     pub fn of(&self, node: &MemberName) -> Option<&Activity> {
-        self.0.get(node)
+        self.current.get(node)
+    }
+
+    /// What a user would type instead of running the task's script.
+    pub fn command(&self, node: &MemberName, task: &TaskPlan) -> Option<String> {
+        let of_step = self.commands.get(&(node.clone(), task.id.step));
+        let logged = of_step.and_then(|commands| commands.get(&task.id.name));
+        logged.cloned().or_else(|| main_command(&task.change))
+    }
+
+    /// How many of etcd's settings the run writes on the node. `None` in older logs.
+    pub fn settings(&self, node: &MemberName) -> Option<usize> {
+        self.settings.get(node).copied()
+    }
+
+    pub(super) fn set_tasks(
+        &mut self,
+        event: &RunEvent,
+        commands: &BTreeMap<String, String>,
+        settings: Option<usize>,
+    ) {
+        if let RunEvent::Planned { node, step, .. } = event {
+            self.commands.insert((node.clone(), *step), commands.clone());
+            self.settings.extend(settings.map(|count| (node.clone(), count)));
+        }
     }
 
     pub(super) fn apply(&mut self, event: &RunEvent) {
         match event {
             RunEvent::TaskStarted { node, task } => {
                 let activity = Activity { task: task.clone(), output_lines: 0, upload: None };
-                self.0.insert(node.clone(), activity);
+                self.current.insert(node.clone(), activity);
             }
             RunEvent::Output { node, lines, left_out, .. } => {
                 self.count_output(node, logged_lines(lines.len(), *left_out));
@@ -45,13 +75,13 @@ impl Activities {
     }
 
     pub(super) fn count_output(&mut self, node: &MemberName, line_count: usize) {
-        if let Some(activity) = self.0.get_mut(node) {
+        if let Some(activity) = self.current.get_mut(node) {
             activity.output_lines += line_count;
         }
     }
 
     pub(super) fn set_upload(&mut self, node: &MemberName, upload: Option<(u64, u64)>) {
-        if let Some(activity) = self.0.get_mut(node) {
+        if let Some(activity) = self.current.get_mut(node) {
             activity.upload = upload;
         }
     }

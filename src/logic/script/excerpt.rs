@@ -1,4 +1,4 @@
-//! The lines of a script that do its work, for a panel that has no room for all of it.
+//! The command that does a script's work, for a task whose run log names none.
 
 /// Commands that are the main purpose of any script that contains them.
 const ACTIONS: [&str; 20] = [
@@ -23,31 +23,38 @@ const ACTIONS: [&str; 20] = [
     "ufw ",
     "firewall-cmd ",
 ];
-/// In a script without any of the [`ACTIONS`], the main commands are those that begin with one of
-/// these.
-const FILE_COMMANDS: [&str; 8] =
-    ["cat >", "install ", "chown ", "chmod ", "mv ", "ln ", "rm ", "systemctl "];
 
-/// The main commands, as the script has them. Those that always run are preferred to those in a
-/// branch.
-pub fn main_commands(script: &str) -> Vec<&str> {
-    let acts = |line: &str| {
+/// `None` if no command makes sense without the rest of the script.
+pub fn main_command(script: &str) -> Option<String> {
+    let plain = plain_command(script).map(str::to_owned);
+    member_request(script).or_else(|| package_installation(script)).or(plain)
+}
+
+/// Scripts call etcdctl through their function `ctl`.
+fn member_request(script: &str) -> Option<String> {
+    let (_, call) = script.split_once("said=$(ctl $own member ")?;
+    let (arguments, _) = call.lines().next()?.split_once(" 2>&1")?;
+    Some(format!("etcdctl member {arguments}"))
+}
+
+/// The packages follow apt's last option, in the function `apt_install`.
+fn package_installation(script: &str) -> Option<String> {
+    let function = script.lines().find(|line| line.starts_with("apt_install() "))?;
+    let (_, packages) = function.strip_suffix("; }")?.split_once("APT::Status-Fd=3 ")?;
+    (!packages.contains('$')).then(|| format!("apt-get install {packages}"))
+}
+
+/// The last of the [`ACTIONS`] that always run, unless it has variables or other shell syntax.
+fn plain_command(script: &str) -> Option<&str> {
+    let acts = |line: &&str| {
         ACTIONS.iter().any(|action| line.contains(action))
-            && !line.trim_start_matches([' ', '{']).starts_with("echo ")
+            && ![" ", "echo ", "if "].iter().any(|start| line.starts_with(start))
     };
-    let tiers: [&dyn Fn(&str) -> bool; 4] = [
-        &|line| !line.starts_with(' ') && acts(line),
-        &acts,
-        &|line| FILE_COMMANDS.iter().any(|command| line.starts_with(command)),
-        &|line| !is_preamble(line),
-    ];
-    let lines = statements(script);
-    let commands = || lines.chunk_by(|line, _| line.ends_with('\\'));
-    let pick = |matches: &dyn Fn(&str) -> bool| {
-        let picked = commands().filter(|command| command.first().is_some_and(|line| matches(line)));
-        picked.flatten().map(|line| line.trim_start().trim_end_matches(" ||")).collect::<Vec<_>>()
-    };
-    tiers.into_iter().map(pick).find(|lines| !lines.is_empty()).unwrap_or_default()
+    let line = statements(script).into_iter().rfind(acts)?;
+
+    let command = line.split(" ||").next()?;
+    let is_plain = !command.contains(['$', '{', '(', ';', '&', '|', '>', '\\']);
+    Some(command).filter(|command| is_plain && acts(command))
 }
 
 /// The lines outside comments, function definitions and here-documents.
@@ -72,13 +79,6 @@ fn statements(script: &str) -> Vec<&str> {
     statements
 }
 
-/// Whether the line only sets options or variables.
-fn is_preamble(line: &str) -> bool {
-    let assigns =
-        line.split_once('=').is_some_and(|(name, value)| is_name(name) && !value.contains("$("));
-    assigns || line.starts_with("set ") || line.starts_with("unset ")
-}
-
 fn is_name(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
 }
@@ -87,11 +87,15 @@ fn is_name(text: &str) -> bool {
 fn variables_helpers_and_contents_are_left_out() {
     let preamble = "a=1 b=2\nset -e\n# tar -x\nhelp() {\n  apt-get update\n}\nf() { curl x; }\n";
     for (script, main) in [
-        ("if a; then\n  systemctl stop etcd\nfi\nsystemctl start etcd", "systemctl start etcd"),
-        ("cat >f <<'EOF'\napt-get clean\nEOF\nsync f\nmv f g", "cat >f <<'EOF'|mv f g"),
-        ("mv a b\napt-get install \\\n  etcd", "apt-get install \\|etcd"),
-        ("help", "help"),
+        (
+            "systemctl start etcd || exit 1\nif a; then\n  systemctl stop etcd\nfi",
+            Some("systemctl start etcd"),
+        ),
+        ("cat >f <<'EOF'\napt-get clean\nEOF\nsync f\nmv f g", None),
+        ("apt-get install \\\n  etcd", None),
+        ("tar -xf \"$file\"", None),
+        ("install || { patiently apt-get update -q && install; }", None),
     ] {
-        assert_eq!(main_commands(&format!("{preamble}{script}")).join("|"), main);
+        assert_eq!(main_command(&format!("{preamble}{script}")).as_deref(), main);
     }
 }

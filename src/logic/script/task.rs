@@ -29,6 +29,9 @@ pub struct Task {
     /// The command that a user types to do the task by hand. It uses only double quotes, so that it
     /// can be wrapped at any point.
     pub command: Option<String>,
+    /// The command that the progress page shows, if not `command`. It is never run, so it can leave
+    /// out details, such as the content of a file.
+    pub caption: Option<String>,
     /// Whether to survey the node again after the change, because later tasks depend on the result.
     pub resurvey: bool,
     /// Another member that must begin the same task before this node does.
@@ -53,6 +56,7 @@ impl Task {
             change,
             undo: None,
             command: None,
+            caption: None,
             resurvey: false,
             after: None,
             passed_in_survey: false,
@@ -71,6 +75,13 @@ impl Task {
     #[must_use]
     pub fn with_command(mut self, command: impl Into<String>) -> Self {
         self.command = Some(command.into());
+        self
+    }
+
+    /// Adds the command that the progress page shows.
+    #[must_use]
+    pub fn with_caption(mut self, command: impl Into<String>) -> Self {
+        self.caption = Some(command.into());
         self
     }
 

@@ -72,5 +72,6 @@ pub(crate) fn settings(node: &NodeContext<'_>) -> Task {
         .line(format!("[ -e {path} ] || exit 0"))
         .include(env_file::remove_managed(node.facts, node.inputs));
     Task::new(STEP, task_name::SETTINGS, "Write /etc/default/etcd", probe.build(), change.build())
+        .with_caption(format!("nano {path}"))
         .with_undo(undo)
 }

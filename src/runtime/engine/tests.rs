@@ -27,7 +27,7 @@ use crate::{
 };
 
 #[test]
-fn promise_1_the_text_is_the_command() {
+fn promise_1_only_the_logged_scripts_run() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let member = config.cluster.members[0].name.clone();

@@ -43,6 +43,8 @@ pub mod scroll;
 pub(crate) mod sidebar;
 pub(crate) mod sketch;
 pub(crate) mod step_panels;
+pub(crate) mod step_words;
+pub(crate) mod task_words;
 pub(crate) mod text;
 pub(crate) mod theme;
 pub(crate) mod warnings;

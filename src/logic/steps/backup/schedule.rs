@@ -90,6 +90,7 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         probe.build(),
         change.build(),
     )
+    .with_caption(format!("systemctl enable --now {TIMER}"))
     .with_undo(remove(Step::Configure).change.text)
 }
 

@@ -109,6 +109,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
             }));
     let title = "Set up etcdctl";
     Task::new(Step::Configure, task_name::ETCDCTL, title, probe.build(), change.build())
+        .with_caption(format!("nano {PROFILE}"))
         .with_undo(remove_script())
 }
 

@@ -87,7 +87,7 @@ pub(crate) fn update_lists() -> Task {
     Task::new(
         Step::Install,
         task_name::LISTS,
-        "Fetch apt's package lists",
+        "Update the package lists",
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
@@ -105,7 +105,7 @@ pub(crate) fn mask_unit() -> Task {
     Task::new(
         Step::Install,
         task_name::HOLD_BACK,
-        "Keep the package from starting etcd",
+        "Keep etcd from starting",
         probe.build(),
         Script::new("systemctl mask etcd\n"),
     )
@@ -129,6 +129,7 @@ pub(super) fn install_packages(facts: &Facts) -> Task {
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_command(format!("apt-get install -y {}", package_names(facts).join(" ")))
+    .with_caption(format!("apt-get install {}", package_names(facts).join(" ")))
     .with_undo(remove_script())
     .passed_in_survey(is_installed(facts))
     .with_resurvey()

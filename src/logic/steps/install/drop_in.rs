@@ -60,6 +60,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         Script::builder().subshell(check_content, format!("|| exit {OUTDATED}")).build(),
         change.build(),
     )
+    .with_caption("systemctl edit etcd")
     .with_undo(remove_script(node.cluster, node.member))
 }
 

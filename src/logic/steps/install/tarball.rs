@@ -166,6 +166,7 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     {
         return vec![Task {
             change: scripts::copy_programs(process, version),
+            caption: None,
             ..unpack(node, version, None)
         }];
     }
@@ -205,6 +206,7 @@ fn purge_package(cluster: &Cluster, member: &Member) -> Task {
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
+    .with_caption(format!("apt-get remove {}", apt::PACKAGES))
     .with_resurvey()
 }
 
@@ -224,6 +226,7 @@ fn install_ca_bundle(version: EtcdVersion) -> Task {
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
+    .with_caption("apt-get install ca-certificates")
 }
 
 pub(crate) fn create_user() -> Task {
@@ -232,6 +235,7 @@ pub(crate) fn create_user() -> Task {
     let change = include_str!("tarball/create_user.sh");
     let title = "Create the user etcd";
     Task::new(Step::Install, task_name::USER, title, Script::new(probe), Script::new(change))
+        .with_caption("useradd --system etcd")
 }
 
 fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
@@ -255,6 +259,10 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
         Script::new(probe),
         change.with_timeout(INSTALL_TIMEOUT),
     )
+    .with_caption(format!(
+        "tar -xzf {}",
+        archive_name(version, architecture(node.facts).unwrap_or("*"))
+    ))
     .with_undo(format!("[ ! -e {dir}/{MARK} ] || rm -r {dir}\n", MARK = scripts::MARKER_FILE))
 }
 
@@ -275,6 +283,7 @@ fn link_current(version: EtcdVersion) -> Task {
         .include(include_str!("tarball/link_current.sh"));
     let title = format!("Make etcd {version} the current one");
     Task::new(Step::Install, task_name::CURRENT, &title, probe.build(), change.build())
+        .with_caption(format!("ln -sfn {version} {RELEASES_DIR}/current"))
         .with_undo(unlink_script())
         .with_resurvey()
 }
@@ -288,6 +297,7 @@ fn unlink_script() -> ScriptBuilder {
 fn pin(facts: &Facts) -> Task {
     let title = "Keep apt from installing another etcd";
     public_file(Step::Install, task_name::PIN, title, PIN_FILE, PIN_CONTENT, facts)
+        .with_caption(format!("nano {PIN_FILE}"))
         .with_undo(format!("rm -f {PIN_FILE}\n"))
 }
 

@@ -17,12 +17,13 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         reconcile::{Approval, Assessment, address::old_address, tasks},
         record::{
-            Entry,
+            Detail, Entry,
             guidance::{ManualMode, PausedChange},
         },
         script::{Task, task_name},
         steps::{
             Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
+            configure::env_file::planned_settings,
             firewall::FirewallPlan,
             install::peer_copy::{MissingItem, PeerCopy},
             verify::measurement::Measurements,
@@ -475,16 +476,37 @@ impl RunProgress {
         let Some(step) = self.nodes.get(node).map(|progress| progress.step) else {
             return Vec::new();
         };
-        let tasks = self.build_tasks(config, node, |context| tasks(step, context));
+        let mut settings = None;
+        let tasks = self.build_tasks(config, node, |context| {
+            if step == Step::Configure {
+                let planned = planned_settings(
+                    context.cluster,
+                    context.member,
+                    context.facts,
+                    context.inputs,
+                );
+                settings = Some(planned.len());
+            }
+            tasks(step, context)
+        });
         let Some((tasks, progress)) = tasks.zip(self.nodes.get_mut(node)) else {
             return Vec::new();
         };
+
+        let command = |task: &Task| {
+            let shown = task.caption.as_ref().or(task.command.as_ref())?;
+            Some((task.id.name.clone(), shown.clone()))
+        };
+        let detail =
+            Detail::Tasks { commands: tasks.iter().filter_map(command).collect(), settings };
+
         let first = !progress.tasks.announced;
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
         (progress.tasks.announced, progress.tasks.planned) = (true, true);
         let node = node.clone();
-        let planned = RunEvent::Planned { node: node.clone(), step, tasks: plans }.into();
+        let planned =
+            Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, detail);
         if first {
             vec![RunEvent::StepStarted { node, step }.into(), planned]
         } else {

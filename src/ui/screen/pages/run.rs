@@ -4,12 +4,15 @@ use ratatui::buffer::Buffer;
 
 use super::PageId;
 use crate::{
-    event::{Intent, Step, state::Link},
+    event::{Step, state::Link},
     ui::screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+        },
         widgets::{
-            layout::Parts, lesson, progress, quorum, row_writer::RowWriter, text, theme::Theme,
+            layout::Parts, lesson, progress, row_writer::RowWriter, step_words, text, theme::Theme,
         },
     },
 };
@@ -59,52 +62,32 @@ impl Page for Run {
             let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
             return if fits { full } else { "Changing one member. q stops safely.".to_owned() };
         }
-        let activity = match step {
-            // The plan for this existing cluster is empty.
-            _ if cx.run.went && !cx.run.changes.voters().is_empty() && step != Step::Verify => {
-                "Comparing every node with the cluster file."
-            }
-            _ if cx.run.has_intent(Intent::Check) => CHECKING,
-            Step::Preflight => CHECKING,
-            Step::Members => "Changing the member list.",
-            Step::Certificates => "Copying the certificates and the key.",
-            Step::Install => "Installing etcd.",
-            Step::Configure => "Writing the settings.",
-            Step::Start if cx.run.was_running => "Starting etcd where needed.",
-            Step::Start => match quorum::meaning(&cx.cluster()) {
-                "" => "Starting all members together.",
-                meaning => meaning,
-            },
-            Step::Verify => "Checking every member.",
-            Step::Drill => "Stopping a member on purpose.",
-            Step::Reset => "Resetting the cluster. Data is moved aside, never deleted.",
-        };
-        if cx.run.went && step != Step::Verify {
-            format!("{activity} q stops safely.")
-        } else {
-            activity.to_owned()
-        }
+        step_words::hint(cx, step).to_owned()
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter, Command::Log], "log"),
             KeyHint::arrows_up_down("node"),
+            KeyHint::new(&[Command::Log], "log"),
+            KeyHint::new(&[Command::Script], "commands"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Quit], "quit"),
         ];
-        if cx.run.went && cx.running() {
-            key_hints.push(KeyHint::new(&[Command::Guided], "guided"));
-            let label = if is_paused(cx) { "continue" } else { "pause" };
-            key_hints.push(KeyHint::new(&[Command::Pause], label));
-        }
-        if cx.capabilities.shell {
-            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
-        }
-        key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        key_hints.push(KeyHint::new(&[Command::Script], "commands"));
         if cx.is_node_picked && !cx.run.changes.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Back], "follow"));
         }
-        key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }));
+
+        // Only the help lists the keys without a label.
+        key_hints.push(KeyHint::new(&[Command::Enter], "").with_help(&["log"]));
+        if cx.run.went && cx.running() {
+            key_hints.push(KeyHint::new(&[Command::Guided], ""));
+            key_hints
+                .push(KeyHint::new(&[Command::Pause], if is_paused(cx) { "continue" } else { "" }));
+        }
+        if cx.capabilities.shell {
+            key_hints.push(KeyHint::new(&[Command::Shell], ""));
+        }
+        key_hints.extend(bookmark(cx).map(|hint| KeyHint::new(hint.commands, "")));
         key_hints
     }
 

@@ -1,4 +1,4 @@
-//! What happens on the selected node: its tasks, and the progress and output of the current one.
+//! What happens on the selected node: its tasks, and the command, progress and output of the current one.
 
 use ratatui::{
     buffer::Buffer,
@@ -6,7 +6,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{names, panel::Panel, text, theme::Theme};
+use super::{names, panel::Panel, task_words, text, theme::Theme};
 use crate::{
     base::units,
     event::{
@@ -17,7 +17,26 @@ use crate::{
     ui::screen::Context,
 };
 
+/// Below the step panels, a panel with this many rows lists the tasks of earlier steps too.
+const MIN_ROWS_FOR_HISTORY: usize = 18;
+/// An installation prints a lot, and its bar already shows how far it is.
+const INSTALLER_LINES: usize = 2;
+/// In front of the lines that belong to a task.
+const INDENT: &str = "    ";
+
+/// What the step panels above already show of the node, and this panel leaves out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Above {
+    Nothing,
+    Bar,
+    BarAndActivity,
+}
+
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    draw_below(Above::Nothing, cx, theme, area, buf);
+}
+
+pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let Some(node) = cx.selected() else { return };
     let inner = Panel::inner(area);
     let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
@@ -26,36 +45,52 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let step = node.step.filter(|_| cx.run.changes.is_empty()).map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
-    let current = current_task(cx, node);
+    let is_of_step = |task: &TaskState| Some(task.plan.id.step) == node.step;
+    let has_history = above == Above::Nothing
+        || rows >= MIN_ROWS_FOR_HISTORY
+        || !node.tasks.iter().any(is_of_step);
+    let is_listed = |task: &&TaskState| has_history || is_of_step(task);
+    let current = current_task(cx, node).filter(is_listed);
     let is_current = |task: &TaskState| current.is_some_and(|current| std::ptr::eq(task, current));
     // A change repeats steps, so `node.tasks` is not in chronological order. The current task is
     // therefore drawn separately, after the finished ones.
-    let finished = node.tasks.iter().filter(|task| !is_current(task) && task.outcome.is_some());
-    let finished = finished.filter(|task| cx.run.changes.is_empty() || is_changed(task));
-    let mut lines = survey_lines(cx, node, theme, width);
-    lines.extend(finished.flat_map(|task| task_lines(task, theme, width)));
-    if let Some(task) = current {
-        let mut title = task_lines(task, theme, width);
-        title.extend(progress_lines(cx, node, theme, width));
-        // An installation reports its progress. apt's own output looks alarming even when it works.
-        let is_quiet = task.plan.id.step == Step::Install && !node.failed();
-        let output_rows = if is_quiet { 0 } else { rows.saturating_sub(title.len()) };
-        let output = output_lines(cx, node, theme, width, output_rows);
-        lines.extend(title.into_iter().chain(output));
+    let others = node.tasks.iter().filter(is_listed).filter(|task| !is_current(task));
+    let (mut finished, pending): (Vec<_>, Vec<_>) = others.partition(|task| task.outcome.is_some());
+    finished.retain(|task| cx.run.changes.is_empty() || is_changed(task));
+
+    let title = |task: &TaskState| task_lines(task, has_history, theme, width);
+    let mut lines = Vec::new();
+    if has_history || matches!(node.link, Link::Lost(_)) {
+        lines.extend(survey_lines(cx, node, theme, width));
     }
+    lines.extend(finished.into_iter().flat_map(title));
+
+    let mut block = Vec::new();
+    if let Some(task) = current {
+        block.extend(title(task));
+        block.extend(command_lines(cx, node, task, theme, width));
+    }
+    block.extend(progress_lines(above, cx, node, theme, width));
+    block.truncate(rows);
+    let output = current.map(|task| output(cx, node, task, rows)).unwrap_or_default();
+    let output = output_lines(&output, theme, width, rows - block.len());
+    lines.extend(block.into_iter().chain(output));
+
     if let Some((other, task)) = delegated_task(cx, node) {
-        lines.extend(task_lines(task, theme, width));
-        lines.extend(entry(" ".into(), theme.muted(format!("through {}", other.plan.name)), width));
+        let through = indented(&theme.muted(format!("through {}", other.plan.name)), width);
+        let command = command_lines(cx, other, task, theme, width);
+        lines.extend([title(task), through, command].into_iter().flatten().take(rows));
     }
     lines.extend(member_lines(node, theme, width));
+
     // If the start of a wrapped title has scrolled out of view, hide its continuation lines too.
     let is_continued =
         |line: &&Line<'_>| line.spans.first().is_some_and(|span| span.content == " ");
     let hidden = lines.len().saturating_sub(rows);
     let hidden = hidden + lines.iter().skip(hidden).take_while(is_continued).count();
-    let pending = node.tasks.iter().filter(|task| !is_current(task) && task.outcome.is_none());
-    let pending = pending.flat_map(|task| task_lines(task, theme, width));
-    writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
+    writer.lines(
+        lines.into_iter().skip(hidden).chain(pending.into_iter().flat_map(title)).take(rows),
+    );
 }
 
 /// The task that is running on the node, or else the one that ran last.
@@ -130,14 +165,19 @@ fn member_lines(node: &NodeState, theme: &Theme, width: usize) -> Vec<Line<'stat
     entry(theme.ok(), text, width)
 }
 
-fn task_lines(task: &TaskState, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn task_lines(
+    task: &TaskState,
+    has_duration: bool,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let (symbol, style, note) = match &task.outcome {
         _ if task.running => (theme.running(), theme.strong, String::new()),
         None => (theme.muted("·"), theme.dim, String::new()),
-        Some((TaskOutcome::Changed, ..100)) => (theme.ok(), theme.plain, String::new()),
-        Some((TaskOutcome::Changed, took_ms)) => {
-            (theme.ok(), theme.plain, units::seconds(*took_ms))
+        Some((TaskOutcome::Changed, took_ms @ 100..)) if has_duration => {
+            (theme.ok(), theme.dim, units::seconds(*took_ms))
         }
+        Some((TaskOutcome::Changed, _)) => (theme.ok(), theme.dim, String::new()),
         Some((TaskOutcome::Unchanged, _)) => (theme.ok(), theme.dim, "unchanged".to_owned()),
         Some((TaskOutcome::Failed { .. }, _)) => (theme.error(), theme.bad, String::new()),
         Some(_) => (theme.warning(), theme.plain, String::new()),
@@ -149,45 +189,88 @@ fn task_lines(task: &TaskState, theme: &Theme, width: usize) -> Vec<Line<'static
     lines
 }
 
+fn indented(text: &Span<'_>, width: usize) -> Vec<Line<'static>> {
+    let lines = text::wrap(&text.content, width, INDENT, INDENT);
+    lines.into_iter().map(|line| Line::styled(line, text.style)).collect()
+}
+
+/// What a user would type to do a task that is running.
+fn command_lines(
+    cx: &Context,
+    node: &NodeState,
+    task: &TaskState,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    if !task.running {
+        return Vec::new();
+    }
+    let Some(command) = cx.run.activities.command(&node.plan.name, &task.plan) else {
+        return Vec::new();
+    };
+
+    let prompts = std::iter::once("$ ").chain(std::iter::repeat("  "));
+    let lines = text::wrap_command(&command, width.saturating_sub(INDENT.len() + 2));
+    let line = |(prompt, line): (&str, String)| {
+        Line::from(vec![INDENT.into(), theme.muted(prompt), Span::styled(line, theme.busy)])
+    };
+    prompts.zip(lines).map(line).collect()
+}
+
 fn progress_lines(
+    above: Above,
     cx: &Context,
     node: &NodeState,
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let Some((percent, activity)) = &node.progress else { return Vec::new() };
-    let mut lines = entry(" ".into(), Span::styled(activity, theme.busy), width);
-    if *percent > 0 {
-        let upload = cx.run.activities.of(&node.plan.name).and_then(|task| task.upload);
-        let amount = upload.map(|(sent, bytes)| text::bytes_of(sent, Some(bytes)));
-        let label =
-            amount.map_or_else(|| format!(" {percent:>3}%"), |bytes| format!(" {bytes:>15}"));
-        let cells = width.saturating_sub(label.len() + 2);
+    let Some((percent @ ..100, message)) = &node.progress else { return Vec::new() };
+    let upload = cx.run.activities.of(&node.plan.name).and_then(|task| task.upload);
+    let is_known = task_words::reported(cx, node).is_some();
+    let activity = match upload {
+        _ if is_known && above == Above::BarAndActivity => return Vec::new(),
+        Some((sent, bytes)) => format!("{message}, {}", text::bytes_of(sent, Some(bytes))),
+        // apt's output follows, and says the same.
+        None if is_known && above == Above::Bar => return Vec::new(),
+        None => message.clone(),
+    };
+
+    let mut lines = indented(&theme.muted(activity), width);
+    if *percent > 0 && above == Above::Nothing {
+        let label = format!(" {percent:>3}%");
+        let cells = width.saturating_sub(INDENT.len() + label.len());
         let [done, rest] = theme.bar((*percent).into(), 100, cells, theme.busy);
-        lines.push(Line::from(vec!["  ".into(), done, rest, label.into()]));
+        lines.push(Line::from(vec![INDENT.into(), done, rest, label.into()]));
     }
     lines
 }
 
-/// The end of the current task's output. Only its newest line is bright.
+/// The end of the current task's output, with the newest line first.
+fn output(cx: &Context, node: &NodeState, task: &TaskState, max_lines: usize) -> Vec<String> {
+    let total = cx.run.activities.of(&node.plan.name).map_or(0, |task| task.output_lines);
+    let lines = node.log.iter().rev().take(total);
+    if task.plan.id.step == Step::Install && !node.failed() {
+        lines.filter_map(|line| task_words::installer_line(line)).take(INSTALLER_LINES).collect()
+    } else {
+        lines.take(max_lines).cloned().collect()
+    }
+}
+
 fn output_lines(
-    cx: &Context,
-    node: &NodeState,
+    newest_first: &[String],
     theme: &Theme,
     width: usize,
     rows: usize,
 ) -> Vec<Line<'static>> {
-    let total = cx.run.activities.of(&node.plan.name).map_or(0, |task| task.output_lines);
     let mut lines = Vec::new();
-    for (age, line) in node.log.iter().rev().take(total.min(rows)).enumerate() {
-        let wrapped = text::wrap_code(line, width.saturating_sub(2));
+    for (age, line) in newest_first.iter().enumerate() {
+        let wrapped = text::wrap_code(line, width.saturating_sub(INDENT.len()));
         // An older line is shown whole or not at all.
         if age > 0 && lines.len() + wrapped.len() > rows {
             break;
         }
-        let style = if age == 0 { theme.plain } else { theme.dim };
         let wrapped = wrapped.into_iter().take(rows).rev();
-        lines.extend(wrapped.map(|line| Line::styled(format!("  {line}"), style)));
+        lines.extend(wrapped.map(|line| Line::styled(format!("{INDENT}{line}"), theme.dim)));
     }
     lines.reverse();
     lines

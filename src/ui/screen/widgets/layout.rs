@@ -15,6 +15,8 @@ const MAX_SIDEBAR_WIDTH: u16 = 76;
 const MAX_CHAPTERS_WIDTH: u16 = 38;
 /// The minimum height of a window with a bottom pane, in rows.
 const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
+/// The rows above the page: the title and the steps.
+pub(crate) const HEADER_ROWS: u16 = 2;
 /// The height of a page at 80×24, in rows.
 const BODY_ROWS: u16 = 20;
 
@@ -49,7 +51,7 @@ pub(crate) struct Parts {
 
 impl Parts {
     pub(crate) fn new(area: Rect, extras: Extras) -> Self {
-        let (top, rest) = split_top(area, 2);
+        let (top, rest) = split_top(area, HEADER_ROWS);
         let (rest, bottom) = split_bottom(rest, 2 + extras.status_rows);
         let (rest, timeline) = split_bottom(rest, extras.timeline.into());
         let max_width = if extras.timeline { MAX_CHAPTERS_WIDTH } else { MAX_SIDEBAR_WIDTH };

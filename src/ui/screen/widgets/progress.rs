@@ -1,15 +1,20 @@
 //! Lays out a run in progress: its steps or changes, the selected node, the lesson and the cluster.
 
-use ratatui::{buffer::Buffer, layout::Rect, text::Line};
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+    text::Line,
+};
 
 use super::{
-    activity, change_list, cluster_panel, history,
-    layout::{split_bottom, split_right, split_top},
+    activity::{self, Above},
+    change_list, cluster_panel, history,
+    layout::{HEADER_ROWS, split_bottom, split_right, split_top},
     lesson, member_table,
     panel::{FRAME_ROWS, Panel},
     quorum,
     row_writer::RowWriter,
-    script, step_panels,
+    step_panels, step_words,
     theme::Theme,
 };
 use crate::{
@@ -22,14 +27,19 @@ use crate::{
     ui::screen::Context,
 };
 
-/// From this height on, in rows, the commands get a panel too.
+/// From this height on, in rows, the member table gets a panel too.
 const MIN_TALL_HEIGHT: u16 = 28;
 /// The height of a lesson's first sentences in their panel, in rows.
 const SHORT_LESSON_ROWS: u16 = 5;
 /// The minimum height of the selected node's panel, in rows.
 const MIN_ACTIVITY_ROWS: u16 = 5;
-/// The height of the commands' panel, which stays the same from task to task.
-const COMMAND_ROWS: u16 = 8;
+/// The step panels grow only while the panels below them keep this height.
+const ROOMY_ACTIVITY_ROWS: u16 = 10;
+/// The smallest page on which a node gets more than one row.
+const MIN_ROOMY_WIDTH: u16 = 100;
+const MIN_ROOMY_HEIGHT: u16 = 24;
+/// From this height on, the headline has a blank row on each side.
+const MIN_SPACED_HEIGHT: u16 = 19;
 /// The explanation shown during a rolling change, whose steps have no lessons of their own, except
 /// for Members and Verify.
 const ROLLING_CHANGE: [Block<'static>; 1] = [Block::Text(
@@ -37,11 +47,6 @@ const ROLLING_CHANGE: [Block<'static>; 1] = [Block::Text(
      has to serve before the next one stops, and the leader is last. If the run is interrupted, \
      the same command continues it.",
 )];
-
-/// The explanation shown while an existing cluster is checked, where a setup's lessons do not
-/// apply.
-const RECHECK: [Block<'static>; 1] =
-    [Block::Text("The machines may have changed, so quorate reads them again.")];
 
 /// The width of the right column, with the picture.
 pub(crate) fn side_width(width: u16) -> u16 {
@@ -66,22 +71,43 @@ pub(crate) fn draw_setup(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let rows = step_panels::rows(cx).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
-    let (panels, rest) = split_top(area, rows);
-    step_panels::draw(cx, theme, focus, panels, buf);
+    let is_roomy = area.width >= MIN_ROOMY_WIDTH && area.height >= MIN_ROOMY_HEIGHT;
     let has_table = is_tall(area) && cx.earlier_cluster().is_some();
-    let (table, rest) = split_top(rest, if has_table { member_table::live::height(cx) } else { 0 });
+    let table_rows = if has_table { member_table::live::height(cx) } else { 0 };
+    let below_headline = draw_headline(cx, theme, step, area, buf);
+    let (page, _) = split_bottom(below_headline, is_roomy.into());
+
+    let rows = if is_roomy {
+        step_panels::rows_within(cx, page.height.saturating_sub(table_rows + ROOMY_ACTIVITY_ROWS))
+    } else {
+        step_panels::rows(cx)
+    };
+    let (panels, rest) = split_top(page, rows.min(page.height.saturating_sub(MIN_ACTIVITY_ROWS)));
+    step_panels::draw(cx, theme, focus, panels, buf);
+
+    let (table, rest) = split_top(rest.inner(Margin::new(1, 0)), table_rows);
     member_table::live::draw(cx, theme, None, table, buf);
-    if is_tall(area) {
-        return draw_details(cx, theme, step, rest, buf);
+
+    let shows_picture = has_picture(cx, step) || is_roomy && step != Step::Preflight;
+    let picture_width = if shows_picture { step_panels::last_two_width(cx, panels) } else { 0 };
+    let (node, picture) = split_right(rest, picture_width);
+    let above =
+        if panels.height > step_panels::rows(cx) { Above::BarAndActivity } else { Above::Bar };
+    activity::draw_below(above, cx, theme, node, buf);
+    cluster_panel::draw(cx, theme, picture, buf);
+}
+
+/// Returns the area below the headline. A prediction above the page takes the headline's place.
+fn draw_headline(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) -> Rect {
+    if area.y > HEADER_ROWS {
+        return area;
     }
-    let (main, side) =
-        split_right(rest, if has_picture(cx, step) { side_width(area.width) } else { 0 });
-    let has_room = main.height >= MIN_ACTIVITY_ROWS + SHORT_LESSON_ROWS;
-    let (node, why) = split_bottom(main, if has_room { SHORT_LESSON_ROWS } else { 0 });
-    activity::draw(cx, theme, node, buf);
-    draw_lesson(cx, theme, step, why, buf);
-    cluster_panel::draw(cx, theme, side, buf);
+
+    let blank_rows = u16::from(area.height >= MIN_SPACED_HEIGHT);
+    let (top, rest) = split_top(area, 1 + 2 * blank_rows);
+    RowWriter::new(top.inner(Margin::new(1, blank_rows)), buf)
+        .line(step_words::headline(cx, step, theme));
+    rest
 }
 
 /// The numbered changes to an existing cluster, beside its picture.
@@ -120,7 +146,7 @@ fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
     member_table::live::draw(cx, theme, None, table, buf);
     let (node, changes) = split_right(rest, side);
     history::draw(cx, theme, changes, buf);
-    draw_node(cx, theme, node, buf);
+    activity::draw(cx, theme, node, buf);
 }
 
 /// How many members are up during a change, and what that means for clients.
@@ -148,27 +174,6 @@ pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'s
     }
 }
 
-/// The panels of a tall window.
-fn draw_details(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let (main, side) = split_right(area, side_width(area.width));
-    let picture_rows = cluster_panel::rows(side.width).min(side.height * 3 / 5);
-    let (picture, why) = split_top(side, if has_picture(cx, step) { picture_rows } else { 0 });
-    cluster_panel::draw(cx, theme, picture, buf);
-    draw_lesson(cx, theme, step, why, buf);
-    draw_node(cx, theme, main, buf);
-}
-
-/// The selected node's tasks, above the commands of the current one.
-fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let rows = COMMAND_ROWS.min(area.height / 2);
-    let task = if rows > FRAME_ROWS { activity::selected_task(cx) } else { None };
-    let (tasks, commands) = split_bottom(area, if task.is_some() { rows } else { 0 });
-    activity::draw(cx, theme, tasks, buf);
-    if let Some(task) = task {
-        script::draw_task(task, theme, commands, buf);
-    }
-}
-
 /// The step to explain while an existing cluster changes.
 pub(crate) fn step_of_change(cx: &Context) -> Step {
     // A joining member also goes through Configure and Start, but the Members lesson explains the
@@ -181,9 +186,7 @@ pub(crate) fn step_of_change(cx: &Context) -> Step {
 }
 
 fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let purpose = if cx.earlier_cluster().is_some() {
-        RECHECK.into()
-    } else if is_rolling(cx, step) {
+    let purpose = if is_rolling(cx, step) {
         ROLLING_CHANGE.into()
     } else {
         lesson::current(cx, step).purpose

@@ -1,13 +1,9 @@
 //! The script overlay (`x`): the exact commands for the selected node.
 
-use ratatui::{
-    buffer::Buffer,
-    layout::Rect,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
 use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
-use crate::{event::state::TaskState, logic::script::excerpt::main_commands, ui::screen::Model};
+use crate::{event::state::TaskState, ui::screen::Model};
 
 /// The tasks of the selected node, in order: the check, and the commands that run if it fails.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -32,9 +28,12 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
                     writer.line(Line::raw(format!("    {line}")));
                 }
             }
+
+            // A check that fails before its task has run is no fault.
+            let symbol = if task.outcome.is_some() { theme.warning() } else { theme.muted("·") };
             for message in task.says.iter().filter(|_| !task.holds) {
                 let line =
-                    Line::from(vec!["  ".into(), theme.warning(), format!(" {message}").into()]);
+                    Line::from(vec!["  ".into(), symbol.clone(), format!(" {message}").into()]);
                 writer.line(line);
             }
         }
@@ -43,18 +42,4 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.line("No commands yet.");
     }
     writer.overflow_hint(theme.more("PgDn"));
-}
-
-/// The lines of the task's script that do its work.
-pub(crate) fn draw_task(task: &TaskState, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new("Commands")
-        .subtitle(task.plan.id.to_string())
-        .summary(theme.key_hint("x: whole scripts"))
-        .draw(theme, area, buf);
-    let style = if task.running { theme.plain } else { theme.dim };
-    let (width, rows) = (writer.width(), writer.rows_left());
-    let lines =
-        main_commands(&task.plan.change).into_iter().flat_map(|line| text::wrap_code(line, width));
-    lines.take(rows + 1).for_each(|line| writer.line(Span::styled(line, style)));
-    writer.overflow_hint(theme.more("x"));
 }

@@ -85,6 +85,7 @@ pub(super) fn task(node: &NodeContext<'_>) -> Task {
         .line("systemctl daemon-reload");
     let title = "Create etcd's service";
     Task::new(Step::Install, task_name::UNIT, title, probe.build(), change.build())
+        .with_caption("systemctl edit --force --full etcd")
         .with_undo(remove_script(node.cluster))
 }
 
