@@ -9,16 +9,33 @@ use std::{
 use super::files;
 
 /// Tells the user where to keep the key of a newly created CA.
-pub const ADVICE: &str = "Keep ca-key.pem private, and out of git: anyone who has it can issue \
-                          certificates for this cluster. `connect` and `certs renew` need it in this folder.";
+pub const ADVICE: &str = "Keep a copy of ca-key.pem in your password manager or vault, and never in git. \
+                          No node has it, and anyone who does can issue certificates for this cluster. \
+                          `connect` and `certs renew` need it in this folder.";
 
-/// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
-/// name that any pattern matches, even a negated one, is not added.
+/// The usual names of keys and their dated copies, at any depth. They also cover a key that the user
+/// brings, and spare a clone any edit that would be in the way of `git pull`.
+const KEY_PATTERNS: [&str; 4] = ["*-key.pem", "*-key.pem.*", "*.key", "*.key.*"];
+const KEY_COMMENT: &str = "Private keys";
+
+/// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept, and a name that they
+/// already ignore is not added.
 ///
 /// # Errors
 /// If the `.gitignore` cannot be read or written.
 pub fn name_keys<'a>(dir: &Path, names: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
-    append(dir, "Private keys", names)
+    append(dir, KEY_COMMENT, names)
+}
+
+/// Like [`name_keys`], and also ignores their dated copies, and all keys with a usual name. Call it
+/// before writing a key.
+pub(crate) fn cover_keys<'a>(
+    dir: &Path,
+    names: impl IntoIterator<Item = &'a str>,
+) -> io::Result<()> {
+    let names = names.into_iter().map(|name| name.replace('\\', r"\\").replace('[', r"\["));
+    let named = names.flat_map(|name| [format!("/{name}"), format!("/{name}.*")]);
+    append_lines(dir, KEY_COMMENT, KEY_PATTERNS.map(str::to_owned).into_iter().chain(named))
 }
 
 /// Like [`name_keys`], for other secret files.
@@ -27,28 +44,47 @@ pub(crate) fn append<'a>(
     comment: &str,
     names: impl IntoIterator<Item = &'a str>,
 ) -> io::Result<()> {
+    append_lines(dir, comment, names.into_iter().map(|name| format!("/{name}")))
+}
+
+fn append_lines(dir: &Path, comment: &str, lines: impl Iterator<Item = String>) -> io::Result<()> {
     let path = dir.join(".gitignore");
     let existing = match files::read(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         existing => existing?,
     };
     let existing = String::from_utf8_lossy(&existing);
-    let missing: Vec<_> = names.into_iter().filter(|name| !is_listed(&existing, name)).collect();
+
+    let mut missing = String::new();
+    for line in lines {
+        if !is_covered(existing.lines().chain(missing.lines()), &line) {
+            missing.extend([line.as_str(), "\n"]);
+        }
+    }
     if missing.is_empty() {
         return Ok(());
     }
+
     let mut text =
         if existing.is_empty() || existing.ends_with('\n') { "" } else { "\n" }.to_owned();
-    text.extend(["# ", comment, "\n"]);
-    text.extend(missing.iter().flat_map(|name| ["/", name, "\n"]));
+    text.extend(["# ", comment, "\n", &missing]);
     OpenOptions::new().append(true).create(true).open(path)?.write_all(text.as_bytes())
 }
 
-fn is_listed(existing: &str, name: &str) -> bool {
-    existing.lines().any(|line| {
+/// Whether `lines` already ignore all that the line `new` would. As in git, the last match decides.
+fn is_covered<'a>(mut lines: impl DoubleEndedIterator<Item = &'a str>, new: &str) -> bool {
+    let last_match = lines.rfind(|line| {
         let pattern = line.trim_end().trim_start_matches('!');
-        glob_matches(pattern.strip_prefix('/').unwrap_or(pattern), name)
-    })
+        let pattern = pattern.strip_prefix("**/").unwrap_or(pattern);
+        if !pattern.contains('/') {
+            return glob_matches(pattern, new.rsplit('/').next().unwrap_or(new));
+        }
+
+        // A slash ties the pattern to this folder, and no `*` matches a slash.
+        let pattern = format!("/{}", pattern.trim_start_matches('/'));
+        pattern.matches('/').count() == new.matches('/').count() && glob_matches(&pattern, new)
+    });
+    last_match.is_some_and(|line| !line.starts_with('!'))
 }
 
 /// Supports only `*`, which matches any sequence of characters.
@@ -75,7 +111,7 @@ mod tests {
             (Some("target"), "target\n# Private keys\n/ca-key.pem\n/n1-key.pem\n"),
             (Some("/ca-key.pem\r\n"), "/ca-key.pem\r\n# Private keys\n/n1-key.pem\n"),
             (Some("*-key.pem\n"), "*-key.pem\n"),
-            (Some("*\n!n1*\n"), "*\n!n1*\n"),
+            (Some("*\n!n1*\n"), "*\n!n1*\n# Private keys\n/n1-key.pem\n"),
         ] {
             let dir = tempfile::tempdir().unwrap();
             let file = dir.path().join(".gitignore");

@@ -72,16 +72,8 @@ impl Renewal {
 
     fn replace(&self, files: &mut RenewedFiles) -> Result<()> {
         let Self { folder, set } = self;
-        // Keep the old keys out of git too.
-        let old_keys = set.keys().filter(|name| folder.join(name).exists());
-        let old_keys: Vec<_> = old_keys.map(|name| format!("{name}.*")).collect();
-        gitignore::name_keys(folder, old_keys.iter().map(String::as_str).chain(set.keys()))?;
-
-        // Git has the earlier versions of the other files.
-        let old_files = set.names().filter(|name| folder.join(name).exists());
-        let dated: Vec<_> = old_files.map(|name| format!("{name}.2*")).collect();
-        gitignore::append(folder, "Dated copies", dated.iter().map(String::as_str))?;
-
+        fs::create_dir_all(folder)?;
+        gitignore::cover_keys(folder, set.keys())?;
         for path in set.names().map(|name| folder.join(name)) {
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
             if path.exists() {
@@ -113,7 +105,7 @@ impl RenewedFiles {
 /// name, and so does the key of a former CA.
 pub(crate) fn replace_ca(set: Set, folder: &Path) -> Result<()> {
     // A key that is already there is not written again, but must be ignored all the same.
-    gitignore::name_keys(folder, set.keys())?;
+    gitignore::cover_keys(folder, set.keys())?;
     Renewal::of(folder, set).write()?;
 
     let ca_key = folder.join("ca-key.pem");
@@ -121,7 +113,6 @@ pub(crate) fn replace_ca(set: Set, folder: &Path) -> Result<()> {
         && pem::private_key(&key).is_ok()
         && !pem::is_key_of(&key, &files::read(&folder.join("ca.pem"))?)
     {
-        gitignore::name_keys(folder, ["ca-key.pem.*"])?;
         move_aside(&ca_key)?;
     }
     Ok(())

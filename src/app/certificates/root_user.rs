@@ -70,7 +70,7 @@ mod tests {
         }
         assert_eq!(issue(&loaded, 365).unwrap(), paths);
         let ignored = fs::read_to_string(dir.path().join(".gitignore")).unwrap();
-        assert!(ignored.contains("root-user-key.pem"), "{ignored}");
+        assert!(ignored.contains("*-key.pem"), "{ignored}");
         for new_ca in [false, true] {
             assert!(certificates::renew(&loaded, 365, new_ca).unwrap().contains(&paths[0]));
             assert!(issue(&loaded, 365).unwrap().is_empty(), "the renewed pair is usable");

@@ -51,7 +51,7 @@ pub fn save(
         None => fetch::without_keys(&found.certificates),
     };
     fs::create_dir_all(dir).map_err(failed(dir))?;
-    gitignore::name_keys(dir, set.keys()).map_err(failed(dir))?;
+    gitignore::cover_keys(dir, set.keys()).map_err(failed(dir))?;
     set.missing_in(dir).write_set(dir)?;
     // Without the lock, the file could be mistaken for a new cluster, so the file comes last.
     if lock.is_none() {

@@ -61,7 +61,7 @@ pub(super) fn provision(
         lab_dir.chown_to_owner(&path)?;
     }
     let keys = set.keys().chain(["id_ed25519"]);
-    gitignore::name_keys(lab_dir.dir(), keys).map_err(|e| certificate_error(&e))?;
+    gitignore::cover_keys(lab_dir.dir(), keys).map_err(|e| certificate_error(&e))?;
     lab_dir.chown_to_owner(&lab_dir.file(".gitignore"))?;
     lab_dir.write(
         CLUSTER_FILE,

@@ -94,7 +94,7 @@ pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab
     lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).assert_exit(0);
     // The new CA's key must not get into a repository.
     let ignored = fs::read_to_string(others.path().join(".gitignore")).expect("a list");
-    assert!(ignored.contains("ca-key.pem"), "{ignored}");
+    assert!(ignored.contains("*-key.pem"), "{ignored}");
     let key = others.path().join("kubernetes-key.pem").display().to_string();
     let in_lab = |name: &str| lab.dir().join(name).display().to_string();
     let (_dir, file) = other_file(
