@@ -69,7 +69,7 @@ struct Node {
 
 struct NodeSurvey {
     facts: Facts,
-    /// PEM, by the setting that names its file.
+    /// PEM, by the setting that names its file. The root user's has no setting, and goes by its path.
     certificates: BTreeMap<&'static str, Vec<u8>>,
     /// Why the member answers no consistent read, as a clause.
     problem: Option<String>,

@@ -17,11 +17,12 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         reconcile,
+        script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
         spec::Spec,
         steps::configure::client_address,
         survey::{Facts, facts::RunningEtcd, settings},
     },
-    pki::client::Client,
+    pki::{client::Client, root_user},
 };
 
 /// etcd's own default for `--initial-cluster-token`.
@@ -269,7 +270,25 @@ impl Discovery {
             self.certificates.insert("client-ca.pem".to_owned(), client_ca.clone());
             self.add_pair(first_node, CLIENT_PAIR, Client::Operator.pair(&self.cluster))?;
         }
+        self.add_root_user(surveyed);
         Ok(())
+    }
+
+    fn add_root_user(&mut self, surveyed: &[(&Node, &NodeSurvey)]) {
+        let found = surveyed
+            .iter()
+            .find_map(|(node, survey)| Some((node, survey.certificates.get(ROOT_USER_CERT)?)));
+        let Some((node, pem)) = found else { return };
+
+        let files = root_user::pair(&self.cluster).map(|file| file.display().to_string());
+        let path = ROOT_USER_KEY.to_owned();
+        self.certificates.insert(files[0].clone(), pem.clone());
+        self.keys.push(RemoteKey {
+            member: node.member.clone(),
+            source: path.clone(),
+            path,
+            files,
+        });
     }
 
     fn add_pair(

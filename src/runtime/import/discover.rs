@@ -15,7 +15,7 @@ use crate::{
     cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host},
     event::observation::KnownMember,
     logic::{
-        script::{Script, quote},
+        script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
             self, Facts,
             inspect::{self, Inspection},
@@ -191,6 +191,14 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         }
         certificates.insert(setting, pem);
     }
+    if facts.has_root_user() {
+        let pem =
+            pem::normalize(run(host, &survey::read_pem(ROOT_USER_CERT, "CERTIFICATE"))?.as_bytes());
+        if pem::certificates(&pem).is_ok() {
+            certificates.insert(ROOT_USER_CERT, pem);
+        }
+    }
+
     let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
     let problem = match &answer {
         Ok(running) if running.quorum => None,

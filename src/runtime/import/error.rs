@@ -29,7 +29,7 @@ pub enum ImportError {
     Key(#[from] FetchError),
     #[error("a cluster file cannot describe it: {0}")]
     Unsupported(String),
-    #[error("{} already exists; choose another folder", .0.display())]
+    #[error("{} already exists; choose another folder. If it is this cluster's and only lacks keys, run `quorate status --copy-keys` there", .0.display())]
     Exists(PathBuf),
     #[error(transparent)]
     Certificates(#[from] WriteError),
