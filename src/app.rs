@@ -24,6 +24,7 @@ pub mod exercises;
 mod exit;
 pub mod importing;
 mod kept_cluster;
+pub mod keys;
 pub mod known_clusters;
 pub mod launch;
 pub mod lock_file;

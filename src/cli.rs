@@ -4,6 +4,7 @@ mod args;
 mod commands;
 mod error;
 mod help;
+mod keys;
 mod logging;
 mod machines;
 mod output;

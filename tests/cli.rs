@@ -554,3 +554,68 @@ fn a_host_name_of_digits_is_never_resolved() {
     }
     assert!(listener.accept().is_err());
 }
+
+/// The files with a private key that `git add` stages.
+fn staged_keys(dir: &TempDir) -> String {
+    let script = "git init -q && git add -A && git ls-files --error-unmatch cluster.toml >&2 && \
+                  { git grep --cached -l 'PRIVATE KEY' || [ $? = 1 ]; }";
+    let mut shell = Command::new("sh");
+    // The user's own configuration may ignore more files.
+    shell.env_clear().env("PATH", env::var_os("PATH").unwrap()).env("GIT_CONFIG_NOSYSTEM", "1");
+    let run = shell.args(["-c", script]).current_dir(dir).assert().success();
+    String::from_utf8_lossy(&run.get_output().stdout).into_owned()
+}
+
+#[test]
+fn git_stages_no_key_that_a_command_writes() {
+    for (key, ignored) in [
+        ("kubernetes-key.pem", ""),
+        ("kubernetes-key.pem", "*\n!*.toml\n!*.pem\n"),
+        ("private/etcd[1].pem", "/*].pem\n"),
+    ] {
+        let dir = TempDir::new().unwrap();
+        let text = include_str!("../assets/cluster.toml").replace("kubernetes-key.pem", key);
+        fs::write(dir.path().join("cluster.toml"), text).unwrap();
+        fs::write(dir.path().join(".gitignore"), ignored).unwrap();
+
+        for command in [
+            "certs issue --into .",
+            "certs issue --root-user",
+            "certs sort . --into sorted",
+            "certs request",
+            "connect patroni --offline",
+            "connect patroni --offline --renew",
+            "kubernetes",
+            "certs renew",
+            "certs renew --new-ca",
+        ] {
+            quorate(&dir, command).assert().success();
+            assert_eq!(staged_keys(&dir), "", "after {command}, with {key} and {ignored:?}");
+        }
+    }
+}
+
+#[test]
+fn git_stages_no_key_that_the_user_brings_into_an_older_folder() {
+    let dir = cluster_folder();
+    fs::write(dir.path().join(".gitignore"), "# Private keys\n/kubernetes-key.pem\n").unwrap();
+    fs::write(dir.path().join("cluster.lock"), "").unwrap();
+    quorate(&dir, "certs inspect").assert().success();
+
+    fs::create_dir(dir.path().join("patroni")).unwrap();
+    for name in ["root-user-key.pem", "client-ca-key.pem", "ca.key", "patroni/patroni.key"] {
+        fs::copy(dir.path().join("ca-key.pem"), dir.path().join(name)).unwrap();
+    }
+    assert_eq!(staged_keys(&dir), "");
+}
+
+#[test]
+fn a_missing_key_is_no_reason_to_issue_a_certificate() {
+    let dir = cluster_folder();
+    fs::remove_file(dir.path().join("kubernetes-key.pem")).unwrap();
+    for command in ["plan", "plan --as sh", "plan --as puppet"] {
+        let output = quorate(&dir, command).output().unwrap();
+        let advice = String::from_utf8_lossy(&output.stderr);
+        assert!(advice.contains("--copy-keys") && !advice.contains("certs issue"), "{advice}");
+    }
+}

@@ -197,6 +197,7 @@ mod tests {
             practice: false,
             note: None,
             typed: None,
+            stand_ins: crate::runtime::engine::vault::key_gaps::StandIns::default(),
         }
     }
 

@@ -132,8 +132,8 @@ pub(crate) fn issue(
         let parent = parent.parent().unwrap_or(into);
         fs::create_dir_all(parent).failed_to(format!("create {}", parent.display()))?;
     }
+    gitignore::cover_keys(into, set.keys()).failed_to("write .gitignore")?;
     let written = set.write_set(into).failed_to("write the certificates")?;
-    gitignore::name_keys(into, set.keys()).failed_to("write .gitignore")?;
     Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
 }
 
@@ -176,6 +176,11 @@ pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<V
 /// Checks a member's files against etcd's requirements, and the cluster file's extra names.
 pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Requirement>> {
     let (tls, now) = (&loaded.cluster.tls, Timestamp::now().as_second());
+    // A key that does not match is one of the results.
+    if !tls.key_of(&member.name).exists() {
+        super::keys::require_all(loaded)?;
+    }
+
     let mut checks = inspect_files(tls, member, now).map_err(CertificateError::Read)?;
     let certificate = files::read(&tls.cert_of(&member.name))?;
     extra_names::require(
@@ -233,9 +238,8 @@ pub(crate) fn request(loaded: &LoadedCluster, into: Option<&Path>) -> Result<Vec
 /// Writes new files into a folder, and keeps their keys out of git.
 pub(crate) fn write_set(set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
     fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
-    let written = set.write_set(into).map_err(CertificateError::Write)?;
-    gitignore::name_keys(into, set.keys()).failed_to("write .gitignore")?;
-    Ok(written)
+    gitignore::cover_keys(into, set.keys()).failed_to("write .gitignore")?;
+    Ok(set.write_set(into).map_err(CertificateError::Write)?)
 }
 
 /// Writes the files that `into` lacks, or has with other content. The old ones get a dated name.

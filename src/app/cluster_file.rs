@@ -16,7 +16,7 @@ use crate::{
     base::input_file::{FileKind, read_text},
     cluster::{Cluster, Digest, Member, MemberName, file::FileError},
     logic::{script::quote, spec::Spec},
-    runtime::{history::known, practice},
+    runtime::{engine::vault::key_gaps::StandIns, history::known, practice},
 };
 
 /// A cluster's files cannot be found or used, or an argument does not fit them.
@@ -68,6 +68,7 @@ pub(crate) struct LoadedCluster {
     pub note: Option<String>,
     /// The argument that the user gave, if any.
     pub typed: Option<String>,
+    pub stand_ins: StandIns,
 }
 
 /// Returns the directory that replaces the default one for the wizard and the name `practice`.
@@ -79,7 +80,10 @@ pub(crate) fn practice_dir_override() -> Option<PathBuf> {
 pub(crate) fn find(argument: Option<&str>) -> Result<LoadedCluster> {
     let (file, note) = locate(argument)?;
     let practice = is_practice(&file, &default_practice_file());
-    Ok(LoadedCluster { practice, note, typed: argument.map(str::to_owned), ..read(&file)? })
+    let loaded =
+        LoadedCluster { practice, note, typed: argument.map(str::to_owned), ..read(&file)? };
+    super::keys::ignore::complete(&loaded);
+    Ok(loaded)
 }
 
 fn default_practice_file() -> PathBuf {
@@ -234,6 +238,7 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
         practice: false,
         note: None,
         typed: None,
+        stand_ins: StandIns::default(),
     })
 }
 

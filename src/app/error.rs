@@ -5,7 +5,7 @@ use std::{error, io};
 use super::{
     Exit, applications::ApplicationError, artifacts::ArtifactError, backups::BackupRequestError,
     certificates::CertificateError, cluster_file::ClusterFileError,
-    confirmation::ConfirmationError, course::CourseRequestError, edits::EditError,
+    confirmation::ConfirmationError, course::CourseRequestError, edits::EditError, keys::KeyError,
     launch::LaunchError, machines::MachinesError, plan::PlanError, recordings::RecordingError,
     releases::NoReleaseFolder, shell::ShellError,
 };
@@ -36,6 +36,8 @@ pub(crate) enum Error {
     #[error(transparent)]
     Edit(#[from] EditError),
     #[error(transparent)]
+    Key(#[from] KeyError),
+    #[error(transparent)]
     Launch(#[from] LaunchError),
     #[error(transparent)]
     Machines(#[from] MachinesError),
@@ -64,6 +66,7 @@ impl Error {
             Self::Backup(error) => error.exit(),
             Self::Certificate(error) => error.exit(),
             Self::Course(error) => error.exit(),
+            Self::Key(error) => error.exit,
             Self::Launch(error) => error.exit(),
             Self::ClusterFile(_)
             | Self::Import(ImportError::Login(_))

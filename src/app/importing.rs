@@ -8,6 +8,7 @@ use std::{
 use super::{
     Result,
     cluster_file::{self, CLUSTER_FILE, LoadedCluster},
+    keys,
     launch::open_vault,
 };
 use crate::{
@@ -94,11 +95,13 @@ impl PendingImport {
         import::save(&self.found, &self.file, copy_keys.then_some(ssh))?;
         let loaded = cluster_file::read(&self.file)?;
         known::remember(&loaded.cluster.name, &self.file)?;
-        let status_problem = match open_vault(&loaded) {
-            Err(_) if !copy_keys => Some("for `status`, import it again with its keys".to_owned()),
-            _ => {
-                status_problem(&loaded, ssh)?.map(|why| format!("`status` gets no answer ({why})"))
-            }
+        let status_problem = if keys::can_connect(&loaded, &keys::missing(&loaded)) {
+            status_problem(&loaded, ssh)?.map(|why| format!("`status` gets no answer ({why})"))
+        } else {
+            Some(format!(
+                "`quorate status {} --copy-keys` copies the keys later",
+                loaded.argument()
+            ))
         };
         let works = status_problem.as_ref().map_or_else(
             || "`status`, the cluster page and `backup` work.".to_owned(),

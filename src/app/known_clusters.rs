@@ -13,7 +13,7 @@ use super::{
     certificates::expiry_warning,
     cluster_file::{CLUSTER_FILE, LoadedCluster, find_file},
     connector::status_reader,
-    course,
+    course, keys,
     launch::open_vault,
     machines::options_if_all_off,
 };
@@ -111,6 +111,16 @@ fn live_status(
     if options_if_all_off(loaded).is_some() {
         return None;
     }
+    if !keys::can_connect(loaded, &keys::missing(loaded)) {
+        let summary = "this computer lacks a key".to_owned();
+        return Some(ClusterSummary {
+            verdict: Verdict::Look,
+            summary,
+            time_label: "now".to_owned(),
+            ..known
+        });
+    }
+
     let vault = open_vault(loaded).ok()?;
     let status = status_reader(loaded, vault, None).poll();
     if !was_up && status.members.iter().all(|member| member.response.is_err()) {

@@ -6,7 +6,7 @@ use super::{
     Exit, Result, applications, artifacts,
     certificates::renewal::{self, Renewal, RenewalError},
     cluster_file::LoadedCluster,
-    course, disposable, enable_tls, lock_file,
+    course, disposable, enable_tls, keys, lock_file,
     machines::{ensure_readable, student},
 };
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
     pki::{files, inspect::SOON},
     runtime::{
         backup,
-        engine::{RunConfig, Vault, VaultError, config::ReviewedPlan},
+        engine::{RunConfig, Vault, VaultError, config::ReviewedPlan, vault::key_gaps::KeyGaps},
         history::lock::LockError,
     },
 };
@@ -30,6 +30,12 @@ pub(crate) enum LaunchError {
     /// Such as the certificate of a new member.
     #[error("failed to read the certificates: {error}; to create what is missing: {command}")]
     MissingCertificate { error: VaultError, command: String },
+    /// The folder has no lock, so nothing shows whether the nodes have the key.
+    #[error(
+        "failed to read the certificates: {error}. Get it from the folder in which the certificate was \
+         issued. If the cluster is already set up: quorate status {cluster} --copy-keys"
+    )]
+    MissingKey { error: VaultError, cluster: String },
     #[error(transparent)]
     Locked(LockError),
     #[error("failed to write the certificates: {0}")]
@@ -39,9 +45,10 @@ pub(crate) enum LaunchError {
 impl LaunchError {
     pub(super) fn exit(&self) -> Exit {
         match self {
-            Self::Release(_) | Self::Certificates(_) | Self::MissingCertificate { .. } => {
-                Exit::Usage
-            }
+            Self::Release(_)
+            | Self::Certificates(_)
+            | Self::MissingCertificate { .. }
+            | Self::MissingKey { .. } => Exit::Usage,
             Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
         }
     }
@@ -66,10 +73,22 @@ pub(crate) fn open_renewed_vault(
     };
     // `status` reports a list that cannot be read. It must not keep anyone from repairing the cluster.
     let applications = applications::client_status::with_files(loaded, &read).unwrap_or_default();
-    let vault = Vault::open_with(&loaded.spec, listing, &read);
+
+    let missing_keys = keys::missing_with(loaded, &read);
+    let mut key_gaps = KeyGaps { stand_ins: loaded.stand_ins.clone(), ..KeyGaps::default() };
+    if keys::is_set_up(loaded) {
+        key_gaps.paths.extend(missing_keys.iter().map(|key| key.path().to_owned()));
+    }
+
+    let vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read);
     let vault = vault.map(|vault| vault.with_applications(applications));
     let explain = |error| match error {
         VaultError::Archive(_) => LaunchError::Release(error),
+        VaultError::Unreadable { ref path, .. }
+            if missing_keys.iter().any(|key| key.path() == path) =>
+        {
+            LaunchError::MissingKey { error, cluster: loaded.argument() }
+        }
         // Without the CA, that command would create another one.
         VaultError::Unreadable { ref path, .. } if !path.exists() && ca.exists() => {
             let folder = ca.parent().unwrap_or(loaded.dir()).to_string_lossy();

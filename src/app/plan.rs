@@ -8,6 +8,7 @@ use super::{
     artifacts::{self, ArtifactError},
     certificates::renewal::{self, Renewal},
     cluster_file::LoadedCluster,
+    keys,
     launch::{LaunchError, open_renewed_vault, open_vault, run_config},
     lock_file,
 };
@@ -67,6 +68,9 @@ impl PlanFiles {
         };
         let renewal = may_renew.then(|| renewal::add_extra_names(loaded, &vault)).flatten();
         if !may_renew {
+            if let Err(error) = keys::require_all(loaded) {
+                return Self::without_vault(loaded, error.into());
+            }
             require_client_addresses(loaded, &vault)?;
         }
         if renewal.is_some() {
@@ -159,6 +163,7 @@ pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Resul
         }
         .into());
     }
+    keys::require_all(loaded)?;
     let (vault, surveys) = (open_vault(loaded)?, assumed_surveys(loaded, release));
     require_client_addresses(loaded, &vault)?;
     let nodes: Vec<_> = NodeContext::all(cluster, vault.node_files(), &surveys).collect();

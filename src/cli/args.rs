@@ -102,6 +102,9 @@ pub(crate) enum ColorChoice {
 pub(crate) struct Target {
     /// The cluster's name, folder or file, or "practice" [default: ./cluster.toml, else practice]
     pub cluster: Option<String>,
+    /// Copy missing or outdated private keys from the nodes without asking
+    #[arg(long, display_order = 99)]
+    pub copy_keys: bool,
 }
 
 impl Target {

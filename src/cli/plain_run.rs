@@ -58,16 +58,6 @@ pub(crate) fn run_plain(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
     config: RunConfig,
-    accept_new: bool,
-) -> Result<Exit> {
-    run_plain_with(global, loaded, config, plain_connector(global, loaded, accept_new))
-}
-
-/// Like [`run_plain`], with a connector that may already have the user's passwords.
-pub(crate) fn run_plain_with(
-    global: &GlobalArgs,
-    loaded: &LoadedCluster,
-    config: RunConfig,
     connector: SshConnector,
 ) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), global.output_options());

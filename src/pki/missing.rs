@@ -164,7 +164,8 @@ impl<'a> Wanted<'a> {
                 .filter(|(owner, [cert, _])| {
                     !matches!(owner, Owner::RootUser) || old.0.contains_key(&self.folder.join(cert))
                 })
-                .partition(|(_, names)| names.iter().all(has));
+                // A certificate without its key is in use elsewhere: a clone has no keys.
+                .partition(|(_, [cert, _])| has(cert));
             if missing.is_empty() {
                 continue;
             }

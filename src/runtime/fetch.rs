@@ -1,8 +1,9 @@
 //! Fetches certificates and keys from the nodes. Changes no node.
 //!
-//! Certificates are public, and are read at once. A key leaves its node only in [`with_keys`], which
+//! Certificates are public, and are read at once. A key leaves its node only in `key_of`, which
 //! needs the user's consent.
 
+pub mod installed;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod offer;
 pub mod search;
@@ -15,7 +16,7 @@ use zeroize::Zeroizing;
 
 use crate::{
     cluster::{Login, Member, MemberName, Secret},
-    logic::survey,
+    logic::{script::Script, survey},
     pki::{Set, pem},
     runtime::engine::{Connector, Node, NodeError},
 };
@@ -63,20 +64,37 @@ pub fn with_keys(
     let mut set = without_keys(certificates);
     for RemoteKey { member, path, source, files: [certificate_name, key_name] } in keys {
         let member = Member { login: member.login.or(login), ..member.clone() };
-        let key = download_key(&mut Node::connect(connector, &member)?, source)?;
-
-        if !certificates.get(certificate_name).is_some_and(|chain| pem::is_key_of(&key, chain)) {
+        let certificate = certificates.get(certificate_name).map_or(&[][..], Vec::as_slice);
+        let Some(key) = key_of(certificate, &member, source, connector)? else {
             return Err(FetchError::WrongKey { member: member.name, path: path.clone() });
-        }
+        };
         set = set.with_key(key_name, key);
     }
     Ok(set)
 }
 
+/// The key at `path` on the member's node; `None` unless it belongs to the `certificate`.
+fn key_of(
+    certificate: &[u8],
+    member: &Member,
+    path: &str,
+    connector: &dyn Connector,
+) -> Result<Option<Secret>, NodeError> {
+    let key = download_key(&mut Node::connect(connector, member)?, path)?;
+    Ok(pem::is_key_of(&key, certificate).then_some(key))
+}
+
 fn download_key(node: &mut Node, path: &str) -> Result<Secret, NodeError> {
+    // A plan compares quorate's own files by digest, so the text around such a key has to stay.
+    let script = if installed::OWN_PATHS.iter().any(|(_, [_, key])| *key == path) {
+        Script::new(format!("head -c {MAX_KEY_BYTES} {path}\n"))
+    } else {
+        survey::read_pem(path, "PRIVATE KEY")
+    };
+
     // Allocate once: growing the buffer would leave part of the key in freed memory.
     let mut bytes = Zeroizing::new(Vec::with_capacity(MAX_KEY_BYTES));
-    node.download(&survey::read_pem(path, "PRIVATE KEY"), &mut |part| {
+    node.download(&script, &mut |part| {
         let fits = bytes.len() + part.len() <= MAX_KEY_BYTES;
         if fits {
             bytes.extend(part);

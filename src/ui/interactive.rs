@@ -3,6 +3,7 @@
 
 mod backups;
 pub(crate) mod building;
+mod keys;
 #[warn(clippy::disallowed_methods)] // pure
 mod next_run;
 mod reload;
@@ -15,7 +16,7 @@ use std::{ops::ControlFlow, sync::Arc};
 use openssl::x509::X509;
 
 pub(crate) use self::next_run::NextAction;
-use self::{next_run::NextRun, reload::reload, services::RunServices};
+use self::{keys::KeyOffer, next_run::NextRun, reload::reload, services::RunServices};
 use crate::{
     app::{
         Exit, FailedTo, Result,
@@ -24,6 +25,7 @@ use crate::{
         connector::{for_cluster, network},
         disposable,
         edits::PendingEdits,
+        keys::missing as missing_keys,
         launch::{run_config, set_course, set_start_time},
         run::{Claim, Run},
     },
@@ -93,13 +95,23 @@ pub(crate) fn run_loop(
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
     let own_login = SharedLogin::new(accept_new);
+    let login = origin.and_then(|(_, login)| login).unwrap_or(&own_login);
+    let mut key_offer = KeyOffer::new(login, origin.map(|(page, _)| page));
     loop {
         if !confirm_disposable(terminal, &loaded)? {
             return Ok(NextAction::Exit(Exit::Stopped));
         }
+        if missing_keys(&loaded).iter().any(|key| config.vault.lacks_key(key.path())) {
+            if let ControlFlow::Break(action) = key_offer.show(terminal, &mut loaded)? {
+                return Ok(action);
+            }
+            config.vault = edits.open_vault(&loaded)?;
+            edits.add_certificates(&loaded, &mut config)?;
+        }
+
         set_course(&loaded, &mut config)?;
         let session = Session {
-            login: origin.and_then(|(_, login)| login).unwrap_or(&own_login),
+            login,
             back: next.opened_from(origin.map(|(page, _)| page)),
             edits: &edits,
             opens_drill: next.opens_drill,

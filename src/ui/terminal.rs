@@ -42,7 +42,9 @@ use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
     event::Ended,
     logic::{record::Record, run_view::cluster::ClusterState, steps::Request},
-    ui::screen::{Appearance, Exit, Model, Msg, RunCommand, view, widgets::exit_summary},
+    ui::screen::{
+        Appearance, Exit, JobResult, Model, Msg, RunCommand, view, widgets::exit_summary,
+    },
 };
 
 /// The channels to a run, and the services that carry out the jobs of its screen.
@@ -112,6 +114,26 @@ pub fn run_screen_with(
 /// If the terminal cannot be set up or written to.
 pub fn show_page(session: &mut Session, mut model: Model) -> io::Result<Exit> {
     session.show(&mut model, view, &mut EffectRunner::default(), |_, _| Ok(()))
+}
+
+/// Shows a page and the `questions` of `work`. Returns [`Exit::Rerun`] once that is done, and does
+/// not wait for it if the user leaves.
+///
+/// # Errors
+/// If the terminal cannot be set up or written to.
+pub fn show_page_during(
+    session: &mut Session,
+    mut model: Model,
+    questions: Receiver<Question>,
+    work: impl FnOnce() + Send + 'static,
+) -> io::Result<Exit> {
+    session.show(&mut model, view, &mut EffectRunner::default(), |effects, messages| {
+        prompter::forward(questions, effects.pending.clone(), messages.clone())?;
+        jobs::spawn("page".to_owned(), messages, move |_| {
+            work();
+            Some(JobResult::PageWorkFinished)
+        })
+    })
 }
 
 fn forward_events(events: Receiver<Record>, messages: SyncSender<Msg>) -> io::Result<()> {

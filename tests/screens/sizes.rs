@@ -52,7 +52,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::Edit => Some(PageId::Import),
         PageId::Import => Some(PageId::Unreadable),
         PageId::Unreadable => Some(PageId::Disposable),
-        PageId::Disposable => None,
+        PageId::Disposable => Some(PageId::Keys),
+        PageId::Keys => None,
     }
 }
 
@@ -117,8 +118,17 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
         PageId::Import => vec![import::found(), import::asking()],
         PageId::Unreadable => vec![edits::unreadable()],
         PageId::Disposable => vec![disposable()],
+        PageId::Keys => vec![missing_key()],
         PageId::Drill => [10_900, 8_000, 12_000, 40_000, 157_000].map(drill).into(),
     }
+}
+
+fn missing_key() -> Model {
+    let mut model = Model::default();
+    model.page = PageId::Keys;
+    model.pages.keys.missing =
+        vec!["The key kubernetes-key.pem is not on this computer.".to_owned()];
+    model
 }
 
 fn disposable() -> Model {

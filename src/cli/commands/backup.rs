@@ -14,6 +14,7 @@ use crate::{
     base::units::{age, bytes},
     cli::{
         args::{GlobalArgs, Target},
+        keys::{self, Need},
         output::with_progress_bar,
         plain_run::{load_cluster, plain_connector},
     },
@@ -41,8 +42,9 @@ pub(crate) struct BackupArgs {
 }
 
 pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
-    let loaded = load_cluster(global, &args.target)?;
+    let mut loaded = load_cluster(global, &args.target)?;
     let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
+    keys::obtain(global, &args.target, &mut loaded, &connector, Need::None)?;
     let nodes = backups::nodes(&loaded, connector.into())?;
     let dir = args.into.clone().unwrap_or_else(|| backup::default_dir(&loaded.file));
     if args.list {

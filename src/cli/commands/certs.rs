@@ -18,7 +18,11 @@ use crate::{
         certificates::{self, IssuedFiles, ca_key, renewal, root_user},
         cluster_file::LoadedCluster,
     },
-    cli::args::{GlobalArgs, Target},
+    cli::{
+        args::{GlobalArgs, Target},
+        keys::{self, Need},
+        plain_run::plain_connector,
+    },
     pki::{Verdict, gitignore},
     ui::plain::lines::Paint,
 };
@@ -125,7 +129,10 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             Ok(Exit::Success)
         }
         CertsCommand::Inspect { target } => {
-            let loaded = target.find()?;
+            let mut loaded = target.find()?;
+            let connector = plain_connector(global, &loaded, false);
+            keys::obtain(global, target, &mut loaded, &connector, Need::None)?;
+
             let paint = Paint(global.output_options().color);
             let mut worst = Verdict::Ok;
             for member in &loaded.cluster.members {

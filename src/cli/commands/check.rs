@@ -12,6 +12,7 @@ use crate::{
     app::{Exit, backups, launch::run_config},
     cli::{
         args::{GlobalArgs, Target},
+        keys::{self, Need},
         output::terminal_table,
         plain_run::{load_cluster, plain_connector, run_engine},
     },
@@ -33,10 +34,12 @@ pub(crate) struct CheckArgs {
 }
 
 pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
-    let loaded = load_cluster(global, &args.target)?;
+    let mut loaded = load_cluster(global, &args.target)?;
+    let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
+    keys::obtain(global, &args.target, &mut loaded, &connector, Need::All)?;
+
     let mut config = run_config(&loaded, Intent::Check)?;
     config.expiry_warning_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
-    let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let ended = run_engine(global, &loaded, config, Arc::clone(&connector), &mut reporter)?;
     let mut exit = Exit::from(ended);

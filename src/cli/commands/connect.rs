@@ -23,6 +23,7 @@ use crate::{
     },
     cli::{
         args::{GlobalArgs, Target},
+        keys::{self, Need},
         output::print_note,
         plain_run::plain_connector,
     },
@@ -108,7 +109,7 @@ fn parse_install_dir(text: &str) -> Result<String, &'static str> {
 }
 
 pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
-    let loaded = args.target.find()?;
+    let mut loaded = args.target.find()?;
     if let Some(note) = &loaded.note {
         print_note(global, &format!("quorate: {note}"))?;
     }
@@ -116,6 +117,11 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
     if args.forget {
         return forget(global, &loaded, &client);
     }
+
+    let connector = plain_connector(global, &loaded, false);
+    let need = if args.offline { Need::None } else { Need::Any };
+    keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
+
     let request = Request {
         client,
         into: args.into.as_deref(),
@@ -123,7 +129,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
         install_dir: args.install_dir,
         days: args.days,
         renews: args.renew,
-        ssh: (!args.offline).then(|| plain_connector(global, &loaded, false)),
+        ssh: (!args.offline).then_some(connector),
     };
     let outcome = applications::connect(&loaded, request)?;
     if global.json {

@@ -5,7 +5,7 @@ use color_eyre::eyre::Result;
 
 use super::up::{self, ConsentArgs};
 use crate::{
-    app::{self, Exit, confirmation::Confirmation, launch::configure},
+    app::{self, Exit, confirmation::Confirmation},
     cli::{
         args::{GlobalArgs, Target},
         plain_run::{load_cluster, plain_connector},
@@ -34,7 +34,9 @@ pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Ex
     }
     let mut request = Request::from(Operation::EnableTls);
     args.consents.add_to(&mut request.consents);
-    let (loaded, mut config) = configure(loaded, request)?;
-    config.approved = args.confirm.is_some();
-    up::launch(global, &loaded, config, false, plain_connector(global, &loaded, false))
+
+    let connector = plain_connector(global, &loaded, false);
+    let (loaded, config) =
+        up::prepare(global, &args.target, loaded, request, &connector, args.confirm.is_some())?;
+    up::launch(global, &loaded, config, false, connector)
 }

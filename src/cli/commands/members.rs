@@ -8,6 +8,7 @@ use crate::{
     app::{Exit, launch::run_config},
     cli::{
         args::{GlobalArgs, Target},
+        keys::{self, Need},
         output::terminal_table,
         plain_run::{load_cluster, plain_connector, run_engine},
     },
@@ -20,12 +21,14 @@ use crate::{
 };
 
 pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
-    let loaded = load_cluster(global, target)?;
+    let mut loaded = load_cluster(global, target)?;
+    let connector = plain_connector(global, &loaded, false);
+    keys::obtain(global, target, &mut loaded, &connector, Need::All)?;
+
     let config = run_config(&loaded, Intent::Members)?;
     let manner = OutputOptions { verbosity: Verbosity::Quiet, ..global.output_options() };
     let mut reporter = Reporter::new(io::sink(), manner);
-    let connector = plain_connector(global, &loaded, false).into();
-    let ended = run_engine(global, &loaded, config, connector, &mut reporter)?;
+    let ended = run_engine(global, &loaded, config, connector.into(), &mut reporter)?;
     let responder = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
     let mut out = io::stdout();
     match responder {

@@ -13,11 +13,13 @@ use crate::{
         Exit,
         cluster_file::LoadedCluster,
         connector::ssh_connector,
+        keys::{fetch_advice, missing_with},
         plan::{PlanFiles, assumed_surveys, puppet_manifest, survey_nodes},
     },
     cli::{
         args::{GlobalArgs, Target},
         error::{finding_lines, usage_error},
+        keys::{self, Need},
         plain_run::load_cluster,
     },
     cluster::{Cluster, Identity, Release},
@@ -28,6 +30,7 @@ use crate::{
             shell_script,
         },
     },
+    pki::files::read_pem,
     ui::plain::ask,
 };
 
@@ -61,13 +64,23 @@ pub(crate) enum PlanFormat {
 }
 
 pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
-    let loaded = load_cluster(global, &args.target)?;
+    let mut loaded = load_cluster(global, &args.target)?;
+    let connector =
+        ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), args.accept_new_host_keys);
+    let need = if args.live { Need::All } else { Need::None };
+    keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
+
     let (cluster, argument) = (&loaded.cluster, loaded.argument());
     if args.form == Some(PlanFormat::Puppet) {
         return print_manifest(&loaded, args);
     }
     let files = PlanFiles::open(&loaded, args.form.is_none())?;
-    if let Some((what, path)) = &files.missing {
+    let missing_keys = missing_with(&loaded, &read_pem);
+    if let Some(key) = missing_keys.first() {
+        if !args.live {
+            writeln!(io::stderr(), "quorate: {key}. {}", fetch_advice(&loaded))?;
+        }
+    } else if let Some((what, path)) = &files.missing {
         let note = format!(
             "does not exist yet, so the plan cannot show its content. To create it: \
              quorate certs issue {argument} --into {}",
@@ -77,8 +90,6 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     }
     let node_files = &files.node_files;
     let (surveys, assessed, basis) = if args.live {
-        let connector =
-            ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), args.accept_new_host_keys);
         let (surveys, assessed) = survey_nodes(&loaded, &files, &connector)?;
         (surveys, Some(assessed), Basis::Surveyed)
     } else {

@@ -205,7 +205,7 @@ fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     }
 
     let cluster = Some(options.dir.join(CLUSTER_FILE).to_string_lossy().into_owned());
-    let target = Target { cluster };
+    let target = Target { cluster, copy_keys: false };
     if options.sample == Some(SampleAction::Create) && global.allows_tui() {
         return Ok(interactive::run_unattended(&load_cluster(global, &target)?)?);
     }

@@ -16,7 +16,8 @@ use crate::{
     },
     cli::{
         args::{GlobalArgs, Target},
-        plain_run::{load_cluster, run_plain},
+        keys::{self, Need},
+        plain_run::{load_cluster, plain_connector, run_plain},
     },
     cluster::ClusterName,
     event::Intent,
@@ -37,7 +38,7 @@ pub(crate) struct ResetArgs {
 }
 
 pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
-    let loaded = load_cluster(global, &args.target)?;
+    let mut loaded = load_cluster(global, &args.target)?;
     let (name, nodes) = (&loaded.cluster.name, loaded.cluster.members.len());
     let given = args.confirm.as_ref().map(ClusterName::as_str);
     if given.is_none()
@@ -47,8 +48,11 @@ pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
     }
     Confirmation::Reset { nodes }.require(name, given, ask::line).map_err(app::Error::from)?;
 
+    let connector = plain_connector(global, &loaded, false);
+    keys::obtain(global, &args.target, &mut loaded, &connector, Need::Any)?;
+
     let mut config = run_config(&loaded, Intent::Reset)?;
     config.approved = true;
     config.request = Arc::new(Operation::Reset { remove_packages: args.packages }.into());
-    run_plain(global, &loaded, config, false)
+    run_plain(global, &loaded, config, connector)
 }

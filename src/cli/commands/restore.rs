@@ -13,9 +13,7 @@ use super::{
     up::{self, ConsentArgs},
 };
 use crate::{
-    app::{
-        self, Exit, backups, confirmation::Confirmation, launch::configure, user_files::parse_path,
-    },
+    app::{self, Exit, backups, confirmation::Confirmation, user_files::parse_path},
     base::input_file,
     cli::{
         args::{GlobalArgs, Target},
@@ -93,9 +91,10 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
         }
         return Ok(Exit::Success);
     }
-    let (loaded, mut config) =
-        configure(loaded, Request { operation: Operation::Restore(snapshot), consents })?;
-    config.approved = args.confirm.is_some();
+
+    let request = Request { operation: Operation::Restore(snapshot), consents };
+    let (loaded, config) =
+        up::prepare(global, &args.target, loaded, request, &connector, args.confirm.is_some())?;
     let connector = connector.with_login(loaded.cluster.login.clone());
     up::launch(global, &loaded, config, args.accept_new_host_keys, connector)
 }

@@ -18,7 +18,10 @@ use crate::{
         machines::ensure_readable,
         shell::{next_step, ssh_command},
     },
-    cli::args::{GlobalArgs, Target},
+    cli::{
+        args::{GlobalArgs, Target},
+        keys::{self, Need},
+    },
     cluster::{Member, MemberName},
     event::Step,
     logic::{
@@ -56,19 +59,29 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
     let plain_terminal = io::stdin().is_terminal() && !global.wants_tui() && !global.quiet;
     if global.plain || plain_terminal {
         let paint = Paint(global.output_options().color);
-        let text = next_lesson(&loaded, member, paint).unwrap_or_else(|error| {
-            // Open the shell anyway. ssh reports connection problems itself.
-            format!("{} Cannot tell which step is next: {error}\n\n", paint.yellow("!"))
-        });
+        let text = next_lesson(global, &args.target, loaded.clone(), member, paint).unwrap_or_else(
+            |error| {
+                // Open the shell anyway. ssh reports connection problems itself.
+                format!("{} Cannot tell which step is next: {error}\n\n", paint.yellow("!"))
+            },
+        );
         io::stderr().write_all(text.as_bytes())?;
     }
     Err(ssh_command(&loaded, member)?.exec()).wrap_err("failed to start ssh")
 }
 
 /// Probes the node, and returns the lesson for its first unfinished step.
-fn next_lesson(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<String> {
-    let connector = ssh_connector(loaded, Arc::new(ask::TerminalPrompter), false);
-    let Some(observed) = next_step(loaded, member, &connector)? else {
+fn next_lesson(
+    global: &GlobalArgs,
+    target: &Target,
+    mut loaded: LoadedCluster,
+    member: &Member,
+    paint: Paint,
+) -> Result<String> {
+    let connector = ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), false);
+    keys::obtain(global, target, &mut loaded, &connector, Need::All)?;
+
+    let Some(observed) = next_step(&loaded, member, &connector)? else {
         let name = &member.name;
         let example = verify::manual_task().command.unwrap_or_default();
         return Ok(format!(
@@ -76,7 +89,7 @@ fn next_lesson(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<
             paint.green("✓")
         ));
     };
-    Ok(format_lesson(loaded, member, &observed, paint))
+    Ok(format_lesson(&loaded, member, &observed, paint))
 }
 
 fn format_lesson(

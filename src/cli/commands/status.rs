@@ -18,6 +18,7 @@ use crate::{
     },
     cli::{
         args::{GlobalArgs, Target},
+        keys::{self, Need},
         plain_run::{load_cluster, plain_connector},
     },
     logic::findings::Diagnosis,
@@ -41,13 +42,16 @@ struct Summary {
 }
 
 pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
-    let loaded = load_cluster(global, &args.target)?;
+    let mut loaded = load_cluster(global, &args.target)?;
+    let connector = plain_connector(global, &loaded, false);
+    keys::obtain(global, &args.target, &mut loaded, &connector, Need::Any)?;
+
     let depth = match (args.prometheus, global.quiet) {
         (true, _) => Depth::Metrics,
         (_, true) => Depth::Verdict,
         _ => Depth::Causes,
     };
-    let report = app::status::query(&loaded, plain_connector(global, &loaded, false), depth)?;
+    let report = app::status::query(&loaded, connector, depth)?;
     if args.prometheus {
         io::stdout().write_all(metrics(&loaded, &report)?.as_bytes())?;
         return Ok(Exit::Success);

@@ -19,8 +19,9 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::usage_error,
+        keys::{self, Need},
         machines::start_if_off,
-        plain_run::{load_cluster, plain_connector, run_plain_with},
+        plain_run::{load_cluster, plain_connector, run_plain},
     },
     cluster::{ClusterId, MemberName},
     logic::{
@@ -133,10 +134,12 @@ pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Re
     if request.operation == Operation::Apply {
         confirm_disposable(global, &loaded, args.disposable.as_deref())?;
     }
-    let (loaded, mut config) = configure(loaded, request)?;
-    config.reviewed = args.plan.as_ref().map(|plan_id| Arc::new(reviewed_plan(&loaded, plan_id)));
-    config.approved = global.yes || args.confirm.is_some();
+
     let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
+    let is_approved = global.yes || args.confirm.is_some();
+    let (loaded, mut config) =
+        prepare(global, &args.target, loaded, request, &connector, is_approved)?;
+    config.reviewed = args.plan.as_ref().map(|plan_id| Arc::new(reviewed_plan(&loaded, plan_id)));
     launch(global, &loaded, config, args.accept_new_host_keys, connector)
 }
 
@@ -179,6 +182,24 @@ pub(super) fn load(
     Ok(loaded)
 }
 
+/// Configures the run, with the keys that it needs. The screen offers to copy them itself.
+pub(super) fn prepare(
+    global: &GlobalArgs,
+    target: &Target,
+    mut loaded: LoadedCluster,
+    request: Request,
+    connector: &SshConnector,
+    approved: bool,
+) -> Result<(LoadedCluster, RunConfig)> {
+    if approved || !global.wants_tui() || target.copy_keys {
+        loaded.leave_out(&request.consents.gone)?;
+        keys::obtain(global, target, &mut loaded, connector, Need::All)?;
+    }
+
+    let (loaded, config) = configure(loaded, request)?;
+    Ok((loaded, RunConfig { approved, ..config }))
+}
+
 /// Shows the run on the screen. One that is approved in advance prints lines, through `connector`.
 pub(super) fn launch(
     global: &GlobalArgs,
@@ -188,7 +209,7 @@ pub(super) fn launch(
     connector: SshConnector,
 ) -> Result<Exit> {
     if config.approved || !global.wants_tui() {
-        return run_plain_with(global, loaded, config, connector);
+        return run_plain(global, loaded, config, connector);
     }
     let mut terminal = terminal::Session::default();
     Ok(match interactive::run_loop(&mut terminal, loaded, &config, accept_new, None, Vec::new())? {

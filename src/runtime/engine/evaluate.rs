@@ -1,6 +1,7 @@
 //! Evaluates the whole cluster: before the first change, and at the end of the run.
 
 mod certificates;
+mod missing_keys;
 mod root_user;
 
 use std::{
@@ -206,6 +207,7 @@ pub fn before_run(
         found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
         found.extend(reconcile::preflight(nodes()));
         found.extend(certificates::check(config, &bundles, surveys));
+        found.extend(missing_keys::finding(config, surveys));
         found.extend(root_user::finding(config, surveys));
         found.extend(steps::install::tarball::findings(cluster, files, surveys));
         found.extend(steps::check_across_nodes(cluster, surveys));

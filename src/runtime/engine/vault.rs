@@ -1,6 +1,7 @@
 //! Holds certificates, keys and files copied from peers in memory during a run.
 
 pub(super) mod archives;
+pub(crate) mod key_gaps;
 pub(super) mod old_ca;
 
 use std::{
@@ -13,7 +14,11 @@ use std::{
 
 use openssl::error::ErrorStack;
 
-use self::{archives::ArchiveError, old_ca::OldCa};
+use self::{
+    archives::ArchiveError,
+    key_gaps::{KeyGaps, StandIn},
+    old_ca::OldCa,
+};
 use crate::{
     cluster::{Cluster, ClusterId, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
     event::observation::KnownMember,
@@ -32,6 +37,7 @@ pub struct Vault {
     spec: Spec,
     node_files: BTreeMap<MemberName, NodeFiles>,
     keys: BTreeMap<PathBuf, Secret>,
+    key_gaps: KeyGaps,
     /// Files copied from peers, base64-encoded and keyed by SHA-256.
     peer_files: Mutex<BTreeMap<String, Secret>>,
     /// Keyed by the SHA-256 of the CA bundle, the certificate and the key.
@@ -85,13 +91,14 @@ impl Vault {
     /// # Errors
     /// If a file is unreadable or invalid.
     pub fn open(spec: &Spec) -> Result<Self, VaultError> {
-        Self::open_with(spec, Listing::default(), &files::read_pem)
+        Self::open_with(spec, Listing::default(), KeyGaps::default(), &files::read_pem)
     }
 
     /// Like [`Self::open`], with the content of each certificate and key from `read`.
     pub(crate) fn open_with(
         spec: &Spec,
         listing: Listing,
+        key_gaps: KeyGaps,
         read: &ReadFile<'_>,
     ) -> Result<Self, VaultError> {
         let cluster = &spec.cluster;
@@ -100,6 +107,7 @@ impl Vault {
             spec: spec.clone(),
             node_files: BTreeMap::new(),
             keys: BTreeMap::new(),
+            key_gaps,
             peer_files: Mutex::default(),
             tls_clients: Mutex::default(),
             old_ca: OldCa::default(),
@@ -256,6 +264,15 @@ impl Vault {
         path: PathBuf,
         name: &str,
     ) -> Result<LocalFile, VaultError> {
+        if self.lacks_key(&path) {
+            return Ok(LocalFile {
+                path,
+                name: name.to_owned(),
+                bytes: 0,
+                digest: Digest::of(b""),
+            });
+        }
+
         let key = Secret::new(normalize(&read_pem(read, label, &path)?));
         let file = LocalFile {
             path: path.clone(),
@@ -307,6 +324,31 @@ impl Vault {
         Some((files.clients_ca(), root_user, self.keys.get(&root_user.key.path)?))
     }
 
+    /// Whether the folder has a certificate for etcd's user root, with or without its key.
+    pub(super) fn has_root_user(&self) -> bool {
+        self.node_files.values().any(|files| files.root_user.is_some())
+    }
+
+    /// Whether the key at `path` is missing or outdated.
+    pub(crate) fn lacks_key(&self, path: &Path) -> bool {
+        self.key_gaps.paths.contains(path)
+    }
+
+    /// The certificate and key with which to connect to `member`: its own, or else another member's.
+    pub(super) fn member_pair(&self, member: &MemberName) -> Option<(&str, &Secret)> {
+        let own =
+            [member].into_iter().chain(self.node_files.keys()).find_map(|name| self.tls(name));
+        let own = own.map(|(files, key)| (files.cert.as_str(), key));
+        own.or(self.key_gaps.stand_ins.member.as_ref().map(StandIn::pair))
+    }
+
+    /// Like [`Self::member_pair`], for the client port, if clients have a separate CA.
+    pub(super) fn client_pair(&self) -> Option<(&str, &Secret)> {
+        let own = self.node_files.keys().find_map(|name| self.client(name));
+        let own = own.map(|(files, key)| (files.cert.as_str(), key));
+        own.or(self.key_gaps.stand_ins.client.as_ref().map(StandIn::pair))
+    }
+
     /// Returns a cached TLS client: OpenSSL 3 takes milliseconds to parse each key.
     pub(super) fn tls_client(
         &self,
@@ -332,6 +374,13 @@ impl Vault {
 
     /// Returns the script to send, with its placeholder replaced by the file's content.
     pub fn fill_placeholder(&self, script: &Script) -> Secret {
+        // Preflight refuses such a run, but it cannot judge a node that answers only later.
+        if script.inline_file.as_ref().is_some_and(|file| self.lacks_key(&file.path)) {
+            return Secret::new(
+                b"echo 'the key is not in the folder of the cluster file' >&2; exit 1\n".to_vec(),
+            );
+        }
+
         let peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
         let content = script.inline_file.as_ref().and_then(|file| {
             self.keys.get(&file.path).or_else(|| peer_files.get(file.digest.as_str()))

@@ -27,10 +27,10 @@ pub struct NodeFolder {
 
 pub struct CertificateFile {
     pub(super) name: String,
-    pem: Vec<u8>,
+    pub(super) pem: Vec<u8>,
     pub(super) first: X509,
     rest: Vec<X509>,
-    is_ca: bool,
+    pub(super) is_ca: bool,
     pub key: Option<KeyFile>,
 }
 

@@ -26,7 +26,7 @@ use crate::{
 /// The login user's home, as a folder of a [`SearchRequest`].
 pub const HOME: &str = "";
 /// The subfolders are those of common guides and installers.
-const USUAL_FOLDERS: [&str; 6] =
+pub(super) const USUAL_FOLDERS: [&str; 6] =
     [HOME, "/etc/etcd", "/etc/etcd/ssl", "/etc/etcd/pki", "/etc/etcd/tls", "/etc/etcd/certs"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,20 +79,29 @@ fn search_node(
     let mut member = member.clone();
     member.login.identity = member.login.identity.map(|file| expand_tilde(&file.to_string_lossy()));
     let mut connection = connector.connect(&member, &Cancel::default()).ok()?;
-    let scripts = folders.iter().map(|folder| Listing::script(&connection.user, folder));
-    let listings = run(connection.host.as_mut(), scripts).ok()?;
+    search_folders(connection.host.as_mut(), &member, &connection.user, folders).ok()
+}
+
+/// A relative folder is in the home of `user`.
+pub(super) fn search_folders(
+    host: &mut dyn Host,
+    member: &Member,
+    user: &str,
+    folders: &[&str],
+) -> Result<Vec<NodeFolder>, HostError> {
+    let listings = run(host, folders.iter().map(|folder| Listing::script(user, folder)))?;
 
     let mut found = Vec::new();
     for output in listings {
         let mut folder = NodeFolder { member: member.clone(), path: String::new(), files: vec![] };
         if let Some(listing) = Listing::parse(&output) {
-            folder.files = read_certificates(connection.host.as_mut(), &listing).ok()?;
-            match_keys(connection.host.as_mut(), &listing, &mut folder.files).ok()?;
+            folder.files = read_certificates(host, &listing)?;
+            match_keys(host, &listing, &mut folder.files)?;
             folder.path = listing.folder;
         }
         found.push(folder);
     }
-    Some(found)
+    Ok(found)
 }
 
 fn read_certificates(
@@ -135,7 +144,7 @@ fn match_keys(
 }
 
 /// Enough of the certificate's public key to recognize it, in hex.
-fn public_part(certificate: &X509) -> Option<String> {
+pub(super) fn public_part(certificate: &X509) -> Option<String> {
     // An RSA key ends with its exponent, which nearly all keys share.
     const EXPONENT_BYTES: usize = 5;
     const PART_BYTES: usize = 24;
@@ -151,7 +160,7 @@ fn is_named_after(key: &str, certificate: &str) -> bool {
 }
 
 /// Runs the scripts in one round trip, and returns the standard output of each.
-fn run(
+pub(super) fn run(
     host: &mut dyn Host,
     scripts: impl Iterator<Item = Script>,
 ) -> Result<Vec<String>, HostError> {

@@ -56,8 +56,12 @@ fn read_files(
     edits: &PendingEdits,
     gone: &[String],
 ) -> Result<()> {
-    *loaded =
-        LoadedCluster { practice: loaded.practice, typed: loaded.typed.clone(), ..edits.load()? };
+    *loaded = LoadedCluster {
+        practice: loaded.practice,
+        typed: loaded.typed.clone(),
+        stand_ins: loaded.stand_ins.clone(),
+        ..edits.load()?
+    };
     loaded.leave_out(gone)?;
     config.cluster = Arc::clone(&loaded.cluster);
     config.vault = edits.open_vault(loaded)?;

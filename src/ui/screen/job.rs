@@ -168,6 +168,8 @@ pub enum JobResult {
         request: Box<SearchRequest>,
         result: SearchResult,
     },
+    /// The work for which the page was shown is done.
+    PageWorkFinished,
     OtherCaFound(Box<Offer>),
     CertificatesAdopted(Result<(), JobError>),
     PathCompleted {

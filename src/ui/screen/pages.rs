@@ -16,6 +16,7 @@ pub mod etcd;
 pub mod exercises;
 pub mod guided;
 pub mod import;
+pub mod keys;
 pub mod nodes;
 pub mod review;
 pub mod run;
@@ -88,6 +89,8 @@ pages! {
     Unreadable in unreadable,
     /// Confirms that a course may break the cluster's machines.
     Disposable in disposable,
+    /// Offers to copy missing keys from the nodes.
+    Keys in keys,
 }
 
 #[expect(

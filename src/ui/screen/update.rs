@@ -187,6 +187,7 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         JobResult::NodesSearched { request, result } => {
             certificates::on_nodes::on_searched(cx, request, result);
         }
+        JobResult::PageWorkFinished => return vec![Effect::Exit(Exit::Rerun)],
         JobResult::OtherCaFound(offer) => other_ca::on_found(cx, offer),
         JobResult::CertificatesAdopted(result) => return other_ca::on_adopted(cx, result),
         JobResult::PathCompleted { prefix, completion } => {

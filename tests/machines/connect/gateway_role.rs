@@ -127,11 +127,8 @@ pub(crate) fn the_nodes_stay_root_through_new_cas_and_a_copy_without_the_pair(la
 
     shell(&folder.path(""), "rm root-user.pem root-user-key.pem");
     let up = folder.run(&["up"]);
-    up.assert_exit(3).assert_prints(&format!("from /etc/etcd on {N1}"));
-    for name in ["root-user.pem", "root-user-key.pem"] {
-        let content = lab.run_on(N1, &format!("cat /etc/etcd/{name}\n"));
-        fs::write(folder.path(name), content + "\n").expect("a file");
-    }
+    up.assert_exit(3).assert_prints("--copy-keys");
+    folder.run(&["check", "--copy-keys"]).assert_prints("Copied root-user-key.pem");
     folder.run(&["check"]).assert_healthy();
 
     for renewal in [&["certs", "renew"][..], &["certs", "renew", "--new-ca"]] {

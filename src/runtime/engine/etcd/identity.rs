@@ -53,7 +53,7 @@ impl TlsIdentity {
     pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, IdentityError> {
         let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
         let listeners = vault.client_listeners();
-        let has_root_user = vault.root_user().is_some();
+        let has_root_user = vault.has_root_user();
         if vault.lacks_certificates() {
             return Ok(Self {
                 member: None,
@@ -64,15 +64,13 @@ impl TlsIdentity {
                 listeners,
             });
         }
-        let owner = [member].into_iter().chain(vault.node_files().keys());
-        let (owner, (files, key)) = owner
-            .into_iter()
-            .find_map(|name| Some((name, vault.tls(name)?)))
-            .ok_or(IdentityError::Missing)?;
+
+        let files = vault.node_files().values().next().ok_or(IdentityError::Missing)?;
+        let (cert, key) = vault.member_pair(member).ok_or(IdentityError::Missing)?;
         let ca = vault.old_ca.bundle_with(&files.ca);
         let client_for = |cert, key| vault.tls_client(&ca, cert, key);
-        let client = vault.client(owner).map(|(client, key)| client_for(&client.cert, key));
-        let member = Some(client_for(&files.cert, key)?);
+        let client = vault.client_pair().map(|(cert, key)| client_for(cert, key));
+        let member = Some(client_for(cert, key)?);
         Ok(Self { member, client: client.transpose()?, old_ca, has_root_user, listed, listeners })
     }
 

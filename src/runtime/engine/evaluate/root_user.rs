@@ -17,10 +17,10 @@ type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 /// A run that only reads gets warnings instead of refusals.
 pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
-    let finding = if config.vault.root_user().is_some() {
+    let finding = if config.vault.has_root_user() {
         unusable(config)
     } else {
-        only_on_nodes(config, surveys)
+        only_on_nodes(surveys)
             .or_else(|| changed_user(config, surveys))
             .or_else(|| restored_without_root(config))
     };
@@ -48,11 +48,10 @@ fn unusable(config: &RunConfig) -> Option<Diagnosis> {
 }
 
 /// The folder is an older copy, or an import.
-fn only_on_nodes(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
+fn only_on_nodes(surveys: &Surveys) -> Option<Diagnosis> {
     let is_affected = |node: &SurveyedNode| node.facts.has_root_user() && node.facts.data.is_some();
     let (node, _) = surveys.iter().find(|(_, node)| is_affected(node))?;
-    let [cert, key] = root_user::pair(&config.cluster);
-    let values = values!(source = node, cert = cert.display(), key = key.display());
+    let values = values!(source = node);
     Some(found(Key::ROOT_USER_MISSING, None, values))
 }
 

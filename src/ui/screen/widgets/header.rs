@@ -83,7 +83,7 @@ fn cluster(model: &Model) -> Option<(String, usize)> {
 
 /// The right side of the title row: the badge, and a note such as the elapsed time.
 fn state(model: &Model, theme: &Theme) -> Line<'static> {
-    if model.page == PageId::Unreadable {
+    if matches!(model.page, PageId::Unreadable | PageId::Keys) {
         return Line::default();
     }
     if model.run.started.is_none() || model.run.wizard.is_some() {

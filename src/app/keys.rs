@@ -1,0 +1,164 @@
+//! Finds the keys that a copy of a cluster's folder lacks, such as a git clone.
+
+pub(crate) mod ignore;
+pub(crate) mod search;
+
+use std::{
+    fmt, io,
+    path::{Path, PathBuf},
+};
+
+use super::{Exit, cluster_file::LoadedCluster};
+use crate::{
+    cluster::{MemberName, Secret},
+    event::words::capitalize,
+    pki::{client::Client, files, pem, root_user},
+    runtime::{engine::vault::ReadFile, fetch::installed::Role, history::cluster_lock},
+};
+
+/// What the user has to know before agreeing.
+pub(crate) const WARNING: &str = "Anyone with such a key can read and write the cluster's data.";
+
+/// The command cannot do without a key. The `details` are sentences, the last with the remedy.
+#[derive(Debug, thiserror::Error)]
+#[error("this computer lacks a key; the cluster is not affected.\n{}", details.join("\n"))]
+pub(crate) struct KeyError {
+    details: Vec<String>,
+    pub(super) exit: Exit,
+}
+
+impl KeyError {
+    pub(crate) fn new(keys: &[MissingKey], advice: impl IntoIterator<Item = String>) -> Self {
+        let exit = if keys.iter().all(|key| key.is_outdated) { Exit::Refused } else { Exit::Usage };
+        Self { details: keys.iter().map(MissingKey::sentence).chain(advice).collect(), exit }
+    }
+}
+
+/// The paths of a certificate and its key, which the nodes get from this folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct LocalPair {
+    role: Role,
+    /// `None` if all nodes get the pair.
+    owner: Option<MemberName>,
+    certificate: PathBuf,
+    key: PathBuf,
+}
+
+/// A certificate without its key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct MissingKey {
+    pair: LocalPair,
+    certificate_pem: Vec<u8>,
+    /// The file has another key.
+    is_outdated: bool,
+}
+
+impl MissingKey {
+    pub(crate) fn path(&self) -> &Path {
+        &self.pair.key
+    }
+
+    pub(crate) fn sentence(&self) -> String {
+        format!("{}.", capitalize(&self.to_string()))
+    }
+}
+
+impl fmt::Display for MissingKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let key = file_name(&self.pair.key);
+        if self.is_outdated {
+            let certificate = file_name(&self.pair.certificate);
+            write!(
+                f,
+                "your key is older than the certificate, or another one: {key} does not fit {certificate}"
+            )
+        } else {
+            write!(f, "the key {key} is not on this computer")
+        }
+    }
+}
+
+/// Whether the nodes can be expected to have the keys. Before that, preflight judges the files.
+pub(crate) fn is_set_up(loaded: &LoadedCluster) -> bool {
+    cluster_lock::lock_path(&loaded.file).exists()
+}
+
+/// The keys that a cluster lacks after its setup.
+pub(crate) fn missing(loaded: &LoadedCluster) -> Vec<MissingKey> {
+    if is_set_up(loaded) { missing_with(loaded, &files::read_pem) } else { Vec::new() }
+}
+
+/// A file that is unreadable or damaged has an error of its own, and is not listed.
+pub(crate) fn missing_with(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Vec<MissingKey> {
+    let check = |pair: LocalPair| {
+        let certificate_pem = read(&pair.certificate).ok()?;
+        let is_outdated = match read(&pair.key).map(Secret::new) {
+            Ok(key)
+                if !pem::is_key_of(&key, &certificate_pem) && pem::private_key(&key).is_ok() =>
+            {
+                true
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => false,
+            _ => return None,
+        };
+        pem::certificates(&certificate_pem).ok()?;
+        Some(MissingKey { pair, certificate_pem, is_outdated })
+    };
+    local_pairs(loaded).into_iter().filter_map(check).collect()
+}
+
+/// Whether quorate can ask the members without the `missing` keys. Any member's key will do.
+pub(crate) fn can_connect(loaded: &LoadedCluster, missing: &[MissingKey]) -> bool {
+    roles_without_key(loaded, missing).is_empty()
+}
+
+/// For work that needs every key, and contacts no node.
+pub(crate) fn require_all(loaded: &LoadedCluster) -> Result<(), KeyError> {
+    let missing = missing(loaded);
+    if missing.is_empty() { Ok(()) } else { Err(KeyError::new(&missing, [fetch_advice(loaded)])) }
+}
+
+/// The advice for a command that contacts no node.
+pub(crate) fn fetch_advice(loaded: &LoadedCluster) -> String {
+    format!("To copy the keys from the nodes: quorate status {} --copy-keys", loaded.argument())
+}
+
+fn roles_without_key(loaded: &LoadedCluster, missing: &[MissingKey]) -> Vec<Role> {
+    let pairs = local_pairs(loaded);
+    let lacks_all = |role: Role| {
+        let lacking = missing.iter().filter(|key| key.pair.role == role).count();
+        lacking > 0 && lacking == pairs.iter().filter(|pair| pair.role == role).count()
+    };
+
+    [(Role::Member, &loaded.stand_ins.member), (Role::Client, &loaded.stand_ins.client)]
+        .into_iter()
+        .filter(|(role, stand_in)| stand_in.is_none() && lacks_all(*role))
+        .map(|(role, _)| role)
+        .collect()
+}
+
+fn local_pairs(loaded: &LoadedCluster) -> Vec<LocalPair> {
+    let cluster = &loaded.cluster;
+    let tls = &cluster.tls;
+    let shared =
+        |role, [certificate, key]: [PathBuf; 2]| LocalPair { role, owner: None, certificate, key };
+
+    let members = cluster.members.iter().map(|member| LocalPair {
+        role: Role::Member,
+        owner: tls.per_member().then(|| member.name.clone()),
+        certificate: tls.cert_of(&member.name),
+        key: tls.key_of(&member.name),
+    });
+    let mut pairs: Vec<_> = members.collect();
+    pairs.dedup();
+
+    if loaded.etcd.client_ca.is_some() {
+        pairs.push(shared(Role::Client, Client::Operator.pair(cluster)));
+    }
+    pairs.push(shared(Role::RootUser, root_user::pair(cluster)));
+    pairs
+}
+
+fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
