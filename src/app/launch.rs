@@ -4,7 +4,10 @@ use std::{path::Path, sync::Arc};
 
 use super::{
     Exit, Result, applications, artifacts,
-    certificates::renewal::{self, Renewal, RenewalError},
+    certificates::{
+        ca_key,
+        renewal::{self, Renewal, RenewalError},
+    },
     cluster_file::LoadedCluster,
     course, disposable, enable_tls, keys, lock_file,
     machines::{ensure_readable, student},
@@ -30,6 +33,16 @@ pub(crate) enum LaunchError {
     /// Such as the certificate of a new member.
     #[error("failed to read the certificates: {error}; to create what is missing: {command}")]
     MissingCertificate { error: VaultError, command: String },
+    #[error(
+        "failed to read the certificates: {error}. Issuing it needs the CA's key beside its certificate.{advice}"
+    )]
+    CannotIssue { error: VaultError, advice: String },
+    /// Many repositories ignore `*.pem`.
+    #[error(
+        "failed to read the certificates: {0}. Certificates are public: commit them in the original \
+         folder, or get a new folder with `quorate import`"
+    )]
+    MissingCa(VaultError),
     /// The folder has no lock, so nothing shows whether the nodes have the key.
     #[error(
         "failed to read the certificates: {error}. Get it from the folder in which the certificate was \
@@ -48,6 +61,8 @@ impl LaunchError {
             Self::Release(_)
             | Self::Certificates(_)
             | Self::MissingCertificate { .. }
+            | Self::CannotIssue { .. }
+            | Self::MissingCa(_)
             | Self::MissingKey { .. } => Exit::Usage,
             Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
         }
@@ -82,12 +97,26 @@ pub(crate) fn open_renewed_vault(
 
     let vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read);
     let vault = vault.map(|vault| vault.with_applications(applications));
+
+    let is_of_member = |path: &Path| {
+        loaded.cluster.members.iter().any(|member| loaded.cluster.tls.cert_of(&member.name) == path)
+    };
     let explain = |error| match error {
         VaultError::Archive(_) => LaunchError::Release(error),
         VaultError::Unreadable { ref path, .. }
             if missing_keys.iter().any(|key| key.path() == path) =>
         {
             LaunchError::MissingKey { error, cluster: loaded.argument() }
+        }
+        VaultError::Unreadable { ref path, .. }
+            if path == ca && !ca.exists() && keys::is_set_up(loaded) =>
+        {
+            LaunchError::MissingCa(error)
+        }
+        VaultError::Unreadable { ref path, .. }
+            if is_of_member(path) && !path.exists() && ca_key::is_missing(ca) =>
+        {
+            LaunchError::CannotIssue { error, advice: ca_key::advice(ca, &loaded.argument()) }
         }
         // Without the CA, that command would create another one.
         VaultError::Unreadable { ref path, .. } if !path.exists() && ca.exists() => {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::pki::{Authority, BadAuthority, files, issue::is_own_ca, pem};
 
-pub(super) fn is_missing(ca: &Path) -> bool {
+pub(crate) fn is_missing(ca: &Path) -> bool {
     let now_unix = jiff::Timestamp::now().as_second();
     matches!(Authority::read(ca, now_unix), Err(BadAuthority::NoKey { .. }))
 }

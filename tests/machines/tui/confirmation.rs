@@ -80,7 +80,6 @@ pub(crate) fn a_failed_write_is_in_the_log_of_every_front_end(lab: &Lab) {
     fs::write(file, text).expect("a cluster file");
     // New keys are added to this file before they are written.
     let blocker = folder.path().join(".gitignore");
-    fs::remove_file(&blocker).expect("the list of keys");
     drop(fs::remove_file(&blocker));
     fs::create_dir(&blocker).expect("a folder");
     let before = cluster.fingerprints(&cluster.nodes);
