@@ -4,10 +4,16 @@ use ratatui::{
     buffer::Buffer,
     layout::{Position, Rect},
     text::{Line, Span},
-    widgets::{Clear, Widget},
 };
 
-use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use super::{
+    field,
+    header::cells,
+    panel::{Panel, clear_for_dialog},
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
 use crate::{
     app::confirmation::{Confirmation, Question, instruction},
     cluster::MemberName,
@@ -44,8 +50,7 @@ pub(crate) fn draw(
         width,
         height,
     };
-    // Whole rows, so that no fragment of a word is left beside the dialog.
-    Clear.render(Rect { x: body.x, width: body.width, ..area }, buf);
+    clear_for_dialog(area, theme, buf);
     let inner = Panel::inner(area);
     let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
     let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));

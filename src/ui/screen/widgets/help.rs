@@ -4,13 +4,12 @@ use ratatui::{
     buffer::Buffer,
     layout::{Margin, Rect},
     text::{Line, Span},
-    widgets::{Clear, Widget},
 };
 
 use super::{
     header::cells,
     layout::split_bottom,
-    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel, clear_for_dialog},
     row_writer::RowWriter,
     text,
     theme::Theme,
@@ -46,8 +45,7 @@ pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Re
 }
 
 pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    // Whole rows, so that no fragment of a word is left beside the dialog.
-    Clear.render(Rect { x: buf.area.x, width: buf.area.width, ..area }, buf);
+    clear_for_dialog(area, theme, buf);
     panel().draw(theme, area, buf);
     let area = Panel::inner(area);
     let (text, last) = split_bottom(area, 2);
