@@ -149,6 +149,8 @@ pub enum Detail {
     Unfinished {
         command: String,
     },
+    /// With the verdict, if every member has given the same hash of its keys.
+    DataEqual,
     /// A poll after the verdict, if its result differs from the previous one.
     StatusPolled(Status),
     Exercise(ExerciseEvent),

@@ -89,6 +89,8 @@ pub struct RunView {
     pub slowest_disk: Option<(u64, MemberName)>,
     /// The latest poll, and when it arrived, in milliseconds since the run began.
     pub status: Option<(u64, Status)>,
+    /// The members' data was compared for the verdict, and is the same. Older logs do not tell.
+    pub has_proved_data_equal: bool,
     /// A poll has found the cluster unhealthy.
     pub was_unhealthy: bool,
     /// The events of exercises, each with its time in milliseconds since the run began.
@@ -175,6 +177,7 @@ impl RunView {
         self.credits.apply(event, &self.guidance);
         if matches!(event, RunEvent::Judged { .. }) {
             self.aftermath = Aftermath::default();
+            self.has_proved_data_equal = false;
         }
 
         match event {
@@ -299,6 +302,7 @@ impl RunView {
             (Detail::MistakeCaught(mistake), _) => self.by_hand.add_mistake(mistake),
             (Detail::ReleaseNotes { notes }, _) => self.release_notes.clone_from(notes),
             (Detail::NoCluster, _) => self.tracker.set_unformed(),
+            (Detail::DataEqual, _) => self.has_proved_data_equal = true,
             (Detail::FinishingFirst, _) => self.is_finishing_first = true,
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),

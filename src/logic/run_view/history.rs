@@ -20,6 +20,8 @@ pub struct Moment {
     pub ms: u64,
     pub members: Vec<(String, MemberState)>,
     pub leader: Option<String>,
+    /// The leader's Raft term at `ms`.
+    pub term: Option<u64>,
     pub health: ClusterHealth,
 }
 
@@ -48,7 +50,13 @@ impl History {
             if self.moments.len() == MAX_MOMENTS {
                 self.moments.pop_front();
             }
-            self.moments.push_back(Moment { ms, members, leader, health: cluster.health });
+            self.moments.push_back(Moment {
+                ms,
+                members,
+                leader,
+                term: cluster.term,
+                health: cluster.health,
+            });
         }
     }
 

@@ -44,6 +44,7 @@ use crate::{
         record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
         spec::Application,
+        steps::verify::measurement::proves_data_equal,
         survey::Facts,
         training::manual::ShellUser,
     },
@@ -190,7 +191,7 @@ impl Coordinator {
             monitor.cancel();
         }
         let ended = self.verdict.unwrap_or(Ended::Incomplete);
-        self.emit(self.with_continuation(RunEvent::RunEnded { ended }, ended));
+        self.emit(self.verdict_entry(RunEvent::RunEnded { ended }, ended));
         for (jobs, thread) in mem::take(&mut self.workers).into_values() {
             drop(jobs);
             let _ = thread.join();
@@ -204,7 +205,7 @@ impl Coordinator {
             let ended = self.evaluate();
             self.verdict = Some(ended);
             if self.config.keep_open && !self.leaving {
-                self.emit(self.with_continuation(RunEvent::Judged { ended }, ended));
+                self.emit(self.verdict_entry(RunEvent::Judged { ended }, ended));
             }
         }
         if self.config.keep_open && !self.leaving {
@@ -495,12 +496,15 @@ impl Coordinator {
         ended
     }
 
-    /// Adds the command that continues the run to the event with its verdict.
-    fn with_continuation(&self, event: RunEvent, ended: Ended) -> Entry {
-        if !self.config.is_mutating() || ended == Ended::Well {
-            return event.into();
+    /// Adds to the event with a verdict how to continue the run, or else what the run has proved.
+    fn verdict_entry(&self, event: RunEvent, ended: Ended) -> Entry {
+        if self.config.is_mutating() && ended != Ended::Well {
+            Entry::new(event, Detail::Unfinished { command: self.advice().command() })
+        } else if proves_data_equal(&self.state, &self.run.measurements) {
+            Entry::new(event, Detail::DataEqual)
+        } else {
+            event.into()
         }
-        Entry::new(event, Detail::Unfinished { command: self.advice().command() })
     }
 
     fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {

@@ -51,6 +51,13 @@ impl<'a> Comparison<'a> {
         groups.find(|group| group.len() >= quorum(self.members)).unwrap_or_default()
     }
 
+    /// Whether every member has given a hash, and all are the same.
+    pub fn is_unanimous(&self) -> bool {
+        let mut agreeing = self.majority();
+        agreeing.dedup();
+        self.members > 1 && agreeing.len() == self.members && self.outvoted().is_empty()
+    }
+
     /// The members whose hash differs from one that a quorum shares.
     pub fn outvoted(&self) -> Vec<&'a MemberName> {
         let (majority, names) = (self.majority(), self.hashes.iter().map(|(name, _)| *name));
@@ -126,6 +133,22 @@ mod tests {
         let comparison = Comparison::new(names.iter().zip(hashes), members)
             .with_positions(names.iter().filter_map(|name| Some((name, position(name)?))));
         comparison.finding().map(|finding| finding.for_cluster("prod").finding().remedy)
+    }
+
+    #[test]
+    fn data_is_equal_only_with_the_same_hash_from_every_member() {
+        let names: Vec<MemberName> = (1..=3).map(|n| format!("n{n}").parse().unwrap()).collect();
+        let is_unanimous = |hashes: &[(usize, u64)]| {
+            let hashes = hashes.iter().map(|&(member, hash)| {
+                (&names[member], DataHash { revision: 9, compacted: -1, hash })
+            });
+            Comparison::new(hashes, 3).is_unanimous()
+        };
+
+        assert!(is_unanimous(&[(0, 7), (1, 7), (2, 7)]));
+        assert!(!is_unanimous(&[(0, 7), (1, 7), (2, 8)]));
+        assert!(!is_unanimous(&[(0, 7), (1, 7), (1, 7)]));
+        assert!(!is_unanimous(&[]));
     }
 
     #[test]

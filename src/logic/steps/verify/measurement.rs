@@ -142,19 +142,31 @@ pub(super) fn inspected_members<'a>(
     inspected.collect()
 }
 
+/// Whether the data of all members was compared, and is the same.
+pub fn proves_data_equal(state: &RunState, measurements: &Measurements) -> bool {
+    let members: Vec<_> = state.nodes.iter().filter_map(|node| node.member.as_ref()).collect();
+    compare_data(&members, measurements).is_some_and(|comparison| comparison.is_unanimous())
+}
+
+fn compare_data<'a>(
+    members: &[&MemberSeen],
+    measurements: &'a Measurements,
+) -> Option<Comparison<'a>> {
+    let hashes = measurements.values().filter_map(|measured| measured.peer_hash.as_ref());
+    let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
+    let size = members.iter().map(|seen| seen.knows.len()).max()?;
+    let positions =
+        measurements.iter().filter_map(|(name, measured)| Some((name, measured.position?)));
+    Some(Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size).with_positions(positions))
+}
+
 /// Unless the cluster `is_complete`, other findings explain why a hash is missing.
 fn check_data(
     members: &[&MemberSeen],
     measurements: &Measurements,
     is_complete: bool,
 ) -> Option<Diagnosis> {
-    let hashes = measurements.values().filter_map(|measured| measured.peer_hash.as_ref());
-    let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
-    let size = members.iter().map(|seen| seen.knows.len()).max()?;
-    let positions =
-        measurements.iter().filter_map(|(name, measured)| Some((name, measured.position?)));
-    let comparison =
-        Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size).with_positions(positions);
+    let comparison = compare_data(members, measurements)?;
     comparison.finding().or_else(|| {
         let missing = members.iter().filter(|seen| {
             !comparison.includes(&seen.node) && seen.version.has(Feature::HashOnPeerPort)
