@@ -1,6 +1,7 @@
 //! The Cluster page as a dashboard: true in every state, at every size.
 
 mod details;
+mod layout;
 mod menu;
 mod scene;
 
@@ -60,7 +61,6 @@ fn pages() {
             can_repair: signs.contains('x'),
             ..CAN_REPAIR
         }));
-        scene.read_journal();
         snapshot(&format!("dashboard-{name}"), scene.model);
     }
 }
@@ -112,7 +112,7 @@ fn assert_agreement(screen: &str, signs: &str, is_ascii: bool, has_picture: bool
         let count =
             if is_unknown { "state unknown".to_owned() } else { format!("{up} of {voters} up") };
         assert!(screen.contains(&count), "{count}\n{screen}");
-        let chart = rows.iter().find(|row| row.contains(" members  ") && !is_unknown);
+        let chart = rows.iter().find(|row| row.contains("│ members  ") && !is_unknown);
         assert!(chart.is_none_or(|row| row.contains(&format!("  {up} up "))), "{screen}");
     }
 }
@@ -195,7 +195,11 @@ fn a_cluster_that_was_not_seen_lately_is_unknown() {
     scene.wait(3);
     let redraw_after = scene.model.redraw_after().expect("a redraw, even if the poll hangs");
     scene.wait(redraw_after.as_secs() + 1);
-    assert_shows(&scene.model, &[" UNKNOWN ", "? unknown"], &["started", "is up", "leader  "]);
+    assert_shows(
+        &scene.model,
+        &[" UNKNOWN ", "? unknown"],
+        &["started", "is up", "leader  ", "✓", "just now"],
+    );
 }
 
 #[test]
@@ -276,7 +280,8 @@ fn a_members_log_is_the_journal_of_its_etcd_and_follows_it() {
         })
     };
     let mut scene = Scene::new(3, SHORT);
-    assert_eq!(read(scene.wait(5)), None, "a small window does not show it unasked");
+    scene.model.window = (200, 50);
+    assert_eq!(read(scene.wait(5)), None, "the page does not show it unasked");
     key(&mut scene.model, KeyCode::Up);
     key(&mut scene.model, KeyCode::Char('l'));
     assert_eq!(read(scene.wait(0)).as_deref(), Some("icc-etcd-3 "));
@@ -303,6 +308,8 @@ fn the_history_has_a_fixed_size_and_quiet_polls_are_not_logged() {
         assert!(scene.poll("+++++").is_empty());
     }
     assert_eq!(scene.model.live.vitals.samples().len(), MAX_SAMPLES);
+    assert_shows(&scene.model, &["verified 15 min ago"], &[]);
+    open(&mut scene.model, ClusterAction::Vitals);
     assert_shows(&scene.model, &["last 5 min"], &[]);
 }
 

@@ -51,11 +51,12 @@ fn the_history_has_a_fixed_size() {
 }
 
 #[test]
-fn a_replay_shows_the_history_in_place_of_the_charts_and_the_journal() {
+fn a_replay_shows_the_timeline_in_place_of_the_charts() {
     let model = replayed(DEMO, u64::MAX);
     save_pictures("replay-end", &model);
     let large = draw(&model, 200, 50).backend().to_string();
-    for text in ["╭ Timeline", "××", "▆▆", "╭ History", " is down", " is a learner"] {
+    for text in ["╭ Timeline", "××", "▆▆", "╭ What happened", " is down", " is a learner"]
+    {
         assert!(large.contains(text), "{text}\n{large}");
     }
 }

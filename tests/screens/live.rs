@@ -96,7 +96,7 @@ fn a_member_that_dies_later_is_seen_and_can_be_repaired() {
     select_first(&mut model);
     let screen = draw(&model, 80, 24).backend().to_string();
     let lines = |screen: &str| {
-        // The vital signs remember the fault.
+        // The ticks have gone with the fault.
         let rows = screen.lines().enumerate().filter(|(row, _)| !(11..=20).contains(row));
         rows.skip(2).map(|(_, text)| text.to_owned()).collect::<Vec<_>>()
     };

@@ -187,7 +187,7 @@ fn guided_mode_marks_the_step_shown_and_asks_for_its_commands() {
 #[test]
 fn in_the_smallest_window_every_way_on_is_shown() {
     let (next, rest) = ("Next: ", "Run all remaining");
-    let todo = ["Let quorate do it", "Do it by hand", "More →"];
+    let todo = ["Let quorate do it", "Do it by hand", " More "];
     for (ms, ways) in [(500, &todo[..]), (1110, &[next, rest])] {
         let mut model = play(HEALTHY, TO_CERTIFICATES, ms);
         model.capabilities.shell = true;

@@ -198,6 +198,7 @@ fn at_all_sizes(page: PageId, stride: u16) {
         Overlay::Why,
         Overlay::Log,
         Overlay::Table,
+        Overlay::Vitals,
         Overlay::Script,
         Overlay::Checks,
     ];

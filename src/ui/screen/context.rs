@@ -137,6 +137,8 @@ pub enum Overlay {
     /// The selected node's log.
     Log,
     Table,
+    /// The charts, and every detail of the cluster.
+    Vitals,
     /// The exact commands for the selected node.
     Script,
     /// The probes of a manual step, and their output.

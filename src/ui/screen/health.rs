@@ -1,7 +1,7 @@
 //! The cluster's health, as the header and the Cluster page show it.
 
 use super::{Context, live};
-use crate::event::Intent;
+use crate::{event::Intent, logic::run_view::FRESH_MS};
 
 /// Whether to show the run's failure instead of the cluster's health. After a failed run, the
 /// health is shown if all members have recovered. After a failed check, it is also shown if members
@@ -21,4 +21,9 @@ pub fn checked_at(cx: &Context) -> Option<String> {
         return None;
     }
     live::status(cx).and_then(|_| live::last_poll_time(cx)).or_else(|| cx.verdict_time())
+}
+
+/// Whether polls keep the health current, so that [`checked_at`] needs no time of day.
+pub(crate) fn is_checked_just_now(cx: &Context) -> bool {
+    live::has_vitals(cx) && cx.cluster().seen_ms.is_some_and(|ms| cx.clock_ms() <= ms + FRESH_MS)
 }

@@ -33,7 +33,7 @@ pub fn status_line(model: &Model) -> String {
             return "Certificates and keys are shown only by name and checksum.".to_owned();
         }
         Some(Overlay::Connection) => return model.connection_status_line(),
-        Some(Overlay::Why | Overlay::Table | Overlay::Script) | None => {}
+        Some(Overlay::Why | Overlay::Table | Overlay::Vitals | Overlay::Script) | None => {}
     }
     if let Some(replay) = &model.replay {
         return replay::status_line(replay);

@@ -110,6 +110,7 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
         Overlay::Connection => {
             pages::connect::view::draw_result(&model.pages.connect, model, theme, writer);
         }
+        Overlay::Vitals => pages::cluster::vital_signs::draw(model, theme, writer),
         Overlay::Table => member_table::draw(model, theme, writer),
     }
 }

@@ -92,3 +92,24 @@ live_on() {
 
 # The network device of this computer that has the machines' subnet.
 bridge() { ip -o address show to "$HERE" | awk '{ print $2 }'; }
+
+# Opens the cluster page, checks again, and waits for several polls. Fails if etcd has warned meanwhile.
+watch_quietly() {
+  terminal new-session -d -x 120 -y 36 "$PROGRAM up icc-etcd/"
+  await 'Verify the cluster' 90
+  since=$(date +%s)
+  terminal send-keys Enter
+  await 'What happened' 90
+  terminal send-keys r
+  await 'a check only reads' 90
+  await '✓ their data is equal'
+  # Five polls.
+  sleep 15
+  await 'HEALTHY  checked just now'
+  terminal capture-pane -p
+  terminal kill-server
+
+  for number in 1 2 3; do on "$number" "journalctl -u etcd -o cat --since @$since"; done >journal
+  # A busy computer makes etcd warn about its speed, whoever asks.
+  ! grep -vE '"level":"info"|took too long|slow fdatasync|heartbeat on time|likely overloaded' journal
+}

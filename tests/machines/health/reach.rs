@@ -67,21 +67,24 @@ pub(crate) fn ufw_firewalld_and_no_firewall_make_a_healthy_cluster(lab: &Lab) {
     page.wait_longer("Enter open", 3);
     page.press("\r");
     page.wait_longer("behind a firewall", 6);
-    page.wait_for("applications  Patroni");
-    page.choose(RIGHT, "▸ Make changes");
+    page.wait_for("applications   Patroni");
+    // Only an entry that the user has moved to keeps the selection during a fault.
+    page.choose(RIGHT, "▸ Check again");
     let logins = || lab.run_on(N2, "journalctl -u ssh | grep -c Accepted\n").parse::<u32>();
     let before = logins().expect("a number");
     for _ in 0..3 {
-        let header = |screen: &str| screen.lines().next().map(str::to_owned);
-        let last = header(&page.text());
-        page.wait_until("the next poll", 3, |screen| header(screen) != last);
+        let size =
+            |screen: &str| screen.lines().find(|row| row.contains("│ database")).map(str::to_owned);
+        let last = size(&page.text());
+        lab.run_on("icc-etcd-1", ". /etc/profile.d/etcdctl.sh; seq 100000 | etcdctl put filler\n");
+        page.wait_until("the next poll", 3, |screen| size(screen) != last);
         assert!(page.text().contains(" HEALTHY "), "{}", page.text());
     }
     assert_eq!(logins(), Ok(before + 1), "only the test has logged in");
 
     lab.run_on(N2, "systemctl stop etcd\n");
     page.wait_longer("icc-etcd-2 is down", 3);
-    assert!(page.text().contains("▸ Make changes"), "{}", page.text());
+    assert!(page.text().contains("▸ Check again"), "{}", page.text());
     drop(page);
     cluster
         .run(&["status"])

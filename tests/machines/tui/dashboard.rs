@@ -34,7 +34,7 @@ fn open_dashboard(lab: &Lab, program: &Path) -> Session {
     let mut session = Session::start_with_env(program, &[], (120, 40), &environment);
     session.wait_longer("Enter open", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer("following", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("l shows etcd's own log", STEP_TIMEOUT_FACTOR);
     session
 }
 
@@ -56,8 +56,14 @@ pub(crate) fn a_release_builds_dashboard_is_cheap(lab: &Lab) {
 
 pub(crate) fn the_dashboard_follows_the_journal_and_offers_only_real_repairs(lab: &Lab) {
     let mut session = open_dashboard(lab, &program());
+    session.wait_for("✓ their data is equal");
+    session.choose("\x1b[C", "▸ Vital signs");
+    session.press("\r");
     observe(&mut session);
-    assert!(!session.text().contains("/s "), "polls write nothing\n{}", session.text());
+    assert!(session.text().contains("peak 0/s "), "polls write nothing\n{}", session.text());
+    session.press("\r");
+    session.wait_for("╭ What happened");
+    session.choose("\x1b[D", "▸ Drill");
 
     session.press("l");
     lab.run_on("icc-etcd-1", "printf 'a new \\033[2Jentry\\n' | systemd-cat -t etcd\necho another one | systemd-cat -t etcd\n");

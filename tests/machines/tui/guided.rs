@@ -37,7 +37,7 @@ pub(super) fn take(session: &mut Session, choice: &str) {
     session.wait_until(choice, STEP_TIMEOUT_FACTOR, |screen| {
         let menu = screen.lines().rev().nth(2).unwrap_or_default();
         // Only the last choice can be out of sight.
-        let is_hidden = choice == "Run all remaining steps" && menu.contains("More →");
+        let is_hidden = choice == "Run all remaining steps" && menu.contains("  More");
         screen.contains("←→ choose") && (menu.contains(&format!(" {choice}")) || is_hidden)
     });
     session.choose(DOWN, &format!("▸ {choice}"));
@@ -204,7 +204,7 @@ pub(crate) fn lost_data_is_repaired_by_hand_from_the_faults_shell(lab: &Lab) {
     let mut session = open(lab, &["up", &lab.file()]);
     session.wait_longer("Enter verify", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer("Break something", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("▸ Drill", STEP_TIMEOUT_FACTOR);
     let fault = Course::built_in()
         .exercises
         .iter()

@@ -28,7 +28,7 @@ const SETTLE_TIME: Duration = Duration::from_secs(1);
 const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40), (158, 41))];
 
 /// Facts inside the panels with readings that a log has too.
-const LOGGED_FACTS: [&str; 3] = ["disk writes", "etcd", "certificates"];
+const LOGGED_FACTS: [&str; 2] = ["etcd", "certificates"];
 
 /// Returns the page's cells with their styles. Skips the header, menu, progress bar, status line and
 /// key hints, which differ in a replay.
@@ -60,14 +60,17 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
     rows.map(row).collect()
 }
 
-/// The panels that depend on live readings, counted from the row below the header. Of the details,
-/// only the content does: polls add the quota and the last backup.
+/// What depends on live readings, counted from the row below the header: the response times, the
+/// details, to which polls add the quota and the last backup, and the key for etcd's journal.
 fn unlogged_areas(live: &[String]) -> Vec<Rect> {
     let details = panel(live, "Details").map(|area| area.inner(Margin::new(1, 1)));
-    [panel(live, "Vital signs"), panel(live, "etcd's journal"), details]
-        .into_iter()
-        .flatten()
-        .collect()
+    let journal_key = panel(live, "What happened").and_then(|area| area.rows().next_back());
+    let responses = panel(live, "Members").and_then(|area| {
+        let (before, _) = live.iter().find_map(|row| row.split_once("RESPONSE"))?;
+        let x = u16::try_from(before.chars().count()).ok()?;
+        Some(Rect::new(x, area.y + 2, area.right() - 1 - x, area.height - 3))
+    });
+    [details, journal_key, responses].into_iter().flatten().collect()
 }
 
 /// The area of the panel whose upper edge has `title`.
@@ -141,7 +144,7 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
             LOGGED_FACTS.map(|label| fact(&exported, label)),
             LOGGED_FACTS.map(|label| fact(&seen, label))
         );
-        let has_history = |row: &String| row.contains(" leads ");
+        let has_history = |row: &String| row.contains(" was elected leader");
         assert_eq!(exported.iter().any(has_history), rows > 24, "{}", exported.join("\n"));
         let live_page = outside(unlogged, live_page);
 

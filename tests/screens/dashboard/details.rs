@@ -1,4 +1,4 @@
-//! The rows about applications, firewalls and the first backup.
+//! The rows about applications, firewalls and the first backup, and the ticks below them.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ fn applications_get_one_row_and_a_problem_gets_its_command() {
     scene.poll("+++");
     assert_shows(&scene.model, &[], &["applications"]);
     with_patroni(&mut scene, "new", "a");
-    assert_shows(&scene.model, &["applications  Patroni, etcdctl"], &["quorate connect"]);
+    assert_shows(&scene.model, &["applications   Patroni, etcdctl"], &["quorate connect"]);
     with_patroni(&mut scene, "new", "b");
     assert_shows(&scene.model, &["! Patroni out of date"], &[]);
     with_patroni(&mut scene, "old", "a");
@@ -86,7 +86,7 @@ fn members_behind_a_firewall_are_healthy() {
     let mut status = scene.status("+++");
     status.members[..2].iter_mut().for_each(|member| member.reach = Reach::Firewalled);
     scene.finish(JobResult::Refreshed(Box::new(status)));
-    assert_has_row(&scene, "asked via SSH db1 and db2, behind a firewall");
+    assert_has_row(&scene, "asked via SSH  db1 and db2, behind a firewall");
 }
 
 #[test]
@@ -98,11 +98,45 @@ fn a_new_schedule_shows_its_first_backup_and_an_unseen_one_is_unknown() {
     let schedules = vec![NodeSchedule::new(&node, timer.as_ref(), None)];
     let unreachable = vec![(node, "no key".to_owned())];
     for (status, row) in [
-        (BackupStatus { schedules, ..BackupStatus::default() }, "first backup  at 00:00"),
+        (BackupStatus { schedules, ..BackupStatus::default() }, "first backup   at 00:00"),
         (BackupStatus { unreachable, ..BackupStatus::default() }, "! unknown, 1 node not asked"),
     ] {
         let report = BackupReport::Listed { status, now_unix: MIDNIGHT - 3_600 };
         scene.finish(JobResult::Backup(Box::new(report)));
         assert_has_row(&scene, row);
     }
+}
+
+const TICKS: [&str; 4] =
+    ["✓ all members agree", "✓ their data is equal", "✓ all 6 connections", "✓ a value"];
+
+#[test]
+fn a_tick_needs_its_evidence() {
+    let removals: [fn(&mut Scene); 4] = [
+        |scene| {
+            let mut status = scene.status("+++");
+            status.members[2].response.as_mut().expect("it is up").leader = None;
+            scene.model.run.apply_poll_during_run(0, &status);
+        },
+        |scene| scene.model.run.has_proved_data_equal = false,
+        |scene| scene.model.run.state.nodes[1].paths.clear(),
+        |scene| scene.model.run.state.read_by = None,
+    ];
+    for (tick, remove) in TICKS.into_iter().zip(removals) {
+        let mut scene = Scene::new(3, SHORT);
+        assert_shows(&scene.model, &TICKS, &[]);
+        remove(&mut scene);
+        assert_shows(&scene.model, &[], &[tick]);
+    }
+}
+
+#[test]
+fn a_fault_ends_the_ticks_and_polls_bring_back_only_their_own() {
+    let mut scene = Scene::new(3, SHORT);
+    scene.poll("++x");
+    let screen = draw(&scene.model, 200, 50).backend().to_string();
+    assert!(screen.contains("╭ Details") && !screen.contains('✓'), "{screen}");
+
+    scene.poll("+++");
+    assert_shows(&scene.model, &[TICKS[0], "not verified since the fault"], &TICKS[1..]);
 }

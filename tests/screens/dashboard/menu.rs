@@ -1,4 +1,4 @@
-//! The selection follows its entry when the menu changes.
+//! The menu suits its user, and the selection follows its entry when the menu changes.
 
 use crossterm::event::KeyCode;
 use quorate::{
@@ -84,4 +84,63 @@ fn a_poll_during_a_run_selects_nothing() {
     }
     (scene.model.run.state.ended, scene.model.page) = (ended, PageId::Cluster);
     assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
+}
+
+/// The entries in the menu's row, in a window with room for many more.
+fn entries(scene: &Scene) -> Vec<String> {
+    let screen = crate::draw(&scene.model, 200, 50).backend().to_string();
+    let row = screen.lines().nth_back(2).expect("the menu").replace(['"', '▸', '←'], " ");
+    row.split("  ").map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect()
+}
+
+#[test]
+fn each_user_gets_six_entries_and_reaches_the_others_under_more() {
+    let student = ["Drill", "Exercises", "Make changes", "Connect", "Report", "More"];
+    let operator =
+        ["Connect Patroni", "Make changes", "Backups", "Check again", "Vital signs", "More"];
+    for (mut scene, first_row) in [(Scene::new(3, SHORT), student), (for_patroni(), operator)] {
+        scene.model.capabilities.backups = true;
+        assert_eq!(entries(&scene), first_row);
+
+        let all = choices(&scene.model);
+        assert!(all.contains(&ClusterAction::Drill) && all.contains(&ClusterAction::Replay));
+        for action in all {
+            assert_shows(&scene.model, &[&format!("▸ {}", action.title(&scene.model))], &[]);
+            assert!(entries(&scene).len() <= 6);
+            press(&mut scene, KeyCode::Right);
+        }
+    }
+}
+
+#[test]
+fn a_free_place_in_an_operators_menu_is_not_given_to_the_report() {
+    assert_eq!(entries(&for_patroni())[3..], ["Vital signs", "More"]);
+}
+
+#[test]
+fn keys_without_a_hint_still_work() {
+    for (letter, hint, opened) in [
+        ('l', "l log", "etcd's journal"),
+        ('t', "t table", "etcdctl member list"),
+        ('m', "m mark", "Bookmark this moment"),
+    ] {
+        let mut scene = for_patroni();
+        assert!(!crate::draw(&scene.model, 200, 50).backend().to_string().contains(hint));
+        press(&mut scene, KeyCode::Char(letter));
+        assert_shows(&scene.model, &[opened], &[]);
+    }
+    let effects = press(&mut for_patroni(), KeyCode::Char('r'));
+    assert!(matches!(effects[..], [Effect::Exit(Exit::Check)]));
+}
+
+#[test]
+fn the_repair_takes_a_selection_that_the_user_has_not_moved() {
+    let mut scene = for_patroni();
+    scene.model.used_for = None;
+    assert_shows(&scene.model, &["▸ Make changes"], &[]);
+
+    scene.poll("++x");
+    scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+    assert_eq!(entries(&scene)[0], "Repair");
+    assert_shows(&scene.model, &["▸ Repair"], &[]);
 }

@@ -9,7 +9,7 @@ use quorate::{
         observation::{KnownMember, MemberSeen, PathSeen},
     },
     logic::{
-        record::Record,
+        record::{Detail, Entry, Record},
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         survey::journal::JournalTail,
     },
@@ -64,11 +64,22 @@ impl Scene {
         let reports: Vec<_> = started.members.iter().map(report).collect();
         let first = reports[0].node.clone();
         let at_unix = started.at.parse::<jiff::Timestamp>().expect("a time").as_second();
-        let observations = reports.iter().cloned().map(Observation::Member).chain([
+        let mut observations = Vec::new();
+        for from in &started.members {
+            let node = from.name.clone();
+            observations.push(Observation::Quorum { node, answers: true, decided: false });
+            for to in started.members.iter().filter(|to| to.name != from.name) {
+                let (from, to, address) = (from.name.clone(), to.name.clone(), to.address);
+                let path = PathSeen { from, to, address, fault: None, took_us: 1 };
+                observations.push(Observation::Path(path));
+            }
+        }
+        observations.extend(reports.iter().cloned().map(Observation::Member));
+        observations.extend([
             Observation::CertificatesEnd { at_unix: at_unix + 365 * 86_400 - 60 },
             Observation::Fsync { node: first.clone(), p99_us: 8_000, of: 500 },
-            Observation::Written { by: first.clone(), took_us: 1 },
-            Observation::Read { by: first, same: true, took_us: 1 },
+            Observation::Written { by: first, took_us: 1 },
+            Observation::Read { by: reports[count - 1].node.clone(), same: true, took_us: 1 },
         ]);
         let all = Capabilities::for_intent(started.intent);
         let capabilities =
@@ -80,10 +91,17 @@ impl Scene {
             ..Context::default()
         };
         let mut model = Model::from(cx);
-        let events = [RunEvent::RunStarted(started), RunEvent::Went].into_iter();
-        let events = events.chain(observations.map(|what| RunEvent::Seen { what }));
-        for event in events.chain([RunEvent::Judged { ended: Ended::Well }]) {
-            update(&mut model, Msg::Run(Box::new(Record::new(0, event))));
+        let mut entries: Vec<Entry> = vec![RunEvent::RunStarted(started).into()];
+        entries.extend([Entry::new(RunEvent::Unknown, Detail::NoCluster), RunEvent::Went.into()]);
+        entries.extend(observations.into_iter().map(|what| Entry::from(RunEvent::Seen { what })));
+        let verdict = RunEvent::Judged { ended: Ended::Well };
+        entries.push(if count > 1 {
+            Entry::new(verdict, Detail::DataEqual)
+        } else {
+            verdict.into()
+        });
+        for entry in entries {
+            update(&mut model, Msg::Run(Box::new(Record::new(0, entry))));
         }
         Self { model, reports, revision: 1 }
     }
@@ -153,9 +171,8 @@ impl Scene {
         update(&mut self.model, Msg::Run(Box::new(record)));
     }
 
-    /// Gives the selected node a journal, as a large window would have read it.
+    /// Gives the selected node a journal.
     pub(super) fn read_journal(&mut self) {
-        self.model.window = (120, 40);
         self.wait(0);
         let node = self.model.selected().expect("a node").plan.name.clone();
         self.finish(JobResult::JournalRead { node, tail: Ok(JournalTail::parse(JOURNAL)) });

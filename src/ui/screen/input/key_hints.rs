@@ -146,7 +146,5 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
 /// Enables bookmarks while the run log, which stores them, is still open.
 pub(crate) fn bookmark(cx: &Context) -> Option<KeyHint> {
     let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
-    open.then(|| {
-        KeyHint::new(&[Command::Bookmark], "mark").with_help(&["a bookmark in the recording"])
-    })
+    open.then(|| KeyHint::new(&[Command::Bookmark], ""))
 }

@@ -15,7 +15,7 @@ const PANEL_INTERVAL: Duration = Duration::from_secs(3);
 /// The pause after a failed login, which a server may count toward a ban.
 const RETRY_INTERVAL: Duration = Duration::from_mins(1);
 /// The smallest window with a journal panel, in rows.
-pub(crate) const MIN_ROWS_FOR_PANEL: u16 = 32;
+const MIN_ROWS_FOR_PANEL: u16 = 32;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
@@ -36,7 +36,7 @@ pub fn is_available(cx: &Context) -> bool {
 /// Whether a large window shows the journal in a panel. It does not while the user is searching for
 /// the cause of a fault, which the journal would reveal.
 pub fn has_panel(cx: &Context) -> bool {
-    is_available(cx) && !cx.live.hides_cause()
+    cx.page == PageId::Drill && is_available(cx) && !cx.live.hides_cause()
 }
 
 /// The time until the next read, if one is scheduled.

@@ -1,16 +1,19 @@
 //! A few minutes of the cluster's vital signs, taken from the polls.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::logic::status::{MemberStatus, Status};
 
 /// Five minutes of history, at one poll every three seconds.
 pub const MAX_SAMPLES: usize = 100;
+/// The polls that the member table shows for each member.
+const MAX_RESPONSES: usize = 5;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Vitals {
     /// Oldest first.
     samples: VecDeque<Sample>,
+    responses: BTreeMap<String, Vec<Option<u64>>>,
 }
 
 /// One poll. `None` is a value that could not be measured.
@@ -51,6 +54,19 @@ impl Vitals {
             self.samples.pop_front();
         }
         self.samples.push_back(sample);
+
+        for member in &status.members {
+            let responses = self.responses.entry(member.name.clone()).or_default();
+            if responses.len() == MAX_RESPONSES {
+                responses.remove(0);
+            }
+            responses.push(member.readings.read_us);
+        }
+    }
+
+    /// How long the member's latest reads took, in microseconds, the oldest first.
+    pub fn responses(&self, name: &str) -> Option<&[Option<u64>]> {
+        self.responses.get(name).map(Vec::as_slice)
     }
 
     pub fn samples(&self) -> &VecDeque<Sample> {

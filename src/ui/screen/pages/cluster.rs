@@ -7,6 +7,7 @@ mod headline;
 mod problem;
 mod selection;
 pub(crate) mod view;
+pub(crate) mod vital_signs;
 
 use ratatui::{buffer::Buffer, text::Line};
 
@@ -41,6 +42,8 @@ pub struct Cluster {
     /// The selected action. If `choices` no longer offers it, nothing is selected. `None` stands
     /// for the first choice, until `pin_selection` stores that action here.
     pub choice: Option<ClusterAction>,
+    /// The user has moved to `choice`, so a repair does not take the selection from it.
+    is_picked: bool,
     /// The pointer is in the member table.
     pub in_table: bool,
     /// Used instead of `choice` while the page shows a failed run.
@@ -95,17 +98,17 @@ impl Cluster {
             self.choice =
                 Some(if recovered { ClusterAction::CheckAgain } else { ClusterAction::Repair });
             self.select_remedy(cx);
-        } else if !had_selection {
+        } else if !had_selection || !self.is_picked {
             self.select_remedy(cx);
         }
         self.follow_down_member(cx);
         effects
     }
 
-    /// Selects the action that helps an unhealthy cluster, if nothing is selected. This is safe,
-    /// because none of these actions changes a machine before the user has seen a plan.
+    /// Selects the action that helps an unhealthy cluster, unless the user has picked another. This
+    /// is safe, because none of these actions changes a machine before the user has seen a plan.
     fn select_remedy(&mut self, cx: &Context) {
-        if self.selected(cx).is_none() {
+        if self.selected(cx).is_none() || !self.is_picked {
             self.choice = remedy(cx).or(self.choice);
         }
     }
@@ -129,7 +132,7 @@ impl Cluster {
     pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: RepairOptions) {
         let had_selection = self.selected(cx).is_some();
         repair_options::on_checked(cx, result);
-        if !had_selection {
+        if !had_selection || !self.is_picked {
             self.select_remedy(cx);
         }
     }
@@ -191,10 +194,11 @@ impl Page for Cluster {
         if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
-        key_hints.push(KeyHint::new(&[Command::Log], "log"));
-        key_hints.push(KeyHint::new(&[Command::Table], "table"));
+        let log_label = if live::if_unhealthy(cx).is_some() { "log" } else { "" };
+        key_hints.push(KeyHint::new(&[Command::Log], log_label));
+        key_hints.push(KeyHint::new(&[Command::Table], ""));
         if cx.capabilities.rerun {
-            key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
+            key_hints.push(KeyHint::new(&[Command::Retry], "").with_help(&["check again"]));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         if cx.capabilities.back.is_some_and(OpenedFrom::has_wizard) {
@@ -213,6 +217,7 @@ impl Page for Cluster {
         }
         let choices = choices(cx);
         let selected = self.selected(cx);
+        self.is_picked |= matches!(command, Command::Left | Command::Right | Command::Down);
         match command {
             Command::Left => self.choice = menu::previous(&choices, selected),
             Command::Right | Command::Down => self.choice = menu::next(&choices, selected),
@@ -245,9 +250,8 @@ impl Page for Cluster {
                     let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
                     cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
                 }
-                Some(ClusterAction::Log) => {
-                    cx.open_overlay(Overlay::Log);
-                }
+                Some(ClusterAction::Log) => cx.open_overlay(Overlay::Log),
+                Some(ClusterAction::Vitals) => cx.open_overlay(Overlay::Vitals),
                 Some(ClusterAction::Drill) if !can_drill(cx) => {
                     return vec![Effect::Exit(Exit::CheckForDrill)];
                 }
@@ -290,6 +294,7 @@ impl Page for Cluster {
             let clicked = self.failure.actions(cx).get(index).copied();
             return mouse::select(&mut self.failure.choice, clicked);
         }
+        self.is_picked = true;
         let was_in_table = std::mem::take(&mut self.in_table);
         mouse::select(&mut self.choice, choices(cx).get(index).copied()) && !was_in_table
     }
@@ -351,6 +356,7 @@ impl Page for Cluster {
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.failure = FailurePanel::default();
+        self.is_picked = false;
         self.reset_choice_for_fault(cx);
         if shows_failure(cx) {
             self.failure.select_node(cx);

@@ -1,5 +1,7 @@
 //! What is known about the cluster besides its members: one row for each fact.
 
+mod proofs;
+
 use std::collections::BTreeSet;
 
 use ratatui::{
@@ -9,8 +11,8 @@ use ratatui::{
 };
 
 use super::{
+    header::cells,
     panel::{FRAME_ROWS, Panel},
-    row_writer::RowWriter,
     text,
     theme::Theme,
 };
@@ -22,90 +24,133 @@ use crate::{
         steps::verify::{self, measurement::nearly_full},
     },
     pki::inspect::SOON,
-    ui::screen::{
-        Context, applications, backups, live,
-        verification::{VerificationLevel, verification_level},
-    },
+    ui::screen::{Context, applications, backups, live},
 };
 
-pub(crate) const LABEL_WIDTH: usize = 14;
-/// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
-pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
+pub(crate) const LABEL_WIDTH: usize = 15;
+/// Five facts, a blank row and four proofs. These rows stay, so that a late fact moves no panel.
+const USUAL_ROWS: usize = 10;
+const MAX_BAR_WIDTH: usize = 26;
 
 const SECONDS_PER_DAY: i64 = 86_400;
 
-pub(crate) struct Fact {
+/// A small panel drops the least important facts first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Importance {
+    /// Gives way to the proofs, too.
+    Minor,
+    Ordinary,
+    NeedsAttention,
+}
+
+struct Fact {
     label: &'static str,
     value: Line<'static>,
     /// Follows the value if there is room.
     note: String,
-    /// If the panel is too small, facts without this flag are dropped first.
-    needs_attention: bool,
+    /// A note that only the full list has.
+    aside: String,
+    importance: Importance,
 }
 
 impl Fact {
     fn new(label: &'static str, value: impl Into<Line<'static>>) -> Self {
-        Self { label, value: value.into(), note: String::new(), needs_attention: false }
+        Self {
+            label,
+            value: value.into(),
+            note: String::new(),
+            aside: String::new(),
+            importance: Importance::Ordinary,
+        }
     }
 
-    fn with_symbol(
-        label: &'static str,
-        symbol: Span<'static>,
-        value: String,
-        theme: &Theme,
-    ) -> Self {
-        let needs_attention = symbol != theme.ok();
-        let style = if needs_attention { symbol.style } else { theme.plain };
+    /// A fact that needs attention, in the color of its symbol.
+    fn with_symbol(label: &'static str, symbol: Span<'static>, value: String) -> Self {
+        let value = Span::styled(value, symbol.style);
         Self {
-            needs_attention,
-            ..Self::new(label, vec![symbol, " ".into(), Span::styled(value, style)])
+            importance: Importance::NeedsAttention,
+            ..Self::new(label, vec![symbol, " ".into(), value])
         }
     }
 
     fn with_note(self, note: impl Into<String>) -> Self {
         Self { note: note.into(), ..self }
     }
+
+    fn with_aside(self, aside: String) -> Self {
+        Self { aside, ..self }
+    }
+
+    fn minor(self) -> Self {
+        Self { importance: Importance::Minor, ..self }
+    }
+
+    fn line(self, theme: &Theme, width: usize) -> Line<'static> {
+        let mut line = theme.labeled(self.label, LABEL_WIDTH, self.value);
+        if line.width() + text::width(&self.note) <= width {
+            line.push_span(theme.muted(self.note));
+        }
+        line
+    }
 }
 
-/// In display order, which is also the order of importance. `width` is that of the panel's content.
-pub(crate) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
+/// In display order. `width` is that of the panel's content.
+fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
     let width = width.saturating_sub(LABEL_WIDTH);
     let facts = [
-        database(cx, theme, width),
-        connected(cx, theme, width),
-        disk(cx, theme),
-        comparison(cx, theme),
         version(cx),
+        database(cx, theme, width),
+        disk(cx, theme),
         certificates(cx, theme),
         last_backup(cx, theme),
-        connections(cx, theme),
+        connected(cx, theme, width),
         tunneled(cx, width),
-        test_write(cx),
-        cluster_id(cx, theme),
+        comparison(cx, theme),
+        broken_connections(cx, theme),
     ];
     facts.into_iter().flatten().collect()
 }
 
-pub(crate) fn draw_panel(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new("Details").draw(theme, area, buf);
-    draw(all(cx, theme, writer.width()), theme, &mut writer);
+/// The height of a panel that leaves nothing out.
+pub(crate) fn panel_rows(cx: &Context, theme: &Theme) -> u16 {
+    let rows = all(cx, theme, 0).len() + 1 + proofs::lines(cx, theme, 0).len();
+    cells(rows.max(USUAL_ROWS)) + FRAME_ROWS
 }
 
-/// Draws as many facts as fit.
-pub(crate) fn draw(mut facts: Vec<Fact>, theme: &Theme, writer: &mut RowWriter<'_>) {
-    while facts.len() > writer.rows_left() {
-        facts.remove(
-            facts.iter().rposition(|fact| !fact.needs_attention).unwrap_or(facts.len() - 1),
-        );
-    }
-    for Fact { label, value, note, .. } in facts {
-        let mut line = Line::from(theme.muted(text::pad_to_width(label, LABEL_WIDTH)));
-        line.extend(value);
-        if line.width() + text::width(&note) <= writer.width() {
-            line.push_span(theme.muted(note));
+/// Draws as many facts as fit, and below them what was verified.
+pub(crate) fn draw_panel(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let panel = Panel::new("Details").summary(proofs::age_note(cx).unwrap_or_default());
+    let mut writer = panel.draw(theme, area, buf);
+    let width = writer.width();
+    let mut facts = all(cx, theme, width);
+    let mut proofs = proofs::lines(cx, theme, width);
+
+    while facts.len() + proofs.len() > writer.rows_left() {
+        let least = facts.iter().enumerate().rev().min_by_key(|(_, fact)| fact.importance);
+        match least {
+            Some((index, fact)) if fact.importance == Importance::Minor || proofs.is_empty() => {
+                facts.remove(index);
+            }
+            _ => drop(proofs.pop()),
         }
-        writer.line(line);
     }
+
+    writer.lines(facts.into_iter().map(|fact| fact.line(theme, width)));
+    if writer.rows_left() > proofs.len() {
+        writer.blank();
+    }
+    writer.lines(proofs);
+}
+
+/// Every fact and proof, with what the panel leaves out.
+pub(crate) fn full_list(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for mut fact in all(cx, theme, width).into_iter().chain(cluster_id(cx, theme)) {
+        fact.note.push_str(&fact.aside);
+        lines.push(fact.line(theme, width));
+    }
+    lines.extend(proofs::lines(cx, theme, width));
+    lines
 }
 
 fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
@@ -115,11 +160,11 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     let size = text::bytes_of(largest, quota);
     let is_tight = nearly_full(largest, quota).is_some();
     let mut fact = if is_tight {
-        Fact::with_symbol("database", theme.warning(), size, theme)
+        Fact::with_symbol("database", theme.warning(), size)
     } else {
         Fact::new("database", size)
     };
-    let cells = width.saturating_sub(fact.value.width() + 2);
+    let cells = width.saturating_sub(fact.value.width() + 2).min(MAX_BAR_WIDTH);
     if let Some(quota) = quota
         && cells >= 8
     {
@@ -156,9 +201,7 @@ fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     let value = or_count(troubled.join(", "), width.saturating_sub(2), counted);
     let others = all.iter().filter(|known| known.problem.is_none());
     let others: Vec<_> = others.map(|known| format!(", {}", known.client)).collect();
-    Some(
-        Fact::with_symbol("applications", theme.warning(), value, theme).with_note(others.concat()),
-    )
+    Some(Fact::with_symbol("applications", theme.warning(), value).with_note(others.concat()))
 }
 
 fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
@@ -166,12 +209,13 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let share = if cx.is_lab() { "nearly all take under" } else { "99% within" };
     let value = format!("{share} {}", units::millis(us));
     Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.is_lab()) {
-        (false, _) => Fact::new("disk writes", value),
-        (true, true) => {
-            Fact::new("disk writes", "slow, fine for practice").with_note(format!("; {value}"))
+        (false, _) => Fact::new("disk writes", value).minor(),
+        (true, true) => Fact::new("disk writes", "slow, fine for practice")
+            .with_aside(format!("; {value}"))
+            .minor(),
+        (true, false) => {
+            Fact::with_symbol("disk writes", theme.warning(), value).with_note(", goal 10 ms")
         }
-        (true, false) => Fact::with_symbol("disk writes", theme.warning(), value, theme)
-            .with_note(", goal 10 ms"),
     })
 }
 
@@ -179,7 +223,7 @@ fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
     let is_missing = cx.run.findings.iter().any(|finding| finding.id == FindingId::DataNotCompared);
     // On practice machines, this only means that the computer was busy.
     (is_missing && !cx.practice())
-        .then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned(), theme))
+        .then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned()))
 }
 
 fn version(cx: &Context) -> Option<Fact> {
@@ -192,16 +236,16 @@ fn version(cx: &Context) -> Option<Fact> {
 fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (day, days_left) = cx.certificate_expiry()?;
     if days_left < 0 {
-        return Some(Fact::with_symbol(
-            "certificates",
-            theme.error(),
-            format!("expired {day}"),
-            theme,
-        ));
+        return Some(Fact::with_symbol("certificates", theme.error(), format!("expired {day}")));
     }
-    let symbol = if days_left < i64::from(SOON) { theme.warning() } else { theme.ok() };
+
     let value = format!("{days_left} {} left", if days_left == 1 { "day" } else { "days" });
-    Some(Fact::with_symbol("certificates", symbol, value, theme).with_note(format!(" ({day})")))
+    let day = format!(" ({day})");
+    Some(if days_left < i64::from(SOON) {
+        Fact::with_symbol("certificates", theme.warning(), value).with_note(day)
+    } else {
+        Fact::new("certificates", value).with_aside(day)
+    })
 }
 
 fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
@@ -217,37 +261,35 @@ fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
         return Some(Fact::new("first backup", value));
     }
     Some(match status.last_good() {
-        Some(last) => {
-            let age = format!("{} ago", units::age(now.saturating_sub(last.taken_unix)));
-            Fact::new("last backup", age).with_note(format!(", on {}", last.place()))
-        }
+        Some(last) => Fact::new("last backup", describe_time(cx, last.taken_unix, now)?)
+            .with_aside(format!(", on {}", last.place())),
         None if unasked > 0 => {
-            Fact::with_symbol("last backup", theme.warning(), "unknown".to_owned(), theme)
+            Fact::with_symbol("last backup", theme.warning(), "unknown".to_owned())
                 .with_note(format!(", {} not asked", count(unasked, "node")))
         }
         None if cx.is_lab() => Fact::new("last backup", theme.muted("none yet")),
-        None => Fact::with_symbol("last backup", theme.warning(), "none found".to_owned(), theme),
+        None => Fact::with_symbol("last backup", theme.warning(), "none found".to_owned()),
     })
 }
 
-fn connections(cx: &Context, theme: &Theme) -> Option<Fact> {
-    let paths = || cx.run.nodes.iter().flat_map(|node| &node.paths);
-    let total = paths().count();
-    let broken = cx.cluster().broken_paths.len();
-    if broken > 0 {
-        return Some(Fact::with_symbol(
-            "connections",
-            theme.error(),
-            format!("{broken} of {total} broken"),
-            theme,
-        ));
-    }
-    // The run's measurement says nothing about a cluster that has had a fault since.
-    let is_current = total > 0 && paths().all(|path| path.fault.is_none()) && !cx.run.was_unhealthy;
-    is_current.then(|| {
-        Fact::with_symbol("connections", theme.ok(), format!("all {total} work"), theme)
-            .with_note(", member to member")
+/// A time in the past, as `today at 03:00` or `2 days ago`.
+fn describe_time(cx: &Context, then_unix: i64, now_unix: i64) -> Option<String> {
+    let local = |unix, style| Some(cx.local_time(jiff::Timestamp::from_second(unix).ok()?, style));
+    Some(if local(then_unix, TimeStyle::IsoDay) == local(now_unix, TimeStyle::IsoDay) {
+        format!("today at {}", local(then_unix, TimeStyle::Minute)?)
+    } else {
+        format!("{} ago", units::age(now_unix.saturating_sub(then_unix)))
     })
+}
+
+fn broken_connections(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let broken = cx.cluster().broken_paths.len();
+    if broken == 0 {
+        return None;
+    }
+
+    let total = cx.run.nodes.iter().flat_map(|node| &node.paths).count();
+    Some(Fact::with_symbol("connections", theme.error(), format!("{broken} of {total} broken")))
 }
 
 /// The members that this computer can reach only through an SSH tunnel. That is not a fault of the
@@ -259,20 +301,6 @@ fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
     let value = Some(list(&names)).filter(|names| text::width(names) + note.len() <= width);
     let value = value.unwrap_or_else(|| count(names.len(), "member"));
     Some(Fact::new("asked via SSH", value).with_note(note))
-}
-
-fn test_write(cx: &Context) -> Option<Fact> {
-    if !cx.succeeded() {
-        return None;
-    }
-    let time = cx.verdict_time()?;
-    match verification_level(&cx.run) {
-        VerificationLevel::Healthy => Some(Fact::new("test write", format!("read back at {time}"))),
-        VerificationLevel::Consistent => {
-            Some(Fact::new("test write", "none").with_note("; a check only reads"))
-        }
-        VerificationLevel::Unverified => None,
-    }
 }
 
 fn cluster_id(cx: &Context, theme: &Theme) -> Option<Fact> {

@@ -97,6 +97,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     let elapsed = units::elapsed(model.run_ms());
     let note = match (model.replay.as_ref().filter(|replay| !replay.following), checked) {
         (Some(replay), _) => replay::position_label(replay),
+        (None, Some(_)) if health::is_checked_just_now(model) => "checked just now".to_owned(),
         (None, Some(time)) => format!("checked {time}"),
         (None, None) => {
             activity(model).map_or(elapsed.clone(), |text| format!("{text} · {elapsed}"))

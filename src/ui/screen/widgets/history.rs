@@ -1,34 +1,22 @@
 //! The cluster's history: as a list of what has changed, and as one lane for each member.
 
-use ratatui::{
-    buffer::Buffer,
-    layout::Rect,
-    text::{Line, Span},
-};
+pub(crate) mod events;
+
+use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
 use super::{
     header::cells,
     names,
     panel::{FRAME_ROWS, Panel},
-    picture,
     row_writer::RowWriter,
     text,
     theme::Theme,
 };
 use crate::{
     base::units,
-    logic::run_view::{
-        cluster::MemberState,
-        history::{Moment, Transition},
-    },
-    ui::screen::Context,
+    logic::run_view::{cluster::MemberState, history::Moment},
+    ui::screen::{Context, live::journal},
 };
-
-/// The width of the time column: `12:04:31` and two spaces.
-const TIME_WIDTH: usize = 10;
-/// The width of a row without its time and name: the symbol, and the longest description.
-const WORDS_WIDTH: usize = 2 + " is a learner".len();
-const MIN_NAME_WIDTH: usize = 10;
 
 /// The state that one cell of a member's lane shows. If the cell's time span covers several states,
 /// the one declared last wins.
@@ -41,57 +29,20 @@ enum Mark {
     Down,
 }
 
-/// Draws the latest changes, the newest last. A narrow panel leaves out their times.
+/// Draws the latest events, the newest last.
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new("History").draw(theme, area, buf);
+    let summary = if journal::is_available(cx) { "l shows etcd's own log" } else { "" };
+    let mut writer = Panel::new("What happened").summary(summary).draw(theme, area, buf);
     if writer.rows_left() == 0 {
         return;
     }
-    let transitions = cx.run.history.transitions();
-    if transitions.is_empty() {
+
+    let lines = events::lines(cx, theme, writer.width());
+    if lines.is_empty() {
         writer.wrapped("", "", "No member was seen running yet.", theme.dim);
     }
-    let room = writer.width().saturating_sub(WORDS_WIDTH);
-    let time_width = if room >= TIME_WIDTH + MIN_NAME_WIDTH { TIME_WIDTH } else { 0 };
-    for (ms, transition) in
-        transitions.iter().skip(transitions.len().saturating_sub(writer.rows_left()))
-    {
-        let time = cx.clock(*ms).filter(|_| time_width > 0).unwrap_or_default();
-        writer.line(theme.labeled(
-            &time,
-            time_width,
-            describe(cx, *transition, theme, room - time_width),
-        ));
-    }
-}
-
-fn describe(
-    cx: &Context,
-    transition: Transition<'_>,
-    theme: &Theme,
-    name_width: usize,
-) -> Line<'static> {
-    let (name, (symbol, style), verb) = match transition {
-        Transition::Leader(name) => (name, ("★", theme.leader), "leads"),
-        Transition::Member(name, state) => {
-            let verb = match state {
-                MemberState::Unknown | MemberState::NotStarted => state.label(),
-                MemberState::Starting => "is starting",
-                MemberState::Waiting => "is waiting",
-                MemberState::Electing => "is electing",
-                MemberState::Up => "is up",
-                MemberState::Learner => "is a learner",
-                MemberState::Down | MemberState::NoAnswer => "is down",
-                MemberState::Outside => "has left",
-            };
-            (name, picture::state_look(state, theme), verb)
-        }
-        Transition::Health(health) => {
-            return Span::styled(health.label(), theme.health(health).patch(theme.strong)).into();
-        }
-    };
-    let name = names::of_node(cx, name, name_width);
-    Line::from(vec![Span::styled(symbol, style), format!(" {name} {verb}").into()])
+    let older = lines.len().saturating_sub(writer.rows_left());
+    writer.lines(lines.into_iter().skip(older));
 }
 
 /// The height of a panel with all lanes and their time axis.

@@ -1,6 +1,7 @@
 //! etcdctl's member list, or the same facts in 80 columns if it does not fit.
 
 pub(crate) mod live;
+mod response;
 
 use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{

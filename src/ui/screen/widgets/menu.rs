@@ -11,7 +11,9 @@ use crate::ui::screen::{Context, input::mouse::Target};
 pub(crate) const NOTHING_SELECTED: &str = "The menu has changed. Choose again with the arrow keys.";
 
 const EARLIER: &str = "← ";
-const MORE: &str = "  More →";
+const MORE: &str = "  More ";
+/// The most entries in a row, with *More*.
+const MAX_ENTRIES: usize = 6;
 
 /// The selected entry: the first one by default, and none if it has left the menu.
 pub(crate) fn selected<T: Copy + PartialEq>(entries: &[T], choice: Option<T>) -> Option<T> {
@@ -41,6 +43,19 @@ pub(crate) fn draw(
     area: Rect,
     buf: &mut Buffer,
 ) -> Rect {
+    draw_folded(cx, theme, labels, labels.len(), selected, area, buf)
+}
+
+/// Like [`draw`], but the entries from the index `fold` on are always behind *More*.
+pub(crate) fn draw_folded(
+    cx: &Context,
+    theme: &Theme,
+    labels: &[String],
+    fold: usize,
+    selected: Option<usize>,
+    area: Rect,
+    buf: &mut Buffer,
+) -> Rect {
     if !theme.has_keys {
         return area;
     }
@@ -49,9 +64,10 @@ pub(crate) fn draw(
     if cx.replay.is_some() {
         return rest;
     }
-    let shown = visible(labels, selected.unwrap_or(0), usize::from(row.width).saturating_sub(1));
+    let shown =
+        visible(labels, fold, selected.unwrap_or(0), usize::from(row.width).saturating_sub(1));
     let earlier = shown.start.checked_sub(1).map(|index| (index, theme.muted(EARLIER)));
-    let more = (shown.end < labels.len()).then(|| (shown.end, theme.muted(MORE)));
+    let more = (shown.end < labels.len()).then(|| (shown.end, Span::raw(MORE)));
     let entries =
         labels.iter().enumerate().take(shown.end).skip(shown.start).map(|(index, label)| {
             if selected == Some(index) {
@@ -72,8 +88,13 @@ pub(crate) fn draw(
 }
 
 /// The entries that share a row of `width` cells with the selected one.
-fn visible(labels: &[String], selected: usize, width: usize) -> Range<usize> {
+fn visible(labels: &[String], fold: usize, selected: usize, width: usize) -> Range<usize> {
     let fits = |range: &Range<usize>| {
+        let count = range.len() + usize::from(range.end < labels.len());
+        if count > MAX_ENTRIES || range.start == 0 && range.end > fold {
+            return false;
+        }
+
         // Each entry has room for the pointer before it, and a space after it.
         let entries =
             labels.iter().take(range.end).skip(range.start).map(|label| text::width(label) + 3);
@@ -102,10 +123,11 @@ mod tests {
     #[test]
     fn the_row_has_the_selected_entry_and_room_for_the_way_to_the_others() {
         let labels = ["Drill", "Exercises", "Report", "Leave"].map(str::to_owned);
-        assert_eq!(visible(&labels, 3, 37), 0..4);
-        assert_eq!(visible(&labels, 1, 36), 0..2);
-        assert_eq!(visible(&labels, 2, 36), 2..4);
-        assert_eq!(visible(&labels, 2, 5), 2..3);
-        assert_eq!(visible(&[], 0, 80), 0..0);
+        assert_eq!(visible(&labels, 4, 3, 37), 0..4);
+        assert_eq!(visible(&labels, 4, 1, 35), 0..2);
+        assert_eq!(visible(&labels, 4, 2, 35), 2..4);
+        assert_eq!(visible(&labels, 4, 2, 5), 2..3);
+        assert_eq!(visible(&labels, 1, 0, 80), 0..1);
+        assert_eq!(visible(&[], 0, 0, 80), 0..0);
     }
 }

@@ -52,7 +52,8 @@ pub(crate) fn draw(
     }
     for ((member, name), label) in cluster.members.iter().zip(names).zip(labels) {
         let (symbol, style) = look(member, theme);
-        let text = Span::styled(format!("{symbol} {name}"), style.patch(theme.strong));
+        let style = if style == theme.dim { style } else { style.patch(theme.strong) };
+        let text = Span::styled(format!("{symbol} {name}"), style);
         RowWriter::new(label, buf).line(text);
     }
 }
@@ -144,7 +145,7 @@ fn place_labels(names: &[String], area: Rect) -> Option<Vec<Rect>> {
     let angles = (0..count).map(|index| TAU * f64::from(index) / f64::from(count));
     let points: Vec<_> = angles.map(|angle| (angle.sin(), 1.0 - angle.cos())).collect();
     let (reach, depth) = points.iter().fold((0.01, 0.01), |(x, y), p| (p.0.max(x), p.1.max(y)));
-    let margin = if area.height >= 9 { 2 } else { 0 };
+    let margin = if area.height >= 13 { 2 } else { 0 };
     let room = (area.width.checked_sub(width)?, area.height.checked_sub(1 + margin)?);
     // A cell is twice as high as wide. Beyond these proportions, the ring no longer looks like one.
     let columns = room.0.min(room.1.saturating_mul(3).saturating_add(width));

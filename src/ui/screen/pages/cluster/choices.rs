@@ -58,6 +58,8 @@ pub enum ClusterAction {
     Change,
     /// Check every member again.
     CheckAgain,
+    /// Show the charts, and all that a small page leaves out.
+    Vitals,
     Leave,
     /// Reset the practice machines, to do every step again.
     StartOver,
@@ -94,6 +96,7 @@ impl ClusterAction {
             }
             Self::Change => "Make changes".to_owned(),
             Self::CheckAgain => "Check again".to_owned(),
+            Self::Vitals => "Vital signs".to_owned(),
             Self::Leave => "Leave".to_owned(),
         }
     }
@@ -128,10 +131,16 @@ impl ClusterAction {
                 "Add or remove members, upgrade etcd, change settings or renew certificates."
             }
             Self::CheckAgain => "Check everything on every machine. Nothing is changed.",
+            Self::Vitals => "See latency and writes over time, and each member's version and size.",
             Self::Leave => "Close quorate. Nothing changes on the machines.",
             Self::StartOver => "Reset the practice machines, to do every step again.",
         };
         sentence.to_owned()
+    }
+
+    /// Whether the action is for teaching and presenting, and so not in an operator's first row.
+    pub(super) fn is_behind_more(self, cx: &Context) -> bool {
+        !cx.is_lab() && matches!(self, Self::Report | Self::Drill | Self::Replay)
     }
 
     /// The key hint for Enter while this action is selected.
@@ -153,6 +162,7 @@ impl ClusterAction {
             Self::Remove => "remove",
             Self::Change => "changes",
             Self::CheckAgain => "check again",
+            Self::Vitals => "vital signs",
             Self::Leave => "leave",
         }
     }
@@ -205,15 +215,17 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can_connect && lists_connect_early(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (has_exercises, Action::Exercises),
+        (cx.is_lab() && !is_practice && can_drill(cx), Action::Drill),
+        (can.rerun, Action::Change),
+        (can_connect && !lists_connect_early(cx), Action::Connect),
         (can.archive && cx.is_lab(), Action::Report),
         (has_exercises && is_practice, Action::InjectFault),
-        (can.rerun, Action::Change),
         (can.backups, Action::Backups),
         (can.rerun, Action::CheckAgain),
+        (live::has_vitals(cx), Action::Vitals),
         (can.archive && !cx.is_lab(), Action::Report),
-        (!is_practice && can_drill(cx), Action::Drill),
+        (!cx.is_lab() && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
-        (can_connect && !lists_connect_early(cx), Action::Connect),
         (is_practice && can.rerun, Action::StartOver),
         (true, Action::Leave),
     ];
@@ -243,6 +255,7 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),
         (cx.capabilities.backups && !needs_backup, ClusterAction::Backups),
+        (live::has_vitals(cx), ClusterAction::Vitals),
         (true, ClusterAction::Leave),
     ];
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()

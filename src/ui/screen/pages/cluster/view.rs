@@ -1,7 +1,11 @@
-//! Lays out the dashboard. 80×24 has the headline, the members, one more row of panels and the
-//! menu. A larger window adds taller charts, the details and etcd's journal.
+//! Lays out the Cluster page. The rows go to the members first, then to a problem, then to the
+//! details and the picture, and last to what happened.
 
-use ratatui::{buffer::Buffer, layout::Rect, text::Line};
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+    text::Line,
+};
 
 use super::{
     Cluster,
@@ -13,13 +17,12 @@ use crate::{
         connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
     },
     ui::screen::{
-        Context, applications, backups,
-        live::{self, journal::MIN_ROWS_FOR_PANEL},
+        Context, applications, backups, live,
         widgets::{
             cluster_panel, facts,
             header::cells,
-            history, journal,
-            layout::{split_bottom, split_right, split_top},
+            history,
+            layout::{split_right, split_top},
             member_table, menu,
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
@@ -30,13 +33,17 @@ use crate::{
     },
 };
 
-/// The rows of a window that are not the dashboard's: two each for the header, the headline and the
-/// footer.
-const WINDOW_ROWS: u16 = 6;
-/// The smallest panel below the members, in rows.
-const MIN_PANEL_ROWS: u16 = 6;
-/// The width from which the picture and the details have a column of their own.
-const MIN_WIDTH_FOR_SIDE_COLUMN: u16 = 170;
+/// The size from which the panels have a blank column on each side, and a blank row above and below.
+const MIN_WIDTH_FOR_MARGIN: u16 = 100;
+const MIN_ROWS_FOR_MARGIN: u16 = 27;
+const MIN_WIDTH_FOR_PICTURE: u16 = 72;
+const MIN_WIDTH_FOR_WIDE_PICTURE: u16 = 108;
+const MIN_PICTURE_ROWS: u16 = 6;
+const MAX_PICTURE_ROWS: u16 = 17;
+/// Room for the three events of a setup.
+const MIN_HISTORY_ROWS: u16 = 3 + FRAME_ROWS;
+const MIN_WIDTH_FOR_CHARTS: u16 = 150;
+const MIN_CHART_ROWS: u16 = 10;
 const MAX_WARNING_ROWS: usize = 12;
 /// Findings that are hidden on practice machines. These share one computer, so slowness only means
 /// that it is busy.
@@ -57,10 +64,26 @@ struct Dashboard<'a> {
 }
 
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let is_tall = area.height + WINDOW_ROWS >= MIN_ROWS_FOR_PANEL;
     let mut dashboard = Dashboard { page, cx, theme, buf };
-    let panels = dashboard.menu(area);
-    if is_tall { dashboard.tall(panels) } else { dashboard.short(panels) }
+    // Measured with the menu's row, so that an export has the same margins.
+    let margin = Margin::new(
+        (area.width >= MIN_WIDTH_FOR_MARGIN).into(),
+        (area.height >= MIN_ROWS_FOR_MARGIN).into(),
+    );
+    let area = dashboard.menu(area).inner(margin);
+
+    // In the smallest windows, the problem matters more than the last members.
+    let problem_rows = dashboard.problem_rows(area.width);
+    let rest = dashboard.members(area, area.height - problem_rows.min(area.height / 2));
+
+    if rest.height > problem_rows + FRAME_ROWS {
+        let (problem, rest) = split_top(rest, problem_rows);
+        dashboard.problem(problem);
+        let rest = dashboard.details_and_picture(rest);
+        dashboard.history_and_charts(rest);
+    } else if problem_rows > 0 {
+        dashboard.problem(rest);
+    }
 }
 
 impl Dashboard<'_> {
@@ -70,82 +93,38 @@ impl Dashboard<'_> {
         let titles: Vec<_> = choices.iter().map(|action| action.title(self.cx)).collect();
         let selected = self.page.selected(self.cx).filter(|_| !self.page.is_on_member(self.cx));
         let selected = choices.iter().position(|action| Some(*action) == selected);
-        menu::draw(self.cx, self.theme, &titles, selected, area, self.buf)
+        let fold = choices.iter().take_while(|action| !action.is_behind_more(self.cx)).count();
+        menu::draw_folded(self.cx, self.theme, &titles, fold, selected, area, self.buf)
     }
 
-    fn short(&mut self, area: Rect) {
-        // In the smallest windows, the problem matters more than the last members.
-        let problem_rows = self.problem_rows(area.width).min(area.height / 2);
-        let rest = self.members(area, area.height - problem_rows);
-        if rest.height <= FRAME_ROWS {
-            return;
-        }
-        // Warnings contain commands, which are easier to copy from long rows.
-        if problem_rows > 0 && live::if_unhealthy(self.cx).is_none() {
-            return self.problem_above_vital_signs(rest);
-        }
-        let (left, right) = split_right(rest, (area.width * 7 / 20).min(48));
-        let has_picture = area.width >= 72 && self.problem_rows(left.width) <= rest.height;
-        let left = if has_picture { left } else { rest };
-        if has_picture {
-            cluster_panel::draw(self.cx, self.theme, right, self.buf);
-        }
-        match (problem_rows > 0, left.width >= 96 && !self.is_idle()) {
-            (true, _) => self.problem_above_vital_signs(left),
-            (false, true) => {
-                let (left, middle) = split_right(left, 48);
-                self.charts(left);
-                self.details(middle);
-            }
-            (false, _) => self.vital_signs(left),
-        }
-    }
-
-    fn problem_above_vital_signs(&mut self, area: Rect) {
-        let rows = self.problem_rows(area.width);
-        let has_room = area.height > rows + FRAME_ROWS;
-        let (problem, rest) = split_top(area, if has_room { rows } else { area.height });
-        self.problem(problem);
-        self.vital_signs(rest);
-    }
-
-    fn tall(&mut self, area: Rect) {
-        let side_width = (area.width * 2 / 5).min(60);
-        let (mut left, right) = if area.width >= MIN_WIDTH_FOR_SIDE_COLUMN {
-            let (left, right) = split_right(area, side_width);
-            (self.members(left, left.height), right)
+    /// Draws the two panels side by side, and returns the area below them.
+    fn details_and_picture(&mut self, area: Rect) -> Rect {
+        let whole = facts::panel_rows(self.cx, self.theme);
+        // An unhealthy cluster has no ticks, and its history tells more.
+        let least =
+            if live::if_unhealthy(self.cx).is_some() { MIN_PICTURE_ROWS + 1 } else { whole - 1 };
+        let spare = area.height.saturating_sub(MIN_HISTORY_ROWS);
+        let rows = if spare < least {
+            area.height
         } else {
-            let rest = self.members(area, area.height);
-            split_right(rest, if area.width >= 110 { side_width } else { 30 })
+            (area.height / 2).min(MAX_PICTURE_ROWS).max(whole).min(spare)
         };
-        let problem;
-        (problem, left) = split_top(left, self.problem_rows(left.width));
-        self.problem(problem);
-        let details_rows = facts::PANEL_ROWS;
-        let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
-        let (picture, details) =
-            split_bottom(right, if has_side_details { details_rows } else { 0 });
+        let (row, rest) = split_top(area, rows);
 
-        let has_journal = live::has_vitals(self.cx) && live::journal::has_panel(self.cx);
-        let has_spare = picture.height >= 28 && has_journal;
-        let (picture, spare) = split_bottom(picture, if has_spare { 10 } else { 0 });
+        let has_picture = row.width >= MIN_WIDTH_FOR_PICTURE && row.height >= MIN_PICTURE_ROWS;
+        let (details, picture) = split_right(row, if has_picture { side_width(row) } else { 0 });
+        facts::draw_panel(self.cx, self.theme, details, self.buf);
         cluster_panel::draw(self.cx, self.theme, picture, self.buf);
-        history::draw(self.cx, self.theme, spare, self.buf);
-        self.details(details);
-        let chart_rows =
-            if left.height < 2 * MIN_PANEL_ROWS { left.height } else { (left.height / 2).min(15) };
-        let chart_rows = if has_side_details && self.is_idle() { 0 } else { chart_rows };
-        let (charts, rest) = split_top(left, chart_rows);
-        if has_side_details {
+        rest
+    }
+
+    fn history_and_charts(&mut self, mut area: Rect) {
+        if area.width >= MIN_WIDTH_FOR_CHARTS && area.height >= MIN_CHART_ROWS && !self.is_idle() {
+            let (rest, charts) = split_right(area, side_width(area));
             self.charts(charts);
-        } else {
-            self.vital_signs(charts);
+            area = rest;
         }
-        if has_journal {
-            journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
-        } else {
-            history::draw(self.cx, self.theme, rest, self.buf);
-        }
+        history::draw(self.cx, self.theme, area, self.buf);
     }
 
     /// Draws the member table in at most `max_rows`, and returns the area below it.
@@ -185,28 +164,6 @@ impl Dashboard<'_> {
         writer.overflow_hint(self.theme.more("w"));
     }
 
-    /// One row for each chart, and the facts below them. A log has no readings, so a replay shows
-    /// only the facts.
-    fn vital_signs(&mut self, area: Rect) {
-        let has_problem = live::if_unhealthy(self.cx).is_some();
-        let has_charts = has_problem || area.height >= MIN_PANEL_ROWS;
-        if !has_charts || !live::has_vitals(self.cx) || self.is_idle() {
-            return self.details(area);
-        }
-        let summary = self.chart_span(area);
-        let mut writer =
-            Panel::new("Vital signs").summary(summary).draw(self.theme, area, self.buf);
-        let facts = facts::all(self.cx, self.theme, writer.width());
-        let mut charts = charts::with_news(self.cx);
-        charts.sort_by_key(|chart| *chart != Chart::Members || !has_problem);
-        let count = writer.rows_left().saturating_sub(facts.len()).max(2);
-        let count = count.min(charts.len()).min(writer.rows_left());
-        for chart in charts.into_iter().take(count) {
-            chart.draw(self.cx, self.theme, 1, &mut writer);
-        }
-        facts::draw(facts, self.theme, &mut writer);
-    }
-
     fn charts(&mut self, area: Rect) {
         if !live::has_vitals(self.cx) {
             return history::draw_lanes(self.cx, self.theme, 0, area, self.buf);
@@ -235,10 +192,11 @@ impl Dashboard<'_> {
     fn chart_span(&self, area: Rect) -> String {
         format!("last {} min", charts::minutes(self.cx, Panel::inner(area).width.into()))
     }
+}
 
-    fn details(&mut self, area: Rect) {
-        facts::draw_panel(self.cx, self.theme, area, self.buf);
-    }
+/// The width of the right column. The details get their room first.
+fn side_width(area: Rect) -> u16 {
+    if area.width < MIN_WIDTH_FOR_WIDE_PICTURE { area.width / 3 + 2 } else { area.width / 9 * 4 }
 }
 
 /// The applications' problems, the run's findings while they still apply, and a failed backup.

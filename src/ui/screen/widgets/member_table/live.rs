@@ -6,13 +6,13 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::client_note;
+use super::{client_note, response};
 use crate::{
     base::units,
     event::{observation::KnownMember, table::predicted},
     logic::run_view::cluster::{Member, MemberState, Role},
     ui::screen::{
-        Context,
+        Context, PageId,
         input::mouse::Target,
         live,
         widgets::{
@@ -39,31 +39,38 @@ enum Column {
     /// The peer URLs without their scheme.
     PeerAddresses,
     ClientUrls,
+    /// The client URLs without their scheme.
+    ClientAddresses,
     Role,
     /// Names only the leader.
     Leader,
     Version,
     Database,
     Revision,
-    Read,
+    Response,
 }
 
 /// The sets of columns, the fullest first.
-fn layouts(has_readings: bool) -> impl Iterator<Item = Vec<Column>> {
+fn layouts(cx: &Context) -> impl Iterator<Item = Vec<Column>> {
     use Column as C;
     let name = C::Name(usize::MAX);
-    let extras = [C::Version, C::Database, C::Revision, C::Read];
-    let known_extras = if has_readings { extras.len() } else { 2 };
-    let with_extras = move |count: usize| {
-        let mut columns = vec![C::Id, C::Status, name, C::PeerUrls, C::ClientUrls, C::Role];
-        columns.extend(extras.into_iter().take(count));
-        columns
-    };
+    let listed = [C::Id, C::Status, name, C::PeerUrls, C::ClientUrls, C::Role];
+    let extras = [C::Version, C::Database, C::Revision];
+    let known_extras = if live::has_vitals(cx) { extras.len() } else { 2 };
+    let with_extras = |count| listed.into_iter().chain(extras.into_iter().take(count)).collect();
+    let mut wide: Vec<Vec<Column>> = (0..=known_extras).rev().map(with_extras).collect();
+
+    if cx.page == PageId::Cluster {
+        wide.push(vec![C::Id, C::Status, name, C::PeerAddresses, C::ClientAddresses, C::Role]);
+        wide.push(vec![C::Id, C::Status, name, C::PeerUrls, C::Role]);
+        for columns in &mut wide {
+            columns.push(C::Response);
+        }
+    }
+
     let narrow = [(C::PeerUrls, C::Role), (C::PeerUrls, C::Leader), (C::PeerAddresses, C::Role)];
     let short_names = |widths: std::ops::Range<usize>| widths.rev().map(C::Name);
-    (0..=known_extras)
-        .rev()
-        .map(with_extras)
+    wide.into_iter()
         .chain(narrow.map(|(peer, role)| vec![C::Id, C::Status, name, peer, role]))
         .chain(
             short_names(12..64)
@@ -92,64 +99,33 @@ pub(crate) fn draw(
     for member in members.iter_mut().filter(|member| member.entry.is_none()) {
         member.entry = planned_entry(cx, member);
     }
-    let (inner, available) = (Panel::inner(area), usize::from(Panel::inner(area).width));
-    let mut measured: Vec<(Column, usize)> = Vec::new();
-    let mut width_of = |column: Column| {
-        let (whole, limit) = match column {
-            Column::Name(limit) => (Column::Name(usize::MAX), limit),
-            other => (other, usize::MAX),
-        };
-        let known = measured.iter().find(|(known, _)| *known == whole).map(|(_, width)| *width);
-        let width = known.unwrap_or_else(|| {
-            let widths = members.iter().map(|member| whole.cell(cx, member, theme).width());
-            let width = widths.fold(whole.title().len(), usize::max);
-            measured.push((whole, width));
-            width
-        });
-        width.min(limit)
-    };
-    let used = |columns: &[(Column, usize)]| columns.iter().map(|(_, width)| width).sum::<usize>();
-    let mut columns = Vec::new();
-    for layout in layouts(live::has_vitals(cx)) {
-        columns = layout.into_iter().map(|column| (column, width_of(column))).collect();
-        if used(&columns) + GAP.0 * (columns.len() - 1) <= available {
-            break;
-        }
-    }
-    let gap = available.saturating_sub(used(&columns)) / (columns.len() - 1);
-    let row = |cell: &dyn Fn(Column) -> Line<'static>| {
-        let mut line = Line::default();
-        for (column, width) in &columns {
-            let cell = cell(*column);
-            let padding = Span::raw(" ".repeat(width.saturating_sub(cell.width())));
-            let (before, after) =
-                if column.is_number() { (Some(padding), None) } else { (None, Some(padding)) };
-            line.extend(before.into_iter().chain(cell).chain(after));
-            line.push_span(" ".repeat(gap.clamp(GAP.0, GAP.1)));
-        }
-        line
-    };
+    let inner = Panel::inner(area);
+    let grid = Grid::fit(cx, theme, &members, layouts(cx), inner.width.into());
 
     let rows = usize::from(inner.height).saturating_sub(1).max(1);
     let first = selected.unwrap_or(0).saturating_sub(rows - 1);
-    let has = |wanted| columns.iter().any(|(column, _)| *column == wanted);
+    let has = |wanted| grid.columns.iter().any(|(column, _)| *column == wanted);
     let entries: Vec<_> = members.iter().filter_map(|member| member.entry.clone()).collect();
     let summary = match client_note(&entries) {
         _ if rows < members.len() => {
             format!("{rows} of {}{}", members.len(), theme.key_hint("; t shows all"))
         }
-        _ if has(Column::ClientUrls) || entries.is_empty() => String::new(),
+        _ if has(Column::ClientUrls) || has(Column::ClientAddresses) || entries.is_empty() => {
+            String::new()
+        }
         Some(note) if has(Column::PeerUrls) || has(Column::PeerAddresses) => note,
         _ => theme.key_hint("t shows all addresses").to_owned(),
     };
-    let mut writer =
-        Panel::new("Members").summary(summary).active(selected.is_some()).draw(theme, area, buf);
-    writer.line(row(&|column| theme.muted(column.title()).into()));
+    Panel::new("Members").summary(summary).active(selected.is_some()).draw(theme, area, buf);
+
+    let width = inner.width + u16::from(has(Column::Response));
+    let mut writer = RowWriter::new(Rect { width, ..inner }, buf);
+    writer.line(grid.row(|column| theme.muted(column.title()).into()));
     for (index, member) in members.iter().enumerate().skip(first).take(rows) {
         if index < cx.run.nodes.len() {
             cx.add_target(writer.next_row(), Target::Node(index));
         }
-        writer.line(row(&|column| match column {
+        writer.line(grid.row(|column| match column {
             Column::Id | Column::Name(_) if selected == Some(index) => {
                 Span::styled(column.cell(cx, member, theme).to_string(), theme.accent).into()
             }
@@ -161,6 +137,80 @@ pub(crate) fn draw(
     {
         let padding = Rect::new(area.x + 1, inner.y + 1 + cells(index - first), 1, 1);
         RowWriter::new(padding, buf).line(Span::styled("▸", theme.accent));
+    }
+}
+
+/// A table of the columns that only a wide panel has.
+pub(crate) fn readings(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    use Column as C;
+    let members = cx.cluster().members;
+    let layout = |limit| vec![C::Name(limit), C::Version, C::Database, C::Revision, C::Response];
+    // Unlike the panel, these lines cannot reach into the padding.
+    let grid = Grid::fit(cx, theme, &members, (4..64).rev().map(layout), width.saturating_sub(1));
+
+    let mut lines = vec![grid.row(|column| theme.muted(column.title()).into())];
+    lines.extend(members.iter().map(|member| grid.row(|column| column.cell(cx, member, theme))));
+    lines
+}
+
+/// The columns of a table, each with its width.
+struct Grid {
+    columns: Vec<(Column, usize)>,
+    gap: usize,
+}
+
+impl Grid {
+    /// Takes the first of `layouts` that fits, or else the last.
+    fn fit(
+        cx: &Context,
+        theme: &Theme,
+        members: &[Member],
+        layouts: impl Iterator<Item = Vec<Column>>,
+        available: usize,
+    ) -> Self {
+        let mut measured = vec![(Column::Response, response::WIDTH)];
+        let mut width_of = |column: Column| {
+            let (whole, limit) = match column {
+                Column::Name(limit) => (Column::Name(usize::MAX), limit),
+                other => (other, usize::MAX),
+            };
+            let known = measured.iter().find(|(known, _)| *known == whole).map(|(_, width)| *width);
+            let width = known.unwrap_or_else(|| {
+                let widths = members.iter().map(|member| whole.cell(cx, member, theme).width());
+                let width = widths.fold(whole.title().len(), usize::max);
+                measured.push((whole, width));
+                width
+            });
+            width.min(limit)
+        };
+
+        let used =
+            |columns: &[(Column, usize)]| columns.iter().map(|(_, width)| width).sum::<usize>();
+        let mut columns = Vec::new();
+        for layout in layouts {
+            // The response may reach into the panel's padding, which it needs at 120 columns.
+            let padding = usize::from(layout.contains(&Column::Response));
+            columns = layout.into_iter().map(|column| (column, width_of(column))).collect();
+            if used(&columns) + GAP.0 * (columns.len() - 1) <= available + padding {
+                break;
+            }
+        }
+
+        let gap = available.saturating_sub(used(&columns)) / (columns.len() - 1);
+        Self { columns, gap: gap.clamp(GAP.0, GAP.1) }
+    }
+
+    fn row(&self, cell: impl Fn(Column) -> Line<'static>) -> Line<'static> {
+        let mut line = Line::default();
+        for (column, width) in &self.columns {
+            let cell = cell(*column);
+            let padding = Span::raw(" ".repeat(width.saturating_sub(cell.width())));
+            let (before, after) =
+                if column.is_number() { (Some(padding), None) } else { (None, Some(padding)) };
+            line.extend(before.into_iter().chain(cell).chain(after));
+            line.push_span(" ".repeat(self.gap));
+        }
+        line
     }
 }
 
@@ -177,17 +227,17 @@ impl Column {
             Self::Status => "STATUS",
             Self::Name(_) => "NAME",
             Self::PeerUrls | Self::PeerAddresses => "PEER ADDRS",
-            Self::ClientUrls => "CLIENT ADDRS",
+            Self::ClientUrls | Self::ClientAddresses => "CLIENT ADDRS",
             Self::Role | Self::Leader => "ROLE",
             Self::Version => "ETCD",
             Self::Database => "DB SIZE",
             Self::Revision => "REVISION",
-            Self::Read => "READ",
+            Self::Response => "RESPONSE",
         }
     }
 
     fn is_number(self) -> bool {
-        matches!(self, Self::Database | Self::Revision | Self::Read)
+        matches!(self, Self::Database | Self::Revision)
     }
 
     fn cell(self, cx: &Context, member: &Member, theme: &Theme) -> Line<'static> {
@@ -208,6 +258,7 @@ impl Column {
             Self::PeerUrls => entry.and_then(|entry| urls(&entry.peer_urls, true, theme)),
             Self::PeerAddresses => entry.and_then(|entry| urls(&entry.peer_urls, false, theme)),
             Self::ClientUrls => entry.and_then(|entry| urls(&entry.client_urls, true, theme)),
+            Self::ClientAddresses => entry.and_then(|entry| urls(&entry.client_urls, false, theme)),
             Self::Role | Self::Leader => Some(match member.role {
                 Some(Role::Leader) => Span::styled("leader", theme.leader).into(),
                 Some(Role::Follower) if self == Self::Role => theme.muted("follower").into(),
@@ -222,9 +273,8 @@ impl Column {
             Self::Revision => {
                 readings().and_then(|readings| readings.revision).map(|n| n.to_string().into())
             }
-            Self::Read => {
-                readings().and_then(|readings| readings.read_us).map(|us| units::millis(us).into())
-            }
+            Self::Response if answers => response::cell(cx, &member.name, theme),
+            Self::Response => None,
         };
         cell.unwrap_or_else(|| theme.muted("-").into())
     }
