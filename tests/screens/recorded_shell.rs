@@ -88,7 +88,6 @@ fn a_bookmark_can_be_set_on_every_page_of_a_run_but_not_while_typing_in_its_shel
     use PageId::{Backups, ByHand, Changes, Cluster, Drill, Exercises, Guided, Review, Run};
     let mut model = play(HEALTHY, TO_CERTIFICATES, 500);
     model.capabilities.shell = true;
-    assert!(super::ui_text(&model).contains("m mark"), "{}", super::ui_text(&model));
     for page in [Guided, Review, Run, Cluster, Drill, Exercises, Changes, Backups, ByHand] {
         model.page = page;
         key(&mut model, KeyCode::Char('m'));

@@ -94,9 +94,7 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
     }
     let mut key_hints = model.current_page().key_hints(model);
     key_hints.extend(predictions::key_hint(model));
-    // Add the bookmark key, unless the page has listed it already to move it up in the hint line.
-    let is_listed = key_hints.iter().any(|hint| hint.commands == [Command::Bookmark]);
-    if !is_listed && !model.typing() && !model.shell_has_focus() {
+    if !model.typing() && !model.shell_has_focus() {
         key_hints.extend(bookmark(model));
     }
     if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
@@ -144,7 +142,7 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
 }
 
 /// Enables bookmarks while the run log, which stores them, is still open.
-pub(crate) fn bookmark(cx: &Context) -> Option<KeyHint> {
+fn bookmark(cx: &Context) -> Option<KeyHint> {
     let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
     open.then(|| KeyHint::new(&[Command::Bookmark], ""))
 }

@@ -516,7 +516,7 @@ impl Page for ByHand {
         if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
             key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
         }
-        key_hints.extend(self.recording_hints(cx));
+        key_hints.extend(self.recording_hint(cx));
         key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));

@@ -16,11 +16,7 @@ use crate::{
     logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
-        input::{
-            key_hints::{KeyHint, bookmark},
-            keymap::Command,
-            mouse,
-        },
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         navigation::breadcrumbs,
         predictions::{self, Topic},
         widgets::{
@@ -297,7 +293,6 @@ impl Page for Guided {
             key_hints.push(KeyHint::new(&[Command::Script], label));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        key_hints.extend(bookmark(cx));
         if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }

@@ -7,10 +7,7 @@ use crate::{
     event::{Step, state::Link},
     ui::screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
-        input::{
-            key_hints::{KeyHint, bookmark},
-            keymap::Command,
-        },
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{
             layout::Parts, lesson, progress, row_writer::RowWriter, step_words, text, theme::Theme,
         },
@@ -87,7 +84,6 @@ impl Page for Run {
         if cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], ""));
         }
-        key_hints.extend(bookmark(cx).map(|hint| KeyHint::new(hint.commands, "")));
         key_hints
     }
 

@@ -8,10 +8,7 @@ use crate::{
     logic::record::{Detail, shell::ShellPurpose},
     ui::screen::{
         Context, Effect,
-        input::{
-            key_hints::{KeyHint, bookmark},
-            keymap::Command,
-        },
+        input::{key_hints::KeyHint, keymap::Command},
     },
 };
 
@@ -68,12 +65,11 @@ impl ByHand {
         self.sudo_password = SudoPassword(Some(password));
     }
 
-    pub(super) fn recording_hints(&self, cx: &Context) -> impl Iterator<Item = KeyHint> {
+    pub(super) fn recording_hint(&self, cx: &Context) -> Option<KeyHint> {
         // An operator's machine may show secrets.
         let can_record = cx.is_lab() && cx.accepts_commands();
         let label = if self.recording.is_some() { "stop recording" } else { "record" };
-        let record = can_record.then(|| KeyHint::new(&[Command::RecordShell], label));
-        record.into_iter().chain(bookmark(cx))
+        can_record.then(|| KeyHint::new(&[Command::RecordShell], label))
     }
 
     pub(super) fn toggle_recording(&mut self) -> Vec<Effect> {
