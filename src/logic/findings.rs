@@ -12,6 +12,8 @@
 //!   With `combines = true`, it applies on top of another variant: `path/inbound/refused`.
 //! - The program's decisions read keys, values, `tags` and `fixes`, so any sentence can be reworded.
 //!   `{fix}` is the first fix's command. A variant can override `fixes`.
+//! - `conditional_fixes` are the remedy's other commands, which help only once the user has done or
+//!   decided something. They belong to the `remedy` beside them.
 //! - `remedy_of = "ID"` or `"ID/NAME"` takes the place of a `remedy`, and borrows that entry's, with
 //!   its `fixes`. Findings that share a remedy are one problem, which a run reports once for a node.
 //! - Each `quorate` command in a remedy has `{cluster_name}`: see [`Diagnosis::for_cluster`].
@@ -34,7 +36,7 @@ pub use self::{
         ADOPTED_VALUE, AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, UNKNOWN_CLUSTER, Wording,
         found,
     },
-    fix::Fix,
+    fix::{Fix, FixKind},
     journal::{journal, scan_terminal},
     keep::{Keep, KeptSettings, KeptVersion},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},

@@ -20,7 +20,7 @@ use self::{keys::KeyOffer, next_run::NextRun, reload::reload, services::RunServi
 use crate::{
     app::{
         Exit, FailedTo, Result,
-        certificates::new_ca,
+        certificates::{client_expiry, expiry_warning, new_ca},
         cluster_file::LoadedCluster,
         connector::{for_cluster, network},
         disposable,
@@ -217,9 +217,11 @@ fn run_once(
     }
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
         || new_ca::is_needed(loaded);
+    let members_are_due = expiry_warning(loaded, now).is_some();
     let zone = jiff::tz::TimeZone::system();
     let mut model = Model::from(Context {
         signer,
+        expiring_clients: client_expiry::warnings(loaded, now.as_second(), members_are_due),
         spec: Some(loaded.spec.clone()),
         used_for: loaded.used_for,
         opens_drill,

@@ -10,7 +10,9 @@ pub mod backups;
 pub mod context;
 mod dialog;
 pub mod edits;
+pub mod findings;
 pub mod firewalls;
+pub mod fixes;
 pub mod health;
 pub mod importing;
 pub mod input;
@@ -39,7 +41,7 @@ pub use self::{
     context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
     dialog::{Choice, Dialog, DialogKind, PendingPrompt},
     input::key_hints::{KeyHint, key_hints},
-    job::{Artifact, Job, JobError, JobProgress, JobResult, LoginRequest},
+    job::{Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, LoginRequest},
     menu_item::MenuItem,
     model::Model,
     msg::{Effect, Exit, Msg, ReplaySource},

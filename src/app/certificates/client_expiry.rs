@@ -6,7 +6,7 @@ use crate::{
     app::cluster_file::LoadedCluster,
     logic::{
         connect::Expiry,
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Fix, Key, found, values},
     },
     pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON, root_user},
     runtime::history::connections,
@@ -68,6 +68,11 @@ pub(crate) fn warnings(
     let cluster = loaded.argument();
     let warning = |ClientCertificate { label, end_unix, renewed_by }| {
         let expiry = Some(Expiry { end_unix, now_unix }).filter(|expiry| expiry.is_within(SOON))?;
+        let fix = match renewed_by {
+            RenewedBy::Connect(_) => Fix::Connect,
+            RenewedBy::Renew => Fix::Renew,
+            RenewedBy::IssueRootUser => Fix::RootUser,
+        };
         let (key, command) = match renewed_by {
             RenewedBy::Connect(command) => (Key::CLIENT_CERTIFICATE_EXPIRING, command),
             _ if members_are_due => return None,
@@ -80,7 +85,7 @@ pub(crate) fn warnings(
                 format!("quorate certs issue {cluster} --root-user && quorate up {cluster}"),
             ),
         };
-        Some(found(key, None, values!(client = label, expiry = expiry, command = command)))
+        Some(found(key, None, values!(client = label, expiry = expiry, command = command)).with_fix(fix))
     };
     certificates.into_iter().filter_map(warning).collect()
 }

@@ -46,6 +46,8 @@ pub struct Explanation {
     #[serde(default)]
     fixes: Vec<FixKind>,
     #[serde(default)]
+    conditional_fixes: Vec<FixKind>,
+    #[serde(default)]
     report: Overrides,
     #[serde(default)]
     variants: BTreeMap<String, Overrides>,
@@ -61,6 +63,8 @@ struct Overrides {
     remedy_of: Option<String>,
     short: Option<String>,
     fixes: Option<Vec<FixKind>>,
+    #[serde(default)]
+    conditional_fixes: Vec<FixKind>,
     /// Only `build/findings.rs` reads it.
     #[serde(default)]
     combines: bool,
@@ -105,14 +109,15 @@ pub(super) struct Templates {
     pub(super) remedy_owner: (&'static str, Option<&'static str>),
     pub(super) short: Option<&'static str>,
     pub(super) fixes: &'static [FixKind],
+    pub(super) conditional_fixes: &'static [FixKind],
 }
 
 impl Templates {
     /// Takes the remedy and the fixes of `lender`, if one is named.
     fn borrowing(self, lender: Option<&str>) -> Option<Self> {
         let Some(lender) = lender else { return Some(self) };
-        let Self { remedy, remedy_owner, fixes, .. } = lookup(lender, true)?;
-        Some(Self { remedy, remedy_owner, fixes, ..self })
+        let Self { remedy, remedy_owner, fixes, conditional_fixes, .. } = lookup(lender, true)?;
+        Some(Self { remedy, remedy_owner, fixes, conditional_fixes, ..self })
     }
 }
 
@@ -178,8 +183,8 @@ pub fn explain(id: &str) -> Option<Explanation> {
     values.push((CLUSTER_VALUE.to_owned(), UNKNOWN_CLUSTER.to_owned()));
     let up = Fix::Up.command(UNKNOWN_CLUSTER);
     values.extend([AGAIN_VALUE, CONSENTING_VALUE].map(|name| (name.to_owned(), up.clone())));
-    let fix = fixes.first().map(|kind| kind.for_node(None).command(UNKNOWN_CLUSTER));
-    values.extend(fix.map(|command| ("fix".to_owned(), command)));
+    let fix = fixes.first().and_then(|kind| kind.resolve(None, &[]));
+    values.extend(fix.map(|fix| ("fix".to_owned(), fix.command(UNKNOWN_CLUSTER))));
     entry.remedy = pattern::fill(remedy, &values);
     Some(entry)
 }
@@ -205,9 +210,9 @@ pub fn has_tag(id: &str, tag: Tag) -> bool {
 pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let mut parts = key.split('/');
     let entry = entry(parts.next()?)?;
-    let Explanation { id, says, cause, remedy, remedy_of, short, fixes, .. } = entry;
+    let Explanation { id, says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. } = entry;
     let (short, remedy_owner) = (short.as_deref(), (id.as_str(), None));
-    let mut templates = Templates { entry, says, cause, remedy, remedy_owner, short, fixes }
+    let mut templates = Templates { entry, says, cause, remedy, remedy_owner, short, fixes, conditional_fixes }
         .borrowing(remedy_of.as_deref())?;
     if !fixes.is_empty() {
         templates.fixes = fixes;
@@ -217,10 +222,11 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
         Some((Some(name.as_str()), variant))
     });
     for layer in is_report.then_some(Some((None, &entry.report))).into_iter().chain(variants) {
-        let (name, Overrides { says, cause, remedy, remedy_of, short, fixes, .. }) = layer?;
+        let (name, Overrides { says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. }) = layer?;
         templates = templates.borrowing(remedy_of.as_deref())?;
         if let Some(remedy) = remedy {
             (templates.remedy, templates.remedy_owner) = (remedy.as_str(), (id.as_str(), name));
+templates.conditional_fixes = conditional_fixes;
         }
         templates.says = says.as_deref().unwrap_or(templates.says);
         templates.cause = cause.as_deref().unwrap_or(templates.cause);
@@ -355,14 +361,62 @@ pub(crate) mod tests {
     #[test]
     fn a_remedy_names_the_command_of_its_fix() {
         for diagnosis in every_diagnosis(&"n1".parse().unwrap()) {
-            let Finding { remedy, .. } = diagnosis.finding();
             // Only the variants of this entry are reported.
-            for fix in diagnosis.fixes().iter().filter(|_| diagnosis.key != "certificate-names") {
+            if diagnosis.key == "certificate-names" {
+                continue;
+            }
+
+            let Finding { remedy, .. } = diagnosis.finding();
+            let fixes = [diagnosis.fixes(), &diagnosis.conditional_fixes()].concat();
+            // The caller supplies the command that connects its application.
+            for fix in fixes.iter().filter(|fix| **fix != Fix::Connect) {
                 let command = fix.command(UNKNOWN_CLUSTER);
                 let verb: Vec<_> = command.split(' ').take(2).collect();
                 assert!(remedy.contains(&verb.join(" ")), "{}: {remedy}", diagnosis.key);
             }
         }
+    }
+
+    /// A command's subcommand and flags.
+    fn without_arguments(command: &str) -> String {
+        let verbs = if command.starts_with("quorate certs") { 2 } else { 1 };
+        let flags = command.split(' ').filter(|word| word.starts_with("--"));
+        command.split(' ').skip(1).take(verbs).chain(flags).collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn every_advised_command_that_repairs_has_a_fix() {
+        const READ_ONLY: [&str; 6] =
+            ["check", "status", "members", "plan --live", "certs inspect", "backup --list"];
+        const EXCEPTIONS: [&str; 6] = [
+            // The caller adds `Fix::Keep`.
+            "earlier-attempt/keep",
+            "earlier-attempt/keep-plain",
+            // The flag answers a question that the screen asks.
+            "start-over-unconfirmed",
+            "host-key-unknown/replaced",
+            // A renewal replaces a CA that is not valid.
+            "ca-expired",
+            "certificate-postdated/ca",
+        ];
+
+        let node = "n1".parse().unwrap();
+        let mut missing = Vec::new();
+        for (key, command) in advised_commands("c") {
+            let command = without_arguments(&command);
+            let has_fix = |wording| {
+                let diagnosis = sample(&key, &node, wording);
+                let fixes = [diagnosis.fixes(), &diagnosis.conditional_fixes()].concat();
+                // A plan's cost is no fault.
+                diagnosis.has_tag(Tag::Cost)
+                    || fixes.iter().any(|fix| without_arguments(&fix.command("c")) == command)
+            };
+            let is_exempt = READ_ONLY.contains(&&*command) || EXCEPTIONS.contains(&&*key);
+            if !is_exempt && !has_fix(Wording::Report) && !has_fix(Wording::LogLine) {
+                missing.push(format!("{key}: {command}"));
+            }
+        }
+        assert!(missing.is_empty(), "add to `fixes` or `conditional_fixes`: {missing:#?}");
     }
 
     #[test]

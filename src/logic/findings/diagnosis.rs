@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Fix, Key, Placeholder, Values, Variant,
+    Fix, FixKind, Key, Placeholder, Values, Variant,
     catalog::{self, Tag, Templates},
     pattern::{self, Captures},
     placeholder, values,
@@ -87,6 +87,7 @@ impl Diagnosis {
         wording: Wording,
     ) -> Self {
         let templates = catalog::lookup(key, wording != Wording::LogLine);
+        let named_fixes = resolve(templates.map_or(&[], |entry| entry.fixes), node, &values);
         Self {
             key: key.to_owned(),
             node: node.cloned(),
@@ -96,7 +97,7 @@ impl Diagnosis {
             lead: None,
             effect: None,
             remedy_key: None,
-            named_fixes: fixes(templates, node),
+            named_fixes,
             wording,
         }
     }
@@ -150,6 +151,22 @@ impl Diagnosis {
         if self.lead.is_some() && self.remedy_key.is_none() { &[] } else { &self.named_fixes }
     }
 
+    /// The remedy's other commands, which help once the user has done or decided something.
+    pub fn conditional_fixes(&self) -> Vec<Fix> {
+        let borrowed = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true));
+        let Some(templates) = borrowed.or_else(|| self.templates()) else { return Vec::new() };
+        let mut fixes = resolve(templates.conditional_fixes, self.node.as_ref(), &self.values);
+
+        let repeats_run = pattern::names(templates.remedy).any(|name| name == AGAIN_VALUE);
+        if repeats_run && self.value_by_name(AGAIN_VALUE).is_none() {
+            fixes.push(Fix::Up);
+        }
+        if self.fixes().is_empty() {
+            fixes.extend(self.named_fixes.iter().cloned());
+        }
+        fixes
+    }
+
     /// Downgrades the problem to a warning.
     #[must_use]
     pub fn look(self) -> Self {
@@ -186,7 +203,8 @@ impl Diagnosis {
     pub fn with_remedy_of(self, key: Key) -> Self {
         let key = key.as_str();
         let node = self.lead.as_ref().map(|lead| &lead.node).or(self.node.as_ref());
-        let named_fixes = fixes(catalog::lookup(key, true), node);
+        let kinds = catalog::lookup(key, true).map(|entry| entry.fixes).unwrap_or_default();
+let named_fixes = resolve(kinds, node, &self.values);
         Self { remedy_key: Some(key.to_owned()), named_fixes, ..self }
     }
 
@@ -295,6 +313,6 @@ impl Diagnosis {
     }
 }
 
-fn fixes(templates: Option<Templates>, node: Option<&MemberName>) -> Vec<Fix> {
-    templates.iter().flat_map(|templates| templates.fixes).map(|kind| kind.for_node(node)).collect()
+fn resolve(kinds: &[FixKind], node: Option<&MemberName>, values: &[(String, String)]) -> Vec<Fix> {
+    kinds.iter().filter_map(|kind| kind.resolve(node, values)).collect()
 }

@@ -1,7 +1,7 @@
 //! Carries out the slow work of a run's screen, with the run's login.
 
 use std::{
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::{Arc, mpsc::Sender},
 };
 
@@ -9,7 +9,7 @@ use super::{backups, replay::default_options};
 use crate::{
     app::{
         Result, applications, artifacts,
-        certificates::{from_nodes, renewal},
+        certificates::{self, from_nodes, renewal, root_user},
         cluster_file::LoadedCluster,
         edits::PendingEdits,
         exercises::{Attempt, PracticeMachines},
@@ -37,7 +37,7 @@ use crate::{
     ui::{
         export::report::{self, Detail, answers, verify},
         screen::{
-            Artifact, Job, JobError, JobProgress, JobResult, ReplaySource,
+            Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, ReplaySource,
             live::{
                 exercise::{ExerciseJob, ExerciseReport},
                 repair_options::RepairOptions,
@@ -153,7 +153,24 @@ impl RunServices {
                 self.edits.renew(renewal::default_days(&self.loaded))?;
                 PathBuf::new()
             }
+            Artifact::Files(files) => self.write_certificates(*files)?,
         })
+    }
+
+    /// Returns the folder that has the files.
+    fn write_certificates(&self, files: CertificateFiles) -> Result<PathBuf> {
+        let loaded = &self.loaded;
+        let days = renewal::default_days(loaded);
+        let folder = loaded.cluster.tls.ca.parent().unwrap_or(Path::new("."));
+
+        let written = match files {
+            CertificateFiles::NewCa => certificates::renew(loaded, days, true)?,
+            CertificateFiles::RootUser => root_user::issue(loaded, days)?,
+            CertificateFiles::Missing => certificates::issue(loaded, folder, days, false)?.written,
+            CertificateFiles::Requests => certificates::request(loaded, None)?,
+        };
+        let folders = written.iter().filter_map(|path| path.parent());
+        Ok(folders.min().unwrap_or(folder).to_owned())
     }
 }
 
@@ -193,7 +210,7 @@ impl Services for RunServices {
             Job::Observe { node, script } => {
                 JobResult::Observed(self.status.read(&node, &script).map_err(JobError::new))
             }
-            Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_default()),
+            Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_else(RepairOptions::failed)),
             Job::Backup(job) => {
                 let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
                 let report = backups::run(&self.loaded, &self.connector, job, &mut progress);

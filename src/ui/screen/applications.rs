@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Context, Effect, Job, PageId};
-use crate::{event::Finding, logic::connect::client_status::ClientStatus};
+use crate::logic::{connect::client_status::ClientStatus, findings::Diagnosis};
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change
 /// their files at any time.
@@ -47,16 +47,11 @@ pub(crate) fn has_file_cas(cx: &Context) -> bool {
 }
 
 /// The applications' current problems.
-pub(crate) fn findings(cx: &Context) -> Vec<Finding> {
-    let problems = standings(cx).iter().filter_map(|known| known.finding(has_file_cas(cx)));
-    problems.map(|problem| problem.finding()).collect()
+pub(crate) fn diagnoses(cx: &Context) -> impl Iterator<Item = Diagnosis> {
+    standings(cx).iter().filter_map(|known| known.finding(has_file_cas(cx)))
 }
 
-/// The run's findings, without those about applications once [`findings`] has newer ones.
-pub(crate) fn other_findings(cx: &Context) -> Vec<Finding> {
-    let is_replaced = |finding: &&Finding| {
-        cx.applications.standings.is_some()
-            && ClientStatus::is_client_finding(&cx.run.diagnosis(finding))
-    };
-    cx.run.findings.iter().filter(|finding| !is_replaced(finding)).cloned().collect()
+/// Whether [`diagnoses`] is newer than the run's findings about applications.
+pub(crate) fn are_checked(cx: &Context) -> bool {
+    cx.applications.standings.is_some()
 }

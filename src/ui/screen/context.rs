@@ -19,6 +19,7 @@ use crate::{
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
+        findings::Diagnosis,
         run_view::{
             RunView,
             cluster::{ClusterState, MemberState},
@@ -207,6 +208,8 @@ pub struct Context {
     pub live: live::State,
     pub backups: backups::State,
     pub applications: applications::State,
+    /// The warnings about client certificates when this run began.
+    pub expiring_clients: Vec<Diagnosis>,
     pub other_ca: super::other_ca::State,
     pub predicting: predictions::State,
     /// The name to build practice machines for.

@@ -8,7 +8,7 @@ use tui_input::Input;
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
-    DrillStep, Effect, Exit, Job, Model, RunCommand,
+    Artifact, CertificateFiles, DrillStep, Effect, Exit, Job, JobError, Model, RunCommand,
     answers::nodes::PastedMembers,
     input::{key_hints::KeyHint, keymap::Command, mouse},
     live::exercise::exam::ExamChoice,
@@ -84,6 +84,10 @@ pub enum DialogKind {
     Remedy { node: MemberName, remedy: Remedy },
     /// Confirms using the certificates that the user has copied by hand.
     OtherCa(Box<Offer>),
+    /// Confirms replacing the CA in the cluster's folder.
+    NewCa,
+    /// Shows why a fix could not write its files. The status line is too short for that.
+    NotSaved(JobError),
     /// Confirms moving an existing cluster file aside.
     MoveAside { file: String },
     /// Asks which of several pasted lists has the members. Each has its title.
@@ -234,6 +238,7 @@ impl Dialog {
             Self::Choose { kind: DialogKind::OtherCa(_), .. } => {
                 &[Choice::Cancel, Choice::UseCertificates]
             }
+Self::Choose { kind: DialogKind::NewCa, .. } => &[Choice::Cancel, Choice::CreateCa],
             Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
                 &[Choice::Cancel, Choice::Write]
             }
@@ -245,7 +250,8 @@ impl Dialog {
             Self::Choose {
                 kind:
                     DialogKind::LoseQuorum { .. }
-                    | DialogKind::UndoAll
+                    | DialogKind::NotSaved(_)
+| DialogKind::UndoAll
                     | DialogKind::Confirm(_)
                     | DialogKind::StartOver
                     | DialogKind::Student
@@ -445,6 +451,7 @@ fn submit(model: &mut Model) -> Vec<Effect> {
         ) => {
             vec![Effect::Job(Job::AdoptCertificates(offer))]
         }
+(_, Some(Choice::CreateCa)) => vec![Effect::Job(Job::SaveArtifact(Artifact::Files(CertificateFiles::NewCa)))],
         (Dialog::Choose { kind, .. }, choice) => {
             forward_answer(model, kind, choice.unwrap_or(Choice::Cancel))
         }

@@ -232,4 +232,16 @@ pub enum Artifact {
     Bundle,
     /// New certificates, which are written once their plan starts.
     Certificates,
+    Files(CertificateFiles),
+}
+
+/// What a `quorate certs` command writes into the cluster's folder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CertificateFiles {
+    NewCa,
+    RootUser,
+    /// The certificates that the folder lacks.
+    Missing,
+    /// Keys and signing requests for a CA team.
+    Requests,
 }

@@ -218,11 +218,6 @@ pub(crate) fn follow_recording(cx: &mut Context) {
     cx.live = State { is_recorded: true, ..State::resume(cx.course, Vec::from_iter(exercise)) };
 }
 
-/// Whether the planner has a change for the fault that the polls show.
-pub fn can_repair(cx: &Context) -> bool {
-    repair_options::current(cx).is_some_and(|repair_options| repair_options.can_repair)
-}
-
 /// `None` during an election, and if it is not known.
 pub(crate) fn leader(cx: &Context) -> Option<MemberName> {
     let cluster = cx.cluster();

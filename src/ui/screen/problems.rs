@@ -10,7 +10,7 @@ use crate::{
         state::{Link, NodeState},
         words::list,
     },
-    logic::findings::{FindingId, Key, Tag, has_tag, placeholder},
+    logic::findings::{FindingId, Fix, Tag, has_tag, placeholder},
     ui::screen::Context,
 };
 
@@ -105,13 +105,17 @@ pub fn unchecked_nodes(cx: &Context) -> Vec<Problem> {
     problems(cx).into_iter().filter(|p| p.node.as_ref().is_some_and(has_failed)).collect()
 }
 
+pub(crate) fn has_running_member(cx: &Context) -> bool {
+    cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs))
+}
+
 /// The member of a running cluster whose host key has changed, as after a reinstallation.
 pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
-    let is_running = cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs));
-    let changed = cx.run.diagnoses().into_iter().find(|found| {
-        found.is(Key::HOST_KEY_CHANGED) && !found.is(Key::HOST_KEY_CHANGED_JUMP_HOST)
-    });
-    if is_running && cx.capabilities.rerun { changed?.node } else { None }
+    if !has_running_member(cx) || !cx.capabilities.rerun {
+        return None;
+    }
+    let is_replacement = |fix: &Fix| matches!(fix, Fix::Replace { .. });
+    cx.run.diagnoses().into_iter().find(|found| found.fixes().iter().any(is_replacement))?.node
 }
 
 /// Summarizes the run's changes so far, for the "Changed" row.

@@ -15,7 +15,7 @@ use super::{
     Artifact, Destination, Dialog, Effect, Exit, Job, JobProgress, JobResult, Model, Msg, Overlay,
     PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    applications, backups, dialog, firewalls,
+    applications, backups, dialog, firewalls, fixes,
     input::keymap::{Command, command_for, is_kept_from_shell},
     live, other_ca, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
@@ -210,6 +210,9 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         JobResult::Connected(result) => pages.connect.on_connected(cx, result),
         JobResult::ArtifactSaved { artifact: Artifact::Certificates, result } => {
             return pages::cluster::on_renewed(cx, result);
+        }
+        JobResult::ArtifactSaved { artifact: Artifact::Files(files), result } => {
+            return fixes::on_files_written(cx, files, result);
         }
         JobResult::ArtifactSaved { artifact: Artifact::Bundle, result } => {
             pages::cluster::failure::on_bundle_saved(cx, result);

@@ -26,6 +26,7 @@ pub enum Choice {
     Write,
     /// Fetch the certificates that are on the nodes.
     UseCertificates,
+    CreateCa,
     /// Stop members one by one, until there is no quorum.
     StopOneByOne,
     InjectFault(&'static Exercise),
@@ -64,6 +65,7 @@ impl Choice {
             Self::MoveAside => "Rename the old file, and save mine",
             Self::Write => "Write it and try again",
             Self::UseCertificates => "Use them",
+Self::CreateCa => "Create it",
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => &fault.title,
             Self::Surprise => "Surprise me",

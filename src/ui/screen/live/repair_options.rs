@@ -1,28 +1,29 @@
-//! Whether quorate can repair the fault that the polls show. A poll cannot tell, so a read-only
-//! check runs in the background, and asks the planner.
+//! The cause of the fault that the polls show, and whether `up` repairs it. A poll cannot tell, so
+//! `check` runs in the background.
 
-use std::time::Duration;
+use std::{fmt::Display, time::Duration};
 
 use crate::{
     event::{Ended, Intent},
     logic::{
-        findings::Fix,
+        findings::{Diagnosis, Fix}, status::Health,
         run_view::{Repair, RunView, cluster::MemberState},
         training::exercise,
     },
-    ui::screen::{Context, Effect, Job},
+    ui::screen::{Context, Effect, Job, JobError, findings::{self, DiagnosedFinding}, health::shows_failure},
 };
 
 /// The pause before the same fault is checked again, in case the user has fixed a part of it.
 const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The ways to make the cluster healthy again, as found by a read-only check.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RepairOptions {
     /// The planner has a change that helps.
     pub can_repair: bool,
-    /// Only a backup brings the data back.
-    pub needs_restore: bool,
+    pub findings: Vec<DiagnosedFinding>,
+    /// Why the check could not run.
+    pub error: Option<JobError>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,9 +38,27 @@ pub struct State {
 
 impl RepairOptions {
     pub fn of(check: &RunView) -> Self {
-        let can_repair = check.repair() != Repair::Nothing;
-        Self { can_repair, needs_restore: check.fixes().contains(&Fix::Restore) }
+        Self { can_repair: up_helps(check), findings: findings::of_run(check), error: None }
     }
+
+    pub fn failed(error: impl Display) -> Self {
+        Self { error: Some(JobError::new(error)), ..Self::default() }
+    }
+}
+
+fn up_helps(run: &RunView) -> bool {
+    let all = run.diagnoses();
+    let ends_warning = run.has_intent(Intent::Check)
+        && !all.iter().any(Diagnosis::is_blocker)
+        && all.iter().any(|found| found.fixes().contains(&Fix::Up));
+    ends_warning || matches!(run.repair(), Repair::Partial | Repair::Complete)
+}
+
+/// Whether the last poll has found the cluster unhealthy, or could ask no member.
+pub(crate) fn has_fault(cx: &Context) -> bool {
+    let is_out_of_reach =
+        cx.run.status.as_ref().is_some_and(|(_, status)| status.health() == Health::Unknown);
+    super::if_unhealthy(cx).is_some() || is_out_of_reach && super::is_visible(cx)
 }
 
 fn member_states(cx: &Context) -> Vec<MemberState> {
@@ -52,7 +71,7 @@ fn member_states(cx: &Context) -> Vec<MemberState> {
 fn needs_check(cx: &Context) -> bool {
     let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
     cx.capabilities.rerun
-        && super::if_unhealthy(cx).is_some()
+        && has_fault(cx)
         && cx.live.fault().is_none()
         && !(has_failed && cx.run.has_intent(Intent::Up))
 }
@@ -75,8 +94,8 @@ pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
     if state.fault != fault {
         *state = State {
             fault,
+            checked_at: known.is_some().then_some(now),
             repair_options: known,
-            checked_at: known.map(|_| now),
             is_pending: false,
         };
     }
@@ -92,28 +111,39 @@ pub(crate) fn on_checked(cx: &mut Context, repair_options: RepairOptions) {
 
 /// The repair options for the current fault; `None` if there is no fault, or while it is not known.
 pub fn current(cx: &Context) -> Option<RepairOptions> {
-    super::if_unhealthy(cx)?;
+    if !has_fault(cx) {
+        return None;
+    }
     if let Some(attempt) = cx.live.fault() {
-        // While the cause is hidden, a surprise fault offers no repair, and no fault offers a
-        // restore: either would reveal the cause.
-        let is_known = !attempt.hides_cause();
-        let repair =
-            attempt.exercise.repair().filter(|_| is_known || !attempt.record.id.is_surprise);
-        return Some(RepairOptions {
-            can_repair: repair == Some(exercise::Repair::Up),
-            needs_restore: repair == Some(exercise::Repair::Restore) && is_known,
-        });
+        super::if_unhealthy(cx)?;
+        // A repair would reveal the hidden cause of a surprise fault.
+        let is_secret = attempt.hides_cause() && attempt.record.id.is_surprise;
+        let can_repair = !is_secret && attempt.exercise.repair() == Some(exercise::Repair::Up);
+        return Some(RepairOptions { can_repair, ..RepairOptions::default() });
     }
     let state = &cx.live.repair_options;
-    if state.fault == member_states(cx) { state.repair_options } else { None }
+    if state.fault == member_states(cx) { state.repair_options.clone() } else { None }
+}
+
+/// Whether `up` helps with what the page shows.
+pub(crate) fn can_repair(cx: &Context) -> bool {
+    if current(cx).is_some_and(|options| options.can_repair) {
+        return true;
+    }
+    if shows_failure(cx) || cx.succeeded() && !has_fault(cx) {
+        return up_helps(&cx.run);
+    }
+    // In a replay of an older version, which offered a repair for any fault outside an exercise.
+    super::if_unhealthy(cx).is_some() && cx.run.has_legacy_polls() && cx.live.fault().is_none()
+}
+
+/// Whether only a backup repairs the exercise's fault. False while that would reveal its cause.
+pub(crate) fn exercise_needs_restore(cx: &Context) -> bool {
+    let repair = cx.live.fault().and_then(|attempt| attempt.exercise.repair());
+    repair == Some(exercise::Repair::Restore) && has_fault(cx) && !cx.live.hides_cause()
 }
 
 /// Whether the repair options are still being worked out.
 pub fn is_pending(cx: &Context) -> bool {
     cx.capabilities.refresh && needs_check(cx) && current(cx).is_none()
-}
-
-/// Whether this replays an older version, which offered a repair for any fault outside an exercise.
-pub fn offered_repair_unchecked(cx: &Context) -> bool {
-    cx.run.has_legacy_polls() && cx.live.fault().is_none()
 }

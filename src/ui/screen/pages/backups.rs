@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 
 use crate::{
     logic::{
-        findings::Fix,
+        findings::FixKind,
         run_view::cluster::ClusterHealth,
         steps::{
             Operation,
@@ -19,7 +19,7 @@ use crate::{
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command, mouse},
-        live::repair_options,
+fixes,
         widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
     },
 };
@@ -61,8 +61,7 @@ fn entries(cx: &Context) -> &[BackupEntry] {
 /// down.
 fn needs_restore(cx: &Context) -> bool {
     let cluster = cx.cluster();
-    repair_options::current(cx).is_some_and(|repair_options| repair_options.needs_restore)
-        || cluster.health != ClusterHealth::Healthy && cx.run.fixes().contains(&Fix::Restore)
+    fixes::find(cx, FixKind::Restore).is_some_and(|offer| offer.is_advised())
         || cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0
 }
 

@@ -10,10 +10,11 @@ use self::offer::Offer;
 use crate::{
     logic::{
         connect::{Client, Connection, outcome::Outcome},
+findings::FixKind,
         spec::Application,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId,
+        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId, applications, fixes,
         input::{
             form::LetterKeys, key_hints::KeyHint, keymap::Command, mouse, questions::Questions,
         },
@@ -31,6 +32,8 @@ pub struct Connect {
     /// The page has been opened before. Only the first visit preselects the application that the
     /// cluster is meant for.
     was_open: bool,
+    /// A finding advised new files for an application when the page was opened.
+    is_repair: bool,
     /// The open form that asks for a name, to connect another application of the selected kind.
     naming: Option<Questions>,
     /// The client that the front end is connecting.
@@ -92,7 +95,19 @@ impl Connect {
             Ok(connections) => self.connections = connections,
             Err(error) => cx.notice = Some(format!("Cannot read {error}.")),
         }
-        self.select(&selected);
+        self.select(&self.most_urgent(cx).unwrap_or(selected));
+    }
+
+    /// In a repair, the client whose files are wrong, or else expire first.
+    fn most_urgent(&self, cx: &Context) -> Option<Client> {
+        if !self.is_repair {
+            return None;
+        }
+        if let Some(wrong) = applications::standings(cx).iter().find(|known| known.problem.is_some()) {
+            return Some(wrong.client.clone());
+        }
+        let expiring = self.connections.iter().filter(|known| known.expires_unix.is_some());
+        expiring.min_by_key(|known| known.expires_unix).map(|known| known.client.clone())
     }
 
     pub(crate) fn on_connected(
@@ -177,6 +192,10 @@ impl Page for Connect {
             },
             (Command::Back, Some(_)) => self.naming = None,
             (Command::Enter, None) => return self.start(self.selected()),
+            // The repair may have another step, such as dropping the old CA.
+            (Command::Back, None) if self.is_repair && self.result.is_some() => {
+                return vec![Effect::Exit(Exit::Check)];
+            }
             (Command::Back, None) => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
             (Command::Add, None) => {
                 let edit = self.offer(cx).map(|offer| Destination::Edit(offer.edit));
@@ -205,6 +224,12 @@ impl Page for Connect {
             self.select(&application.into());
         }
         self.was_open = true;
+
+        self.is_repair = fixes::find(cx, FixKind::Connect).is_some();
+        if let Some(client) = self.most_urgent(cx) {
+            self.select(&client);
+        }
+
         let firewalls = cx.capabilities.edit.then_some(Job::ReadFirewalls);
         [Job::ListConnections].into_iter().chain(firewalls).map(Effect::Job).collect()
     }

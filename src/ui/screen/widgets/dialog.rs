@@ -133,6 +133,8 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             ],
         ),
         Dialog::Choose { kind: DialogKind::OtherCa(offer), .. } => other_ca::question(offer),
+        Dialog::Choose { kind: DialogKind::NewCa, .. } => fixes::new_ca_question(),
+        Dialog::Choose { kind: DialogKind::NotSaved(error), .. } => ("Nothing was saved", vec![error.to_sentence()]),
         Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
         Dialog::Choose { kind: DialogKind::Exam { nodes, .. }, .. } | Dialog::Input { kind: DialogKind::Exam { nodes, .. }, .. } => exam_text(model, nodes),
         Dialog::Choose { kind: DialogKind::InjectFault(_), .. } => (

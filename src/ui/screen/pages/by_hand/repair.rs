@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::ByHand;
 use crate::ui::screen::{
-    Context,
+    Context, findings,
     live::{self, exercise::help, repair_shell},
     widgets::{row_writer::RowWriter, text, theme::Theme},
 };
@@ -22,6 +22,7 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     let guided = "Press F2, then g: guided mode shows each command, on the right node.";
     let command =
         command.or(repair_shell::guided_repair(cx).map(|_| text::wrap(guided, cells, "", "")));
+    let command = command.or_else(|| Some(text::wrap(&remedy(page, cx)?, cells, "", "")));
     let advice = help.into_iter().map(|row| Line::styled(row, theme.warn));
     let advice: Vec<_> = advice
         .chain(command.into_iter().flatten().map(|row| Line::styled(row, theme.busy)))
@@ -53,6 +54,13 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     } else {
         writer.lines(advice);
     }
+}
+
+/// The remedy of the first finding about the shell's node, or else about the whole cluster.
+fn remedy(page: &ByHand, cx: &Context) -> Option<String> {
+    let faults = findings::current(cx).into_iter().filter(|found| found.diagnosis.is_blocker());
+    let first = faults.min_by_key(|found| found.finding.node != page.node)?.finding;
+    (first.node.is_none() || first.node == page.node).then_some(first.remedy)
 }
 
 /// Where to look for a fault's cause, without giving it away.

@@ -6,21 +6,17 @@ use crate::{
     cluster::MemberName,
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen},
     logic::{
-        findings::{Fix, Keep},
+        findings::{Fix, FixKind},
         run_view::{
-            Repair,
             cluster::{ClusterHealth, MemberState},
         },
-        steps::{Operation, Request},
     },
     ui::screen::{
-        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, PageId,
+        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError,
         ReplaySource, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
-        live,
-        operations::COMPACT,
-        pages::cluster::choices::{can_compact, can_enable_tls},
-        problems::{Problem, problems, replaceable_node},
+fixes::{self, FixOffer},
+problems::{Problem, problems},
         widgets::menu,
     },
 };
@@ -38,30 +34,8 @@ pub struct FailurePanel {
 /// The recovery actions, in display order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailureAction {
-    /// Review a plan that ends an earlier attempt, and sets the cluster up.
-    StartOver,
-    /// Review a plan that makes that attempt the file's cluster.
-    Keep,
-    /// Issue new certificates in place of expired ones, and see the plan that copies them.
-    Renew,
-    /// See the plan that makes the cluster match its file.
-    Repair,
-    /// Review the move to TLS, or the plan that ends an interrupted one.
-    EnableTls,
-    /// Review a plan that recovers from the newest surviving data.
-    Recover,
-    /// Review a plan that frees space in a full database.
-    Compact,
-    /// Review a plan that moves the members to quorate's unit and files.
-    TakeOver,
-    /// Review a plan that renames the data or the files in the way.
-    MoveAside,
-    /// Review the restore or recovery without the members whose machines are off.
-    LeaveOut,
-    /// Review a plan that moves a member to its reinstalled machine.
-    Replace,
-    /// Choose a backup to restore.
-    Restore,
+    /// Do what a finding advises.
+    Fix(FixKind),
     /// Retry the failed nodes.
     Retry,
     /// Use the nth remedy offered by another node, and retry the failed one.
@@ -90,52 +64,16 @@ impl FailurePanel {
 
     /// The available choices, in display order.
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
-        let mut actions = Vec::new();
         let is_up_run = cx.run.has_intent(Intent::Up);
-        let refused = cx.run.ended == Some(Ended::Refused);
-        let fixes = cx.run.fixes();
-        let rerun = cx.capabilities.rerun;
-        let can_renew = rerun
-            && cx.capabilities.renew
-            && (cx.certificates_expired() || fixes.contains(&Fix::Renew));
-        let can_repair =
-            matches!(cx.run.repair(), Repair::Partial | Repair::Complete) || live::can_repair(cx);
-        let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
-        // If the failed run was itself the move to TLS, Retry repeats it, so do not offer the move
-        // twice.
-        let enables_tls = can_enable_tls(cx) && cx.request.operation != Operation::EnableTls;
-        let is_attempt_unused = fixes.iter().find_map(|fix| match fix {
-            Fix::StartOver { is_unused, .. } if rerun => Some(*is_unused),
-            _ => None,
-        });
-        let offers = [
-            (is_attempt_unused == Some(true), FailureAction::StartOver),
-            (rerun && keep_offer(cx).is_some(), FailureAction::Keep),
-            (enables_tls, FailureAction::EnableTls),
-            (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
-            (
-                rerun && fixes.iter().any(|fix| matches!(fix, Fix::TakeOver { .. })),
-                FailureAction::TakeOver,
-            ),
-            (can_renew, FailureAction::Renew),
-            (rerun && !can_renew && !can_enable_tls(cx) && can_repair, FailureAction::Repair),
-            (rerun && refused && fixes.contains(&Fix::Recover), FailureAction::Recover),
-            (cx.capabilities.backups && fixes.contains(&Fix::Restore), FailureAction::Restore),
-        ];
-        actions.extend(
-            offers.into_iter().filter_map(|(is_offered, action)| is_offered.then_some(action)),
-        );
+        let action = |offer: &FixOffer| FailureAction::Fix(offer.fix.kind());
+        let (first, later): (Vec<_>, Vec<_>) = fixes::offers(cx).into_iter().partition(precedes_retry);
+
+        let mut actions: Vec<_> = first.iter().map(action).collect();
         if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
         }
-        // These actions give up data or a member. They come after Retry, so that Enter alone does
-        // not choose them.
-        actions.extend((is_attempt_unused == Some(false)).then_some(FailureAction::StartOver));
-        actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
-        actions.extend(replaceable_node(cx).map(|_| FailureAction::Replace));
-        if rerun && request_without_gone_members(cx).is_some() {
-            actions.push(FailureAction::LeaveOut);
-        }
+        actions.extend(later.iter().map(action));
+
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
@@ -162,10 +100,10 @@ impl FailurePanel {
     }
 
     pub(super) fn enter_changes_machines(&self, cx: &Context) -> bool {
-        matches!(
-            self.selected(cx),
-            Some(FailureAction::Renew | FailureAction::Retry | FailureAction::Remedy(_))
-        )
+        match self.selected(cx) {
+            Some(FailureAction::Fix(kind)) => fixes::writes_files(kind),
+            other => matches!(other, Some(FailureAction::Retry | FailureAction::Remedy(_))),
+        }
     }
 
     /// Selects the failed node, so that `l` shows its log.
@@ -177,25 +115,7 @@ impl FailurePanel {
 
     fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
         match &self.selected(cx) {
-            Some(FailureAction::Renew) => {
-                vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
-            }
-            Some(FailureAction::Repair) => repair(cx),
-            Some(FailureAction::EnableTls) => start_on_same_cluster(cx, Operation::EnableTls),
-            Some(FailureAction::Recover) => start_on_same_cluster(cx, Operation::Recover),
-            Some(FailureAction::Compact) => cx.start(COMPACT),
-            Some(FailureAction::StartOver) => start_with_move_aside(cx, start_over_nodes),
-            Some(FailureAction::Keep) => {
-                keep_offer(cx).map_or_else(Vec::new, |keep| cx.start(keep))
-            }
-            Some(FailureAction::TakeOver) => start_with_move_aside(cx, takeover_nodes),
-            Some(FailureAction::MoveAside) => start_with_move_aside(cx, move_aside_nodes),
-            Some(FailureAction::LeaveOut) => {
-                request_without_gone_members(cx).map_or_else(Vec::new, |request| cx.start(request))
-            }
-            Some(FailureAction::Replace) => replaceable_node(cx)
-                .map_or_else(Vec::new, |node| cx.start(Operation::Replace(node))),
-            Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
+Some(FailureAction::Fix(kind)) => fixes::start(cx, *kind),
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
             Some(FailureAction::Shell) => {
@@ -282,19 +202,7 @@ impl FailurePanel {
 
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = match &self.selected(cx) {
-            Some(FailureAction::Renew) => "renew",
-            Some(
-                FailureAction::Repair
-                | FailureAction::EnableTls
-                | FailureAction::Recover
-                | FailureAction::Compact
-                | FailureAction::TakeOver
-                | FailureAction::StartOver
-                | FailureAction::Keep
-                | FailureAction::MoveAside
-                | FailureAction::Replace
-                | FailureAction::LeaveOut,
-            ) => "see the plan",
+Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",
@@ -303,7 +211,6 @@ impl FailurePanel {
             Some(FailureAction::Shell) => "shell",
             Some(FailureAction::Watch(_)) => "watch",
             Some(FailureAction::UndoAll) => "undo all",
-            Some(FailureAction::Restore) => "backups",
             Some(FailureAction::Leave) => "leave",
             None => "select",
         };
@@ -385,59 +292,16 @@ pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, JobError>
     });
 }
 
-/// The members that a run of `up` would take over.
-pub(super) fn members_to_take_over(cx: &Context) -> Vec<MemberName> {
-    cx.run.fixes().into_iter().flat_map(takeover_nodes).collect()
-}
-
-/// Opens the plan of `up`. Its review is the only confirmation that a takeover needs.
-pub(super) fn repair(cx: &mut Context) -> Vec<Effect> {
-    let mut request = Request::default();
-    request.consents.move_aside.extend(members_to_take_over(cx));
-    if request == Request::default() { vec![Effect::Exit(Exit::Repair)] } else { cx.start(request) }
-}
-
-fn takeover_nodes(fix: Fix) -> Vec<MemberName> {
-    if let Fix::TakeOver { nodes } = fix { nodes } else { Vec::new() }
-}
-
-pub(super) fn move_aside_nodes(fix: Fix) -> Vec<MemberName> {
-    if let Fix::MoveAside { nodes } = fix { nodes } else { Vec::new() }
-}
-
-fn start_over_nodes(fix: Fix) -> Vec<MemberName> {
-    if let Fix::StartOver { nodes, .. } = fix { nodes } else { Vec::new() }
-}
-
-fn keep_offer(cx: &Context) -> Option<Keep> {
-    cx.run
-        .fixes()
-        .into_iter()
-        .find_map(|fix| if let Fix::Keep(keep) = fix { Some(keep) } else { None })
-}
-
-/// Starts another operation, with the `--adopt` that this run had.
-fn start_on_same_cluster(cx: &mut Context, operation: Operation) -> Vec<Effect> {
-    let mut request = Request::from(operation);
-    request.consents.adopt = cx.request.consents.adopt;
-    cx.start(request)
-}
-
-/// Repeats the request with `--move-aside` for the nodes that the run's fixes name.
-fn start_with_move_aside(cx: &mut Context, nodes: fn(Fix) -> Vec<MemberName>) -> Vec<Effect> {
-    let mut request = Request::clone(&cx.request);
-    request.consents.move_aside.extend(cx.run.fixes().into_iter().flat_map(nodes));
-    cx.start(request)
-}
-
-/// The request that continues without the members that could not be reached.
-fn request_without_gone_members(cx: &Context) -> Option<Request> {
-    let mut request = Request::clone(&cx.request);
-    let (operation, gone) = cx.run.fixes().into_iter().find_map(|fix| match fix {
-        Fix::RestoreWithout { gone, .. } => Some((request.operation.clone(), gone)),
-        Fix::RecoverWithout { gone } => Some((Operation::Recover, gone)),
-        _ => None,
-    })?;
-    (request.operation, request.consents.gone) = (operation, gone);
-    Some(request)
+/// Fixes that give up a node's data or a member come after Retry, so that Enter alone does not
+/// choose them.
+fn precedes_retry(offer: &FixOffer) -> bool {
+    let gives_up = matches!(
+        offer.fix,
+        Fix::StartOver { is_unused: false, .. }
+            | Fix::MoveAside { .. }
+            | Fix::Replace { .. }
+            | Fix::RestoreWithout { .. }
+            | Fix::RecoverWithout { .. }
+    );
+    offer.is_advised() && !gives_up
 }

@@ -5,15 +5,21 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use crate::ui::screen::{
-    Context,
-    live::{self, exercise, repair_options},
-    widgets::{text, theme::Theme},
+use crate::{
+    event::Finding,
+    logic::findings::{Diagnosis, FindingId, Fix, FixKind, Tag},
+    ui::screen::{
+        Context,
+        findings::{self, DiagnosedFinding},
+        fixes::{self, FixOffer},
+        live::{self, exercise, repair_options},
+        widgets::{text, theme::Theme},
+    },
 };
 
 /// Empty if no poll has found a problem.
 pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    if live::if_unhealthy(cx).is_none() {
+    if !repair_options::has_fault(cx) {
         return Vec::new();
     }
     let wrap = |text: &str, style: Style| {
@@ -21,7 +27,16 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
         rows.map(move |row| Line::from(Span::styled(row, style)))
     };
     let mut lines = Vec::new();
-    for (names, cause) in causes(cx) {
+    let findings = main_findings(cx);
+    for (index, finding) in findings.iter().enumerate() {
+        lines.extend(wrap(&finding.says, theme.strong));
+        // Members with the same fault share one explanation.
+        if findings.get(index + 1).map(explanation) != Some(explanation(finding)) {
+            lines.extend(wrap(&explanation(finding), theme.plain));
+        }
+    }
+
+    for (names, cause) in causes(cx, &findings) {
         if text::width(&names) + 2 + text::width(&cause) <= width {
             lines.push(Line::from(vec![
                 Span::styled(names, theme.strong),
@@ -31,34 +46,82 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
             lines.extend(wrap(&names, theme.strong).chain(wrap(&cause, theme.plain)));
         }
     }
-    let help = exercise::help::for_fault(cx);
-    let style = if help.is_some() { theme.warn } else { theme.plain };
-    if let Some(text) = help.as_deref().or_else(|| advice(cx).filter(|_| theme.has_keys)) {
-        lines.extend(wrap(text, style));
+
+    if let Some(help) = exercise::help::for_fault(cx) {
+        lines.extend(wrap(&help, theme.warn));
+    } else if findings.is_empty() && theme.has_keys && let Some(advice) = advice(cx) {
+        lines.extend(wrap(&advice, theme.plain));
     }
     lines
 }
 
-fn advice(cx: &Context) -> Option<&'static str> {
-    exercise::status_line(cx).or_else(|| match repair_options::current(cx) {
-        _ if cx.capabilities.renew && cx.certificates_expired() => {
-            Some("New certificates fix this.")
-        }
-        Some(repair_options) if repair_options.can_repair => Some("quorate can repair this."),
-        Some(repair_options) if repair_options.needs_restore => {
-            Some("Only a backup brings the data back.")
-        }
-        Some(_) => Some("quorate has no repair for this. Press r for the full diagnosis."),
-        None => {
-            repair_options::is_pending(cx).then_some("Checking whether quorate can repair this.")
-        }
-    })
+/// Every current finding in full, as paragraphs for the sidebar.
+pub(super) fn paragraphs(cx: &Context, theme: &Theme, width: usize) -> Vec<String> {
+    let mut paragraphs = Vec::new();
+    if main_findings(cx).is_empty() {
+        paragraphs.extend(lines(cx, theme, width).iter().map(ToString::to_string));
+    }
+    if !paragraphs.is_empty() {
+        paragraphs.push(String::new());
+    }
+
+    for DiagnosedFinding { finding, .. } in findings::current(cx) {
+        paragraphs.extend([format!("! {}", finding.says), explanation(&finding)]);
+        paragraphs.extend(finding.evidence.iter().map(|line| format!("  {line}")));
+        paragraphs.push(String::new());
+    }
+    paragraphs
 }
 
-/// The members that are down, grouped by cause.
-fn causes(cx: &Context) -> Vec<(String, String)> {
+fn explanation(finding: &Finding) -> String {
+    format!("{} {}", finding.cause, finding.remedy).trim().to_owned()
+}
+
+/// The findings that explain the fault, except those for which a row of [`causes`] is enough.
+fn main_findings(cx: &Context) -> Vec<Finding> {
+    let is_cause = |found: &Diagnosis| {
+        found.is_blocker() && !found.has_tag(Tag::Consequence) || found.has_tag(Tag::ExplainsOutage)
+    };
+    let is_routine =
+        |found: &Diagnosis| found.id() == FindingId::NoAnswer && found.fixes() == [Fix::Up];
+
+    let mut all = findings::current(cx);
+    all.retain(|found| !found.diagnosis.has_tag(Tag::Informational));
+    if all.iter().any(|found| is_cause(&found.diagnosis)) {
+        // A warning with a fix explains an entry of the menu.
+        all.retain(|found| is_cause(&found.diagnosis) || !found.diagnosis.fixes().is_empty());
+    }
+    all.retain(|found| !is_routine(&found.diagnosis));
+    all.into_iter().map(|found| found.finding).collect()
+}
+
+/// What to do, if no finding's remedy is shown.
+fn advice(cx: &Context) -> Option<String> {
+    if let Some(line) = exercise::status_line(cx) {
+        return Some(line.to_owned());
+    }
+
+    let best = fixes::offers(cx).into_iter().find(FixOffer::is_advised);
+    let sentence = match best.map(|offer| offer.fix.kind()) {
+        Some(FixKind::Renew) => "New certificates fix this.",
+        Some(FixKind::Restore) => "Only a backup brings the data back.",
+        _ if repair_options::is_pending(cx) => "Checking whether quorate can repair this.",
+        Some(_) => "quorate can repair this.",
+        None => match repair_options::current(cx)?.error {
+            Some(error) => return Some(format!("The check could not run: {error}.")),
+            None if cx.live.fault().is_some() => "Press s to repair this in a shell.",
+            None => "A check found no cause. Press l for etcd's log, or s for a shell.",
+        },
+    };
+    Some(sentence.to_owned())
+}
+
+/// The members that are down and have none of the `findings`, grouped by cause.
+fn causes(cx: &Context, findings: &[Finding]) -> Vec<(String, String)> {
+    let explained: Vec<_> = findings.iter().filter_map(|finding| finding.node.as_ref()).collect();
     let mut causes: Vec<(Vec<&str>, String)> = Vec::new();
-    let down = live::down_members(cx);
+    let mut down = live::down_members(cx);
+    down.retain(|member| explained.iter().all(|node| node.as_str() != member.name));
     for member in &down {
         let Some(cause) = live::describe_problem(cx, member) else { continue };
         match causes.iter_mut().find(|(_, known)| *known == cause) {

@@ -3,20 +3,19 @@
 
 use ratatui::text::Line;
 
-use super::{FailureAction, FailurePanel, keep_offer, move_aside_nodes};
+use super::{FailureAction, FailurePanel};
 use crate::{
     event::Step,
     logic::{
         findings::{FindingId, Fix},
-        steps::Operation,
     },
     ui::screen::{
         Context,
         input::mouse::Target,
         live,
-        operations::{self, COMPACT},
+        operations, fixes,
         pages::cluster::headline as cluster_headline,
-        problems::{Problem, describe_changes, headline, problems, replaceable_node},
+        problems::{Problem, describe_changes, headline, problems},
         widgets::{
             buttons::choice,
             cluster_overview,
@@ -33,6 +32,8 @@ use crate::{
 const MAX_EVIDENCE_LINES: usize = 4;
 /// Maximum lines of evidence about how the node differs from the others.
 const MAX_DIFFERENCE_LINES: usize = 2;
+
+const MIN_EVIDENCE_ROWS: usize = 2;
 
 const LABEL_WIDTH: usize = 10;
 
@@ -114,7 +115,7 @@ fn labeled(label: &str, rows: Vec<String>) -> Vec<Row> {
 }
 
 /// Lays out the problem in at most `available` lines. If space is short, drops the evidence first,
-/// then the remedy. The log has the full text.
+/// and the remedy last. The log has the full text.
 fn describe_problem(
     problem: Option<&Problem>,
     cx: &Context,
@@ -129,9 +130,9 @@ fn describe_problem(
     let field = |get: fn(&Problem) -> &str| problem.map(get).unwrap_or_default();
     let cause = labeled("Cause", field(|f| &f.cause));
     let ruled_out = problem.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
-    let ruled_out = labeled("Ruled out", &ruled_out);
+    let mut ruled_out = labeled("Ruled out", &ruled_out);
     let mut remedy = labeled("Remedy", field(|f| &f.remedy));
-    let changed = labeled("Changed", &describe_changes(cx));
+    let mut changed = labeled("Changed", &describe_changes(cx));
     let safe_to_leave = if cx.run.is_restore() && cx.run.went {
         "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
     } else if cx.run.diagnoses().iter().any(|found| found.id() == FindingId::TlsSwitchUnfinished) {
@@ -140,8 +141,8 @@ fn describe_problem(
         format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
     };
     let safe_to_leave = text::wrap(&safe_to_leave, width, "", "").into_iter();
-    let safe_to_leave: Vec<_> = safe_to_leave.map(|row| (String::new(), row)).collect();
-    let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
+    let mut safe_to_leave: Vec<_> = safe_to_leave.map(|row| (String::new(), row)).collect();
+
     // The choices below are the remedy for an earlier attempt.
     let is_offered = problem.is_some_and(|f| f.id == FindingId::EarlierAttempt)
         && cx.capabilities.rerun
@@ -150,9 +151,26 @@ fn describe_problem(
             .fixes()
             .iter()
             .any(|fix| matches!(fix, Fix::StartOver { is_unused: true, .. } | Fix::Keep(_)));
-    if is_offered || others + remedy.len() + 2 > available {
+    if is_offered {
         remedy.clear();
     }
+
+    let wanted = cause.len() + ruled_out.len() + remedy.len() + changed.len() + safe_to_leave.len();
+    if !is_offered && wanted + MIN_EVIDENCE_ROWS > available {
+        let node = problem.and_then(|problem| cx.run.node(problem.node.as_ref()?));
+        if node.is_some_and(|node| !node.remedies.is_empty()) {
+            // The choices offer to copy what the node lacks.
+            remedy.clear();
+        } else if cx.run.may_have_changed_nodes() {
+            ruled_out.clear();
+        } else {
+            // The status line has the same reassurance.
+            safe_to_leave.clear();
+            changed.clear();
+        }
+    }
+
+    let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
     let max_rows = available.saturating_sub(others + remedy.len());
     let evidence = problem.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
     let mut lines: Vec<Row> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
@@ -191,41 +209,9 @@ fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Row> 
 
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
     let (title, text) = match action {
-        FailureAction::StartOver => {
-            ("Start over".to_owned(), "deletes nothing; shows the plan first")
+        FailureAction::Fix(kind) => {
+            fixes::find(cx, kind).map(|offer| (offer.title(cx), offer.note())).unwrap_or_default()
         }
-        FailureAction::Keep if keep_offer(cx).is_some_and(|keep| keep.needs_tls) => {
-            ("Keep it".to_owned(), "with its data and version; adds TLS")
-        }
-        FailureAction::Keep => ("Keep it".to_owned(), "with its data and version"),
-        FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
-        FailureAction::EnableTls => operations::label(&Operation::EnableTls),
-        FailureAction::Recover => operations::label(&Operation::Recover),
-        FailureAction::Compact => operations::label(&COMPACT),
-        FailureAction::MoveAside => {
-            let nodes: Vec<_> = cx.run.fixes().into_iter().flat_map(move_aside_nodes).collect();
-            let place = match nodes.as_slice() {
-                [first, others @ ..] if others.iter().all(|other| other == first) => {
-                    first.to_string()
-                }
-                _ => "these nodes".to_owned(),
-            };
-            (format!("Move aside on {place}"), "renames it; shows the plan first")
-        }
-        FailureAction::LeaveOut => {
-            let fixes = cx.run.fixes();
-            let gone = fixes.iter().flat_map(Fix::gone);
-            let gone: Vec<_> =
-                gone.filter(|name| !cx.request.consents.gone.contains(name)).collect();
-            let members = if let [one] = gone.as_slice() { one } else { "these members" };
-            (format!("Continue without {members}"), "only if off for good; shows the plan")
-        }
-        FailureAction::Replace => replaceable_node(cx)
-            .map(|node| operations::label(&Operation::Replace(node)))
-            .unwrap_or_default(),
-        FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
-        FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
-        FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
         FailureAction::Retry if cx.was_stopped() => {
             ("Continue".to_owned(), "from where you stopped")
         }

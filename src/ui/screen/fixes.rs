@@ -1,0 +1,185 @@
+//! The fixes that the screen offers for the current findings.
+
+mod label;
+mod start;
+
+pub(crate) use self::{
+    label::{enter_label, new_ca_question},
+    start::{on_files_written, start, writes_files},
+};
+use super::{
+    Context, findings,
+    health::shows_failure,
+    live::{self, Status, repair_options},
+    problems::has_running_member,
+};
+use crate::{
+    event::Intent,
+    logic::{
+        findings::{Diagnosis, Fix, FixKind, Key, Tag},
+        steps::Operation,
+    },
+    pki::inspect::SOON,
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FixOffer {
+    pub fix: Fix,
+    urgency: Urgency,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// Another fix would be refused before this one, or do harm.
+    Prerequisite,
+    Fault,
+    Warning,
+    /// The user has to do or decide something first.
+    Conditional,
+}
+
+impl FixOffer {
+    /// Whether the fix helps as things are, so that a menu may select it.
+    pub fn is_advised(&self) -> bool {
+        self.urgency != Urgency::Conditional
+    }
+}
+
+/// One offer of each kind, the best first.
+pub fn offers(cx: &Context) -> Vec<FixOffer> {
+    if !cx.capabilities.rerun {
+        return Vec::new();
+    }
+    let mut all = for_state(cx);
+    for found in findings::current(cx) {
+        all.extend(for_finding(cx, &found.diagnosis));
+    }
+    all.retain(|offer| is_possible(cx, &offer.fix));
+    all.sort_by_key(|offer| (offer.urgency, offer.fix.kind()));
+
+    let mut offers: Vec<FixOffer> = Vec::new();
+    for offer in all.iter().filter(|offer| !all.iter().any(|other| supersedes(other, offer))) {
+        match offers.iter_mut().find(|known| known.fix.kind() == offer.fix.kind()) {
+            Some(known) => add_nodes(known, offer),
+            None => offers.push(offer.clone()),
+        }
+    }
+    offers
+}
+
+pub fn find(cx: &Context, kind: FixKind) -> Option<FixOffer> {
+    offers(cx).into_iter().find(|offer| offer.fix.kind() == kind)
+}
+
+/// Whether the page is about a change that was refused or has failed, which *Try again* repeats.
+fn shows_failed_change(cx: &Context) -> bool {
+    shows_failure(cx) && !cx.run.has_intent(Intent::Check)
+}
+
+/// The fixes that follow from the planner, a poll, an exercise or the certificates' dates.
+fn for_state(cx: &Context) -> Vec<FixOffer> {
+    let mut offers = Vec::new();
+    let mut add = |fix, urgency| offers.push(FixOffer { fix, urgency });
+    let has_fault = shows_failure(cx) || repair_options::has_fault(cx);
+
+    if repair_options::can_repair(cx) {
+        add(Fix::Up, if has_fault { Urgency::Fault } else { Urgency::Warning });
+    }
+    if repair_options::exercise_needs_restore(cx) {
+        add(Fix::Restore, Urgency::Fault);
+    }
+    if live::status(cx).is_some_and(Status::is_full) {
+        add(Fix::Compact, Urgency::Fault);
+    }
+
+    let is_due = cx.certificate_expiry().is_some_and(|(_, days_left)| days_left < i64::from(SOON));
+    if cx.certificates_expired() {
+        add(Fix::Renew, Urgency::Fault);
+    } else if is_due && !has_fault {
+        add(Fix::Renew, Urgency::Warning);
+    }
+
+    // A fault that appears later does not change this.
+    if cx.run.diagnoses().iter().any(|found| found.fixes().contains(&Fix::EnableTls)) {
+        add(Fix::EnableTls, Urgency::Prerequisite);
+    }
+    offers
+}
+
+fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
+    let is_note = found.has_tag(Tag::Cost) || found.has_tag(Tag::Informational);
+    if is_note || shows_failed_change(cx) && !found.is_blocker() {
+        return Vec::new();
+    }
+
+    let urgency = |fix: &Fix| match fix {
+        // Only all findings together show whether `up` helps.
+        Fix::Up => Urgency::Conditional,
+        // The CA may be a company's.
+        Fix::NewCa if !cx.capabilities.renew => Urgency::Conditional,
+        Fix::Connect if found.is(Key::APPLICATION_LOCKED_OUT_LATER) => Urgency::Prerequisite,
+        _ if found.is_blocker() => Urgency::Fault,
+        _ => Urgency::Warning,
+    };
+    let direct = found.fixes().iter().map(|fix| FixOffer { fix: fix.clone(), urgency: urgency(fix) });
+    let conditional = found.conditional_fixes().into_iter();
+    let conditional = conditional.map(|fix| FixOffer { fix, urgency: Urgency::Conditional });
+
+    // For a mere warning, *Make changes* is near enough to apply the file.
+    let has_menu = !found.is_blocker() && !shows_failure(cx);
+    direct.chain(conditional).filter(|offer| offer.fix != Fix::Up || !has_menu).collect()
+}
+
+/// Leaves out what this screen cannot do, and what *Try again* does already.
+fn is_possible(cx: &Context, fix: &Fix) -> bool {
+    let can = cx.capabilities;
+    let has_failed = |operation| shows_failed_change(cx) && cx.request.operation == operation;
+    match fix {
+        Fix::Up => !has_failed(Operation::Apply) || repair_options::can_repair(cx),
+        Fix::EnableTls => !has_failed(Operation::EnableTls),
+        Fix::Recover => !has_failed(Operation::Recover),
+        Fix::AcceptHostKeys => !shows_failure(cx),
+        Fix::Replace { node } => {
+            let has_cluster = !shows_failure(cx) || has_running_member(cx);
+            has_cluster && !has_failed(Operation::Replace(node.clone()))
+        }
+        Fix::Renew => can.renew,
+        Fix::RequestCertificates => can.save && !can.renew,
+        Fix::NewCa | Fix::RootUser | Fix::IssueCertificates | Fix::Connect => can.save,
+        Fix::Restore | Fix::Backup => can.backups,
+        Fix::MoveAside { nodes } => !nodes.is_empty(),
+        Fix::Compact
+        | Fix::TakeOver { .. }
+        | Fix::StartOver { .. }
+        | Fix::Keep(_)
+        | Fix::RestoreWithout { .. }
+        | Fix::RecoverWithout { .. }
+        | Fix::Restart
+        | Fix::Remove { .. }
+        | Fix::Adopt { .. }
+        | Fix::AcceptOlderFile
+        | Fix::Reset => true,
+    }
+}
+
+/// Whether `offer` includes `other`, which would be refused or useless by itself.
+fn supersedes(offer: &FixOffer, other: &FixOffer) -> bool {
+    match (offer.fix.kind(), other.fix.kind()) {
+        (FixKind::EnableTls | FixKind::TakeOver, FixKind::Up)
+        | (FixKind::NewCa, FixKind::Renew) => offer.is_advised(),
+        (FixKind::Renew | FixKind::RootUser, FixKind::Up) => offer.urgency == Urgency::Fault,
+        _ => false,
+    }
+}
+
+/// Makes one consent cover the nodes of several findings. An advised one gets no doubtful node.
+fn add_nodes(offer: &mut FixOffer, other: &FixOffer) {
+    if offer.is_advised() == other.is_advised()
+        && let Fix::MoveAside { nodes } | Fix::TakeOver { nodes } = &mut offer.fix
+        && let Fix::MoveAside { nodes: more } | Fix::TakeOver { nodes: more } = &other.fix
+    {
+        nodes.extend(more.iter().cloned());
+        nodes.sort();
+        nodes.dedup();
+    }
+}

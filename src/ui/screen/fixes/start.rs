@@ -1,0 +1,128 @@
+//! Carries out a fix. None changes a machine before the user has confirmed a plan or a dialog.
+
+use std::path::Path;
+
+use super::{find, shows_failed_change};
+use crate::{
+    logic::{
+        findings::{FindingId, Fix, FixKind},
+        steps::{Consents, Operation, Request},
+    },
+    ui::screen::{
+        Artifact, CertificateFiles, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
+        JobError, PageId, operations::COMPACT,
+    },
+};
+
+/// Does nothing if the fix is no longer offered.
+pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
+    let Some(offer) = find(cx, kind) else { return Vec::new() };
+    let open = |page| vec![Effect::Open(Destination::Page(page))];
+    let save = |artifact| vec![Effect::Job(Job::SaveArtifact(artifact))];
+
+    match offer.fix {
+        Fix::Up => vec![Effect::Exit(Exit::Repair)],
+        Fix::AcceptHostKeys => vec![Effect::Exit(Exit::Check)],
+        Fix::Compact => cx.start(COMPACT),
+        Fix::Replace { node } => cx.start(Operation::Replace(node)),
+        Fix::Restart => cx.start(Operation::Restart { before_ms: cx.timestamp().as_millisecond() }),
+        Fix::Keep(keep) => cx.start(keep),
+        Fix::EnableTls => cx.start(on_same_cluster(cx, Operation::EnableTls)),
+        Fix::Recover => cx.start(on_same_cluster(cx, Operation::Recover)),
+
+        Fix::TakeOver { nodes } | Fix::MoveAside { nodes } | Fix::StartOver { nodes, .. } => {
+            consent(cx, |consents| consents.move_aside.extend(nodes))
+        }
+        Fix::Adopt { cluster } => consent(cx, |consents| consents.adopt = Some(cluster)),
+        Fix::AcceptOlderFile => consent(cx, |consents| consents.accept_older_file = true),
+        Fix::RestoreWithout { gone, .. } => consent(cx, |consents| consents.gone = gone),
+        Fix::RecoverWithout { gone } => {
+            let consents = Consents { gone, ..open_request(cx).consents };
+            cx.start(Request { operation: Operation::Recover, consents })
+        }
+        Fix::Remove { member } => {
+            let mut consents = open_request(cx).consents;
+            consents.remove.push(member);
+            cx.start(Request { operation: Operation::Apply, consents })
+        }
+
+        Fix::Restore | Fix::Backup => open(PageId::Backups),
+        Fix::Connect => open(PageId::Connect),
+
+        Fix::Renew => save(Artifact::Certificates),
+        Fix::RootUser => save(Artifact::Files(CertificateFiles::RootUser)),
+        Fix::IssueCertificates => save(Artifact::Files(CertificateFiles::Missing)),
+        Fix::RequestCertificates => save(Artifact::Files(CertificateFiles::Requests)),
+
+        Fix::NewCa => ask(cx, Dialog::Choose { kind: DialogKind::NewCa, selected: 0 }),
+        Fix::Reset => {
+            let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
+            ask(cx, Dialog::undo_all(name.unwrap_or_default()))
+        }
+    }
+}
+
+/// Whether [`start`] issues certificates or keys, with no question first.
+pub(crate) fn writes_files(kind: FixKind) -> bool {
+    use FixKind::{IssueCertificates, Renew, RequestCertificates, RootUser};
+    matches!(kind, Renew | RootUser | IssueCertificates | RequestCertificates)
+}
+
+/// Continues a fix whose first step was to write files on this computer.
+pub(crate) fn on_files_written(
+    cx: &mut Context,
+    files: CertificateFiles,
+    result: Result<String, JobError>,
+) -> Vec<Effect> {
+    let exit = match (files, result) {
+        (_, Err(error)) => {
+            cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
+            return Vec::new();
+        }
+        (CertificateFiles::Requests, Ok(folder)) => {
+            cx.notice = Some(format!("Requests saved: {}", cx.path(Path::new(&folder))));
+            return Vec::new();
+        }
+        // Applications may need the new CA before the members get it, and a check finds that out.
+        (CertificateFiles::NewCa, _) if !shows_failed_change(cx) || cx.run.was_running => Exit::Check,
+        // Only `up` installs the files on the nodes.
+        _ if shows_failed_change(cx) && cx.request.operation == Operation::Apply => Exit::Requested,
+        _ => Exit::Repair,
+    };
+    vec![Effect::Exit(exit)]
+}
+
+fn ask(cx: &mut Context, dialog: Dialog) -> Vec<Effect> {
+    cx.dialogs.push_front(dialog);
+    Vec::new()
+}
+
+/// The request that has failed, or else a plain `up`. A finished restore must never run again.
+fn open_request(cx: &Context) -> Request {
+    if !shows_failed_change(cx) {
+        return Request::default();
+    }
+    let mut request = Request::clone(&cx.request);
+    // That finding names every member whose data differs, and the others' data must stay.
+    if cx.run.findings.iter().any(|finding| finding.id == FindingId::DataDiffers) {
+        request.consents.move_aside.clear();
+    }
+    request
+}
+
+/// Starts the open request with one more consent, or `up` if its operation takes none.
+fn consent(cx: &mut Context, add: impl FnOnce(&mut Consents)) -> Vec<Effect> {
+    let mut request = open_request(cx);
+    if !request.operation.takes_consents() {
+        request.operation = Operation::Apply;
+    }
+    add(&mut request.consents);
+    cx.start(request)
+}
+
+/// Another operation, with the `--adopt` that this run had.
+fn on_same_cluster(cx: &Context, operation: Operation) -> Request {
+    let mut request = Request::from(operation);
+    request.consents.adopt = cx.request.consents.adopt;
+    request
+}
