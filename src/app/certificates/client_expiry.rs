@@ -85,7 +85,10 @@ pub(crate) fn warnings(
                 format!("quorate certs issue {cluster} --root-user && quorate up {cluster}"),
             ),
         };
-        Some(found(key, None, values!(client = label, expiry = expiry, command = command)).with_fix(fix))
+        Some(
+            found(key, None, values!(client = label, expiry = expiry, command = command))
+                .with_fix(fix),
+        )
     };
     certificates.into_iter().filter_map(warning).collect()
 }

@@ -18,7 +18,11 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, MemberName},
-    event::{Step, TaskOutcome, state::NodeState, words::list},
+    event::{
+        Step, TaskOutcome,
+        state::{Link, NodeState},
+        words::list,
+    },
     logic::{
         findings::{Diagnosis, FindingId, Key, Variant, found, values},
         plan::{ChangeKind, Plan},
@@ -95,7 +99,9 @@ impl<'a> Case<'a> {
             match self.explain_member(node) {
                 Some(finding) if self.is_waiting(node) => waiting.push(finding),
                 Some(finding) => members.push(finding),
-                None => members.extend(self.explain_task(node)),
+                None => {
+                    members.extend(self.explain_lost_link(node).or_else(|| self.explain_task(node)))
+                }
             }
         }
         let (network, others): (Vec<_>, Vec<_>) =
@@ -178,6 +184,15 @@ impl<'a> Case<'a> {
         } else {
             finding
         })
+    }
+
+    fn explain_lost_link(self, node: &NodeState) -> Option<Diagnosis> {
+        let Link::Lost(reason) = &node.link else { return None };
+        if !node.failed() || self.has_earlier_cause(node) {
+            return None;
+        }
+        let finding = found(Key::CONNECTION_LOST, Some(&node.plan.name), values!());
+        Some(Diagnosis { evidence: vec![reason.clone()], ..finding })
     }
 
     /// Quotes the error of a failed task that has no finding yet.

@@ -210,10 +210,12 @@ pub fn has_tag(id: &str, tag: Tag) -> bool {
 pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let mut parts = key.split('/');
     let entry = entry(parts.next()?)?;
-    let Explanation { id, says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. } = entry;
+    let Explanation { id, says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. } =
+        entry;
     let (short, remedy_owner) = (short.as_deref(), (id.as_str(), None));
-    let mut templates = Templates { entry, says, cause, remedy, remedy_owner, short, fixes, conditional_fixes }
-        .borrowing(remedy_of.as_deref())?;
+    let mut templates =
+        Templates { entry, says, cause, remedy, remedy_owner, short, fixes, conditional_fixes }
+            .borrowing(remedy_of.as_deref())?;
     if !fixes.is_empty() {
         templates.fixes = fixes;
     }
@@ -222,11 +224,14 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
         Some((Some(name.as_str()), variant))
     });
     for layer in is_report.then_some(Some((None, &entry.report))).into_iter().chain(variants) {
-        let (name, Overrides { says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. }) = layer?;
+        let (
+            name,
+            Overrides { says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. },
+        ) = layer?;
         templates = templates.borrowing(remedy_of.as_deref())?;
         if let Some(remedy) = remedy {
             (templates.remedy, templates.remedy_owner) = (remedy.as_str(), (id.as_str(), name));
-templates.conditional_fixes = conditional_fixes;
+            templates.conditional_fixes = conditional_fixes;
         }
         templates.says = says.as_deref().unwrap_or(templates.says);
         templates.cause = cause.as_deref().unwrap_or(templates.cause);

@@ -122,15 +122,15 @@ impl FixKind {
             Self::Restart => Fix::Restart,
             Self::Remove => Fix::Remove { member: value("id").or(value("member"))?.clone() },
             Self::Adopt => Fix::Adopt { cluster: value("cluster")?.parse().ok()? },
-Self::AcceptOlderFile => Fix::AcceptOlderFile,
-Self::AcceptHostKeys => Fix::AcceptHostKeys,
-Self::NewCa => Fix::NewCa,
-Self::RootUser => Fix::RootUser,
-Self::IssueCertificates => Fix::IssueCertificates,
-Self::RequestCertificates => Fix::RequestCertificates,
-Self::Connect => Fix::Connect,
-Self::Backup => Fix::Backup,
-Self::Reset => Fix::Reset,
+            Self::AcceptOlderFile => Fix::AcceptOlderFile,
+            Self::AcceptHostKeys => Fix::AcceptHostKeys,
+            Self::NewCa => Fix::NewCa,
+            Self::RootUser => Fix::RootUser,
+            Self::IssueCertificates => Fix::IssueCertificates,
+            Self::RequestCertificates => Fix::RequestCertificates,
+            Self::Connect => Fix::Connect,
+            Self::Backup => Fix::Backup,
+            Self::Reset => Fix::Reset,
         })
     }
 }
@@ -138,31 +138,31 @@ Self::Reset => Fix::Reset,
 impl Fix {
     pub fn kind(&self) -> FixKind {
         match self {
-Self::Up => FixKind::Up,
-Self::Renew => FixKind::Renew,
-Self::Recover => FixKind::Recover,
-Self::Restore => FixKind::Restore,
-Self::Compact => FixKind::Compact,
-Self::EnableTls => FixKind::EnableTls,
-Self::TakeOver { .. } => FixKind::TakeOver,
-Self::MoveAside { .. } => FixKind::MoveAside,
-Self::StartOver { .. } => FixKind::StartOver,
-Self::Keep(_) => FixKind::Keep,
-Self::RestoreWithout { .. } => FixKind::RestoreWithout,
-Self::RecoverWithout { .. } => FixKind::RecoverWithout,
-Self::Replace { .. } => FixKind::Replace,
-Self::Restart => FixKind::Restart,
-Self::Remove { .. } => FixKind::Remove,
-Self::Adopt { .. } => FixKind::Adopt,
-Self::AcceptOlderFile => FixKind::AcceptOlderFile,
-Self::AcceptHostKeys => FixKind::AcceptHostKeys,
-Self::NewCa => FixKind::NewCa,
-Self::RootUser => FixKind::RootUser,
-Self::IssueCertificates => FixKind::IssueCertificates,
-Self::RequestCertificates => FixKind::RequestCertificates,
-Self::Connect => FixKind::Connect,
-Self::Backup => FixKind::Backup,
-Self::Reset => FixKind::Reset,
+            Self::Up => FixKind::Up,
+            Self::Renew => FixKind::Renew,
+            Self::Recover => FixKind::Recover,
+            Self::Restore => FixKind::Restore,
+            Self::Compact => FixKind::Compact,
+            Self::EnableTls => FixKind::EnableTls,
+            Self::TakeOver { .. } => FixKind::TakeOver,
+            Self::MoveAside { .. } => FixKind::MoveAside,
+            Self::StartOver { .. } => FixKind::StartOver,
+            Self::Keep(_) => FixKind::Keep,
+            Self::RestoreWithout { .. } => FixKind::RestoreWithout,
+            Self::RecoverWithout { .. } => FixKind::RecoverWithout,
+            Self::Replace { .. } => FixKind::Replace,
+            Self::Restart => FixKind::Restart,
+            Self::Remove { .. } => FixKind::Remove,
+            Self::Adopt { .. } => FixKind::Adopt,
+            Self::AcceptOlderFile => FixKind::AcceptOlderFile,
+            Self::AcceptHostKeys => FixKind::AcceptHostKeys,
+            Self::NewCa => FixKind::NewCa,
+            Self::RootUser => FixKind::RootUser,
+            Self::IssueCertificates => FixKind::IssueCertificates,
+            Self::RequestCertificates => FixKind::RequestCertificates,
+            Self::Connect => FixKind::Connect,
+            Self::Backup => FixKind::Backup,
+            Self::Reset => FixKind::Reset,
         }
     }
 
@@ -173,7 +173,19 @@ Self::Reset => FixKind::Reset,
 
     /// Whether its command needs `--adopt` for a cluster that the folder does not know yet.
     pub(super) fn takes_adopt(&self) -> bool {
-        matches!(self, Self::Up | Self::Recover | Self::Restore | Self::EnableTls | Self::TakeOver { .. } | Self::MoveAside { .. } | Self::RestoreWithout { .. } | Self::RecoverWithout { .. } | Self::Remove { .. } | Self::AcceptOlderFile)
+        matches!(
+            self,
+            Self::Up
+                | Self::Recover
+                | Self::Restore
+                | Self::EnableTls
+                | Self::TakeOver { .. }
+                | Self::MoveAside { .. }
+                | Self::RestoreWithout { .. }
+                | Self::RecoverWithout { .. }
+                | Self::Remove { .. }
+                | Self::AcceptOlderFile
+        )
     }
 
     /// The members that the fix does without.
@@ -200,19 +212,19 @@ Self::Reset => FixKind::Reset,
             }
             Self::EnableTls => format!("quorate enable-tls {cluster}"),
             Self::Compact => format!("quorate defrag {cluster} --compact"),
-Self::Replace { node } => format!("quorate replace {node} {cluster}"),
-Self::Restart => format!("quorate restart {cluster}"),
-Self::Remove { member } => format!("quorate up {cluster} --remove {member}"),
-Self::Adopt { cluster: id } => format!("quorate up {cluster} --adopt {id}"),
-Self::AcceptOlderFile => format!("quorate up {cluster} --accept-older-file"),
-Self::AcceptHostKeys => format!("quorate check {cluster} --accept-new-host-keys"),
-Self::NewCa => format!("quorate certs renew {cluster} --new-ca"),
-Self::RootUser => format!("quorate certs issue {cluster} --root-user"),
-Self::IssueCertificates => format!("quorate certs issue {cluster} --into FOLDER"),
-Self::RequestCertificates => format!("quorate certs request {cluster}"),
-Self::Connect => format!("quorate connect KIND {cluster}"),
-Self::Backup => format!("quorate backup {cluster}"),
-Self::Reset => format!("quorate reset {cluster}"),
+            Self::Replace { node } => format!("quorate replace {node} {cluster}"),
+            Self::Restart => format!("quorate restart {cluster}"),
+            Self::Remove { member } => format!("quorate up {cluster} --remove {member}"),
+            Self::Adopt { cluster: id } => format!("quorate up {cluster} --adopt {id}"),
+            Self::AcceptOlderFile => format!("quorate up {cluster} --accept-older-file"),
+            Self::AcceptHostKeys => format!("quorate check {cluster} --accept-new-host-keys"),
+            Self::NewCa => format!("quorate certs renew {cluster} --new-ca"),
+            Self::RootUser => format!("quorate certs issue {cluster} --root-user"),
+            Self::IssueCertificates => format!("quorate certs issue {cluster} --into FOLDER"),
+            Self::RequestCertificates => format!("quorate certs request {cluster}"),
+            Self::Connect => format!("quorate connect KIND {cluster}"),
+            Self::Backup => format!("quorate backup {cluster}"),
+            Self::Reset => format!("quorate reset {cluster}"),
             Self::Keep(keep) => {
                 let verb = if keep.needs_tls { Self::EnableTls } else { Self::Up };
                 format!("{} --adopt {}{}", verb.command(cluster), keep.cluster, keep.flags())

@@ -37,7 +37,11 @@ impl BackupFolder for Folder {
         let fetched = || self.fetched.lock().unwrap_or_else(PoisonError::into_inner);
         fetched().remove(path);
         let backup = fetch_from(node, &self.cluster, path, &self.dir, progress);
-        let file = backup.and_then(|backup| open(&backup.path))?.file;
+        let file = match backup {
+            // The engine knows this type, and tells a lost connection from other failures.
+            Err(super::BackupError::Node(error)) => return Err(error.into()),
+            other => open(&other?.path)?.file,
+        };
         fetched().insert(path.to_owned(), file.clone());
         Ok(file)
     }

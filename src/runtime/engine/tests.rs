@@ -137,6 +137,7 @@ fn a_task_that_always_loses_its_connection_is_given_up_and_named() {
     assert_eq!(node.outcome(Step::Install), Some(StepOutcome::Failed));
     let crate::event::state::Link::Lost(reason) = &node.link else { panic!("{:?}", node.link) };
     assert!(reason.starts_with("the task \"Install") && reason.ends_with("reset"), "{reason}");
+    assert!(state.findings.iter().any(|f| f.id == "connection-lost"), "{:?}", state.findings);
 }
 
 #[test]

@@ -44,7 +44,7 @@ use crate::{
             self,
             evidence::{self, Evidence},
         },
-        findings::{self, Diagnosis},
+        findings::{self, Diagnosis, Key, values},
         record::{
             Detail, Entry,
             mistake::{Mistake, Work},
@@ -472,10 +472,14 @@ impl Worker {
             }
             Ok([change, probe]) => self.explain_failure(task, change, probe, started_at.elapsed()),
             Ok(_) => return Ok(connection_lost("an answer is missing".to_owned())),
-            Err(HostError::TimedOut { after }) => TaskOutcome::Failed {
-                error: format!("not finished after {} s", after.as_secs()),
-                tail: Vec::new(),
-            },
+            Err(error @ HostError::TimedOut { .. }) => {
+                // A failed start is explained once all nodes can be compared.
+                if id.step != Step::Start {
+                    let values = values!(task = task.title);
+                    self.emit(findings::found(Key::CONNECTION_LOST_TIMEOUT, Some(&node), values));
+                }
+                TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() }
+            }
             Err(HostError::UploadFailed(reason)) => {
                 TaskOutcome::Failed { error: reason.clone(), tail: Vec::new() }
             }

@@ -210,7 +210,9 @@ impl Services for RunServices {
             Job::Observe { node, script } => {
                 JobResult::Observed(self.status.read(&node, &script).map_err(JobError::new))
             }
-            Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_else(RepairOptions::failed)),
+            Job::CheckRepair => {
+                JobResult::RepairChecked(self.check_repair().unwrap_or_else(RepairOptions::failed))
+            }
             Job::Backup(job) => {
                 let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
                 let report = backups::run(&self.loaded, &self.connector, job, &mut progress);

@@ -238,7 +238,7 @@ impl Dialog {
             Self::Choose { kind: DialogKind::OtherCa(_), .. } => {
                 &[Choice::Cancel, Choice::UseCertificates]
             }
-Self::Choose { kind: DialogKind::NewCa, .. } => &[Choice::Cancel, Choice::CreateCa],
+            Self::Choose { kind: DialogKind::NewCa, .. } => &[Choice::Cancel, Choice::CreateCa],
             Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
                 &[Choice::Cancel, Choice::Write]
             }
@@ -251,7 +251,7 @@ Self::Choose { kind: DialogKind::NewCa, .. } => &[Choice::Cancel, Choice::Create
                 kind:
                     DialogKind::LoseQuorum { .. }
                     | DialogKind::NotSaved(_)
-| DialogKind::UndoAll
+                    | DialogKind::UndoAll
                     | DialogKind::Confirm(_)
                     | DialogKind::StartOver
                     | DialogKind::Student
@@ -451,7 +451,9 @@ fn submit(model: &mut Model) -> Vec<Effect> {
         ) => {
             vec![Effect::Job(Job::AdoptCertificates(offer))]
         }
-(_, Some(Choice::CreateCa)) => vec![Effect::Job(Job::SaveArtifact(Artifact::Files(CertificateFiles::NewCa)))],
+        (_, Some(Choice::CreateCa)) => {
+            vec![Effect::Job(Job::SaveArtifact(Artifact::Files(CertificateFiles::NewCa)))]
+        }
         (Dialog::Choose { kind, .. }, choice) => {
             forward_answer(model, kind, choice.unwrap_or(Choice::Cancel))
         }

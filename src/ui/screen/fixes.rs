@@ -121,7 +121,8 @@ fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
         _ if found.is_blocker() => Urgency::Fault,
         _ => Urgency::Warning,
     };
-    let direct = found.fixes().iter().map(|fix| FixOffer { fix: fix.clone(), urgency: urgency(fix) });
+    let direct =
+        found.fixes().iter().map(|fix| FixOffer { fix: fix.clone(), urgency: urgency(fix) });
     let conditional = found.conditional_fixes().into_iter();
     let conditional = conditional.map(|fix| FixOffer { fix, urgency: Urgency::Conditional });
 

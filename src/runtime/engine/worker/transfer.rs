@@ -4,11 +4,16 @@ use super::{Worker, not_connected, output::TaskOutput, progress::ProgressFilter}
 use crate::{
     event::{RunEvent, TaskOutcome},
     logic::{
+        findings::{Key, found, values},
         record::{Detail, Entry},
         script::{self, Relay, Task},
     },
     runtime::{
-        engine::{Node, message::Message},
+        engine::{
+            Node,
+            message::Message,
+            node::{Failure, NodeError},
+        },
         ssh::{HostError, Upload},
     },
 };
@@ -78,6 +83,12 @@ impl Worker {
             Err(error) => {
                 // A transfer that breaks off discards the shell, which releases the lock.
                 self.lock.held = false;
+                let failure = error.downcast_ref::<NodeError>().map(|error| &error.failure);
+                if let Some(Failure::Host(HostError::Lost { .. } | HostError::TimedOut { .. })) =
+                    failure
+                {
+                    self.emit(found(Key::CONNECTION_LOST, Some(name), values!()));
+                }
                 TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() }
             }
         }

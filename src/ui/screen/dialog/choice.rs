@@ -65,7 +65,7 @@ impl Choice {
             Self::MoveAside => "Rename the old file, and save mine",
             Self::Write => "Write it and try again",
             Self::UseCertificates => "Use them",
-Self::CreateCa => "Create it",
+            Self::CreateCa => "Create it",
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => &fault.title,
             Self::Surprise => "Surprise me",

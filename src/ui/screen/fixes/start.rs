@@ -76,7 +76,8 @@ pub(crate) fn on_files_written(
 ) -> Vec<Effect> {
     let exit = match (files, result) {
         (_, Err(error)) => {
-            cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
+            cx.dialogs
+                .push_front(Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
             return Vec::new();
         }
         (CertificateFiles::Requests, Ok(folder)) => {
@@ -84,7 +85,9 @@ pub(crate) fn on_files_written(
             return Vec::new();
         }
         // Applications may need the new CA before the members get it, and a check finds that out.
-        (CertificateFiles::NewCa, _) if !shows_failed_change(cx) || cx.run.was_running => Exit::Check,
+        (CertificateFiles::NewCa, _) if !shows_failed_change(cx) || cx.run.was_running => {
+            Exit::Check
+        }
         // Only `up` installs the files on the nodes.
         _ if shows_failed_change(cx) && cx.request.operation == Operation::Apply => Exit::Requested,
         _ => Exit::Repair,

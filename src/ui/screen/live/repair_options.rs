@@ -6,11 +6,16 @@ use std::{fmt::Display, time::Duration};
 use crate::{
     event::{Ended, Intent},
     logic::{
-        findings::{Diagnosis, Fix}, status::Health,
+        findings::{Diagnosis, Fix},
         run_view::{Repair, RunView, cluster::MemberState},
+        status::Health,
         training::exercise,
     },
-    ui::screen::{Context, Effect, Job, JobError, findings::{self, DiagnosedFinding}, health::shows_failure},
+    ui::screen::{
+        Context, Effect, Job, JobError,
+        findings::{self, DiagnosedFinding},
+        health::shows_failure,
+    },
 };
 
 /// The pause before the same fault is checked again, in case the user has fixed a part of it.

@@ -18,8 +18,8 @@ use crate::{
         Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
+        fixes,
         input::{key_hints::KeyHint, keymap::Command, mouse},
-fixes,
         widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
     },
 };

@@ -10,11 +10,12 @@ use self::offer::Offer;
 use crate::{
     logic::{
         connect::{Client, Connection, outcome::Outcome},
-findings::FixKind,
+        findings::FixKind,
         spec::Application,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId, applications, fixes,
+        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId, applications,
+        fixes,
         input::{
             form::LetterKeys, key_hints::KeyHint, keymap::Command, mouse, questions::Questions,
         },
@@ -103,7 +104,9 @@ impl Connect {
         if !self.is_repair {
             return None;
         }
-        if let Some(wrong) = applications::standings(cx).iter().find(|known| known.problem.is_some()) {
+        if let Some(wrong) =
+            applications::standings(cx).iter().find(|known| known.problem.is_some())
+        {
             return Some(wrong.client.clone());
         }
         let expiring = self.connections.iter().filter(|known| known.expires_unix.is_some());

@@ -23,7 +23,7 @@ use crate::{
         host_keys::fingerprint_command,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     },
-    ui::screen::{Dialog, DialogKind, Model, input::mouse::Target, operations, other_ca},
+    ui::screen::{Dialog, DialogKind, Model, fixes, input::mouse::Target, operations, other_ca},
 };
 
 const MAX_WIDTH: u16 = 60;

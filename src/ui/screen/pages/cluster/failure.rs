@@ -7,16 +7,14 @@ use crate::{
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen},
     logic::{
         findings::{Fix, FixKind},
-        run_view::{
-            cluster::{ClusterHealth, MemberState},
-        },
+        run_view::cluster::{ClusterHealth, MemberState},
     },
     ui::screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError,
         ReplaySource, RunCommand,
+        fixes::{self, FixOffer},
         input::{key_hints::KeyHint, keymap::Command},
-fixes::{self, FixOffer},
-problems::{Problem, problems},
+        problems::{Problem, problems},
         widgets::menu,
     },
 };
@@ -66,7 +64,8 @@ impl FailurePanel {
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let is_up_run = cx.run.has_intent(Intent::Up);
         let action = |offer: &FixOffer| FailureAction::Fix(offer.fix.kind());
-        let (first, later): (Vec<_>, Vec<_>) = fixes::offers(cx).into_iter().partition(precedes_retry);
+        let (first, later): (Vec<_>, Vec<_>) =
+            fixes::offers(cx).into_iter().partition(precedes_retry);
 
         let mut actions: Vec<_> = first.iter().map(action).collect();
         if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
@@ -115,7 +114,7 @@ impl FailurePanel {
 
     fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
         match &self.selected(cx) {
-Some(FailureAction::Fix(kind)) => fixes::start(cx, *kind),
+            Some(FailureAction::Fix(kind)) => fixes::start(cx, *kind),
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
             Some(FailureAction::Shell) => {
@@ -202,7 +201,7 @@ impl FailurePanel {
 
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = match &self.selected(cx) {
-Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
+            Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",

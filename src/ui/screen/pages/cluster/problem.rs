@@ -49,7 +49,10 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
 
     if let Some(help) = exercise::help::for_fault(cx) {
         lines.extend(wrap(&help, theme.warn));
-    } else if findings.is_empty() && theme.has_keys && let Some(advice) = advice(cx) {
+    } else if findings.is_empty()
+        && theme.has_keys
+        && let Some(advice) = advice(cx)
+    {
         lines.extend(wrap(&advice, theme.plain));
     }
     lines

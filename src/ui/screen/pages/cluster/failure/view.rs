@@ -6,14 +6,11 @@ use ratatui::text::Line;
 use super::{FailureAction, FailurePanel};
 use crate::{
     event::Step,
-    logic::{
-        findings::{FindingId, Fix},
-    },
+    logic::findings::{FindingId, Fix},
     ui::screen::{
-        Context,
+        Context, fixes,
         input::mouse::Target,
-        live,
-        operations, fixes,
+        live, operations,
         pages::cluster::headline as cluster_headline,
         problems::{Problem, describe_changes, headline, problems},
         widgets::{
