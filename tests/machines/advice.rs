@@ -6,6 +6,7 @@ mod inspection;
 mod manual;
 mod pairs;
 mod reader;
+mod screen;
 mod script;
 mod text;
 mod workplace;

@@ -8,6 +8,7 @@ use std::{
 
 use super::{
     catalog::{self, Wording},
+    screen::Screen,
     script::{Action, Place, Script, Shell, Statement},
     text::{commands, replace_word},
     workplace::Workplace,
@@ -25,6 +26,7 @@ use crate::{
 const PATIENCE: Duration = Duration::from_mins(1);
 
 struct Reader<'a> {
+    screen: Screen,
     workplace: Workplace<'a>,
     /// The values of the placeholders in advised commands.
     placeholders: BTreeMap<String, String>,
@@ -65,6 +67,7 @@ pub(crate) fn run(lab: &Lab, script: &Script) {
     let mut reader = Reader {
         workplace: Workplace::new(lab, script.path.parent().expect("a topic")),
         placeholders: [("CLUSTER".to_owned(), "icc-etcd/".to_owned())].into(),
+        screen: Screen::default(),
         last_shell: None,
         last_output: String::new(),
         commands: Vec::new(),
@@ -113,6 +116,11 @@ impl Reader<'_> {
             Action::Follow { place, start } => self.follow(place, start, exit_codes)?,
             Action::Resolved(shell) => self.check_resolved(shell.as_ref(), exit_codes)?,
             Action::Off(node) => lab.power_off(node),
+            Action::Screen(action) => {
+                let shown = self.screen.perform(action, &self.workplace);
+                self.transcript.push(format!("{action:?}\n{}", self.screen.text()));
+                shown?;
+            }
             Action::Boot => lab.up(),
             Action::Install { node, packages } => {
                 install_packages_on(lab, node, &packages.split(' ').collect::<Vec<_>>());

@@ -7,7 +7,10 @@ use std::{
 
 use quorate::cluster::Release;
 
-use super::manual::{Passage, PassageKind};
+use super::{
+    manual::{Passage, PassageKind},
+    screen::ScreenAction,
+};
 use crate::{
     shared::commands::root,
     support::fixture::{self, Fixture},
@@ -41,6 +44,7 @@ pub(crate) enum Action {
     Resolved(Option<Shell>),
     Off(String),
     Boot,
+    Screen(ScreenAction),
     Install { node: String, packages: String },
     Foreign { layout: String, version: String, variables: String },
 }
@@ -164,6 +168,7 @@ fn parse_action(text: &str) -> Result<Action, String> {
         "resolved" => Action::Resolved(Some(parse_shell(rest)?)),
         "off" => Action::Off(parse_node(rest)?),
         "install" => Action::Install { node: parse_node(word)?, packages: owned(tail) },
+        "screen" => Action::Screen(ScreenAction::parse(word, tail)?),
         "boot" => Action::Boot,
         "foreign" => {
             let (version, variables) = split_word(tail);

@@ -59,6 +59,11 @@ impl<'a> Workplace<'a> {
         }
     }
 
+    /// The folder in which commands run, which is also their home directory.
+    pub(crate) fn home(&self) -> &Path {
+        self.folder.parent()
+    }
+
     /// Returns one result for each machine.
     pub(crate) fn run(&self, Shell { place, script }: &Shell) -> Vec<RunOutput> {
         let nodes = match place {
