@@ -1,6 +1,7 @@
 //! The Cluster page as a dashboard: true in every state, at every size.
 
 mod details;
+mod fixes;
 mod layout;
 mod menu;
 mod scene;
@@ -21,7 +22,8 @@ use quorate::{
 use self::scene::{LONG, SHORT, Scene};
 use super::{AGREES, draw, key, model_at, shared::sweep::sweep, snapshot, ui_text};
 
-const CAN_REPAIR: RepairOptions = RepairOptions { can_repair: true, needs_restore: false };
+const CAN_REPAIR: RepairOptions =
+    RepairOptions { can_repair: true, findings: Vec::new(), error: None };
 
 fn starts_check(effects: &[Effect]) -> bool {
     effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair)))
@@ -243,7 +245,7 @@ fn repair_is_offered_only_if_the_planner_has_a_change() {
     assert_shows(&scene.model, &["Checking whether quorate"], &["Repair"]);
     scene.finish(JobResult::RepairChecked(RepairOptions::default()));
     assert!(!starts_check(&scene.poll("++++x")), "the fault is the same");
-    assert_shows(&scene.model, &["no repair for this"], &["Repair"]);
+    assert_shows(&scene.model, &["A check found no cause."], &["Repair"]);
     assert!(starts_check(&scene.poll("+++xx")));
     scene.finish(JobResult::RepairChecked(CAN_REPAIR));
     assert_shows(&scene.model, &["▸ Repair", "Start etcd on both."], &[]);

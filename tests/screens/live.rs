@@ -5,6 +5,7 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     logic::{
+        findings::FixKind,
         findings::{Key, found, values},
         record::Record,
         status::{DownCause, MemberStatus, Reach, Readings, Status},
@@ -69,7 +70,7 @@ fn report_status(model: &mut Model, down: &[usize]) {
     let status = status(model, down);
     let effects = update(model, Msg::Done(JobResult::Refreshed(Box::new(status))));
     if effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair))) {
-        let repair_options = RepairOptions { can_repair: true, needs_restore: false };
+        let repair_options = RepairOptions { can_repair: true, ..RepairOptions::default() };
         update(model, Msg::Done(JobResult::RepairChecked(repair_options)));
     }
 }
@@ -187,9 +188,12 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
     model.run.state.certificates_end = Some(started_at.as_second() + 10 * 86_400);
-    assert!(!choices(&model).contains(&ClusterAction::Renew), "the CA's key is elsewhere");
+    assert!(
+        !choices(&model).contains(&ClusterAction::Fix(FixKind::Renew)),
+        "the CA's key is elsewhere"
+    );
     model.capabilities.renew = true;
-    assert_eq!(choices(&model).first(), Some(&ClusterAction::Renew));
+    assert_eq!(choices(&model).first(), Some(&ClusterAction::Fix(FixKind::Renew)));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Certificates))]));
     let kept = Msg::Done(JobResult::ArtifactSaved {

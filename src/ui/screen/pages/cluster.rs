@@ -13,17 +13,18 @@ use ratatui::{buffer::Buffer, text::Line};
 
 pub use self::choices::{ClusterAction, choices};
 use self::{
-    choices::{can_drill, remedy, should_offer_renewal},
+    choices::{can_drill, remedy},
     failure::FailurePanel,
 };
 use crate::{
     app::report_file::SavedReport,
     event::{Step, words::count},
-    logic::steps::Operation,
+    logic::findings::FixKind,
     ui::screen::{
-        Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError,
-        OpenedFrom, Overlay, Page, PageId, ReplaySource,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, OpenedFrom,
+        Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
+        fixes,
         health::shows_failure,
         input::{key_hints::KeyHint, keymap::Command, mouse},
         live::{
@@ -31,7 +32,6 @@ use crate::{
             exercise::{self, help},
             repair_options::{self, RepairOptions},
         },
-        operations::COMPACT,
         predictions::Topic,
         widgets::{layout::Parts, menu, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -95,8 +95,11 @@ impl Cluster {
         if recovered && had_fault {
             self.choice = Some(ClusterAction::Exercises).filter(|next| choices(cx).contains(next));
         } else if was_failure && !shows_failure(cx) && cx.live.fault().is_none() {
-            self.choice =
-                Some(if recovered { ClusterAction::CheckAgain } else { ClusterAction::Repair });
+            self.choice = Some(if recovered {
+                ClusterAction::CheckAgain
+            } else {
+                ClusterAction::Fix(FixKind::Up)
+            });
             self.select_remedy(cx);
         } else if !had_selection || !self.is_picked {
             self.select_remedy(cx);
@@ -105,7 +108,7 @@ impl Cluster {
         effects
     }
 
-    /// Selects the action that helps an unhealthy cluster, unless the user has picked another. This
+    /// Selects the fix that the findings advise, unless the user has picked another. This
     /// is safe, because none of these actions changes a machine before the user has seen a plan.
     fn select_remedy(&mut self, cx: &Context) {
         if self.selected(cx).is_none() || !self.is_picked {
@@ -147,10 +150,10 @@ impl Cluster {
         effects
     }
 
-    /// Selects Renew if the certificates expire soon. Otherwise keeps the selection if it is still
+    /// Selects the advised fix, if there is one. Otherwise keeps the selection if it is still
     /// offered, or falls back to the first choice, which is harmless on real machines.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
-        let choice = should_offer_renewal(cx).then_some(ClusterAction::Renew).or(self.choice);
+        let choice = remedy(cx).or(self.choice);
         self.choice = choice.filter(|action| choices(cx).contains(action));
     }
 }
@@ -228,14 +231,7 @@ impl Page for Cluster {
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match selected {
                 None => self.choice = None,
-                Some(ClusterAction::Renew) => {
-                    return vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))];
-                }
-                Some(ClusterAction::Repair) => return failure::repair(cx),
-                Some(ClusterAction::EnableTls) => return cx.start(Operation::EnableTls),
-                Some(ClusterAction::Compact) => {
-                    return cx.start(COMPACT);
-                }
+                Some(ClusterAction::Fix(kind)) => return fixes::start(cx, kind),
                 Some(ClusterAction::Backups) => {
                     return vec![Effect::Open(Destination::Page(PageId::Backups))];
                 }
@@ -303,7 +299,7 @@ impl Page for Cluster {
         if shows_failure(cx) {
             return self.failure.enter_changes_machines(cx);
         }
-        self.selected(cx) == Some(ClusterAction::Renew)
+        matches!(self.selected(cx), Some(ClusterAction::Fix(kind)) if fixes::writes_files(kind))
     }
 
     fn select_node(&mut self, cx: &mut Context, index: usize) {

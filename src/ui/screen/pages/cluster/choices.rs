@@ -1,37 +1,21 @@
 //! The actions offered on the Cluster page.
 
-use super::failure::members_to_take_over;
 use crate::{
     cluster::kubeadm,
-    event::{Hint, Intent, words::number},
-    logic::{
-        findings::{Diagnosis, Fix},
-        run_view::{Repair, cluster::ClusterHealth},
-        steps::Operation,
-    },
-    pki::inspect::SOON,
+    event::{Hint, Intent},
+    logic::{findings::FixKind, run_view::cluster::ClusterHealth},
     ui::screen::{
         Context,
         edits::{selector, unlisted_members},
-        live::{
-            self,
-            exercise::help,
-            repair_options::{self, RepairOptions},
-        },
-        operations::{self, COMPACT},
+        fixes,
+        live::{self, exercise::help},
     },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClusterAction {
-    /// Issue new certificates before the old ones expire.
-    Renew,
-    /// Make the cluster match its file.
-    Repair,
-    /// Move a cluster to TLS, or finish an interrupted move.
-    EnableTls,
-    /// Free space in a database that is full.
-    Compact,
+    /// Do what a finding advises.
+    Fix(FixKind),
     /// Save, rehearse or restore a backup.
     Backups,
     /// Open a shell on a member that is down.
@@ -68,11 +52,9 @@ pub enum ClusterAction {
 impl ClusterAction {
     pub fn title(self, cx: &Context) -> String {
         match self {
-            Self::Renew => "Renew certificates".to_owned(),
-            Self::Repair if !members_to_take_over(cx).is_empty() => "Take over".to_owned(),
-            Self::Repair => "Repair".to_owned(),
-            Self::EnableTls => operations::label(&Operation::EnableTls).0,
-            Self::Compact => operations::label(&COMPACT).0,
+            Self::Fix(kind) => {
+                fixes::find(cx, kind).map(|offer| offer.title(cx)).unwrap_or_default()
+            }
             Self::Backups => "Backups".to_owned(),
             Self::Shell => "Shell".to_owned(),
             Self::Help => match help::next(cx) {
@@ -105,12 +87,9 @@ impl ClusterAction {
     pub(super) fn description(self, cx: &Context) -> String {
         let node = cx.selected().map(|node| node.plan.name.as_str()).unwrap_or_default();
         let sentence = match self {
-            Self::Renew => {
-                "Issue new certificates. Nothing changes on the members until you say go."
+            Self::Fix(kind) => {
+                return fixes::find(cx, kind).map(|offer| offer.description(cx)).unwrap_or_default();
             }
-            Self::Repair => return describe_repair(cx),
-            Self::EnableTls => "Keep all data, and give the members TLS. The plan comes first.",
-            Self::Compact => "Discard old revisions to free space. The plan comes first.",
             Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",
             Self::Shell => return format!("Open a shell on {node}, with a checklist above it."),
             Self::Help => "Get help with the exercise. The report notes it.",
@@ -146,8 +125,7 @@ impl ClusterAction {
     /// The key hint for Enter while this action is selected.
     pub(super) fn enter_label(self) -> &'static str {
         match self {
-            Self::Renew => "renew",
-            Self::Repair | Self::EnableTls | Self::Compact => "see the plan",
+            Self::Fix(kind) => fixes::enter_label(kind),
             Self::Backups => "backups",
             Self::Shell => "shell",
             Self::Help => "show it",
@@ -168,29 +146,6 @@ impl ClusterAction {
     }
 }
 
-/// Whether every member that is down has its data and only needs to be started.
-fn can_start(cx: &Context) -> bool {
-    let down = live::down_members(cx);
-    !down.is_empty()
-        && down.iter().all(|member| live::down_cause(cx, member).is_some_and(|w| w.can_start))
-}
-
-fn describe_repair(cx: &Context) -> String {
-    let members = match live::down_members(cx).as_slice() {
-        _ if !members_to_take_over(cx).is_empty() => {
-            return "Move the members to quorate's unit, one at a time. The plan comes first."
-                .to_owned();
-        }
-        _ if !can_start(cx) => {
-            return "Repair shows what it would change, and asks first.".to_owned();
-        }
-        [one] => one.name.clone(),
-        [_, _] => "both".to_owned(),
-        more => format!("all {}", number(more.len())),
-    };
-    format!("Start etcd on {members}. The plan comes first.")
-}
-
 /// The available choices, in display order: what needs doing, then the most used.
 pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     use ClusterAction as Action;
@@ -204,14 +159,11 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     let can = cx.capabilities;
     let is_practice = cx.practice();
     let can_connect = can.save && cx.succeeded();
-    let needs_repair = cx.run.repair() != Repair::Nothing && !can_enable_tls(cx);
+    let can_remove = can.edit && !unlisted_members(cx).is_empty();
     let has_exercises =
         cx.is_lab() && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
     let choices = [
-        (can_enable_tls(cx), Action::EnableTls),
-        (can.rerun && needs_repair && cx.succeeded(), Action::Repair),
-        (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
-        (should_offer_renewal(cx), Action::Renew),
+        (can_remove, Action::Remove),
         (can_connect && lists_connect_early(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (has_exercises, Action::Exercises),
@@ -229,61 +181,62 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (is_practice && can.rerun, Action::StartOver),
         (true, Action::Leave),
     ];
-    choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
+
+    let mut fixes = fix_choices(cx);
+    fixes.conditional.retain(|action| !can_remove || *action != Action::Fix(FixKind::Remove));
+    let mut others = offered(choices);
+    // The first entry is selected, so it must not be one that needs a decision.
+    others.splice(1..1, fixes.conditional);
+    [fixes.advised, others].concat()
 }
 
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
-    // A repair would only deploy the expired local certificates again.
-    let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
-    let RepairOptions { can_repair, needs_restore: needs_backup } =
-        repair_options::current(cx).unwrap_or_default();
-    let can_repair = can_repair || repair_options::offered_repair_unchecked(cx);
-    let can_repair = cx.capabilities.rerun && !can_renew && !can_enable_tls(cx) && can_repair;
+    use ClusterAction as Action;
+    let can = cx.capabilities;
+    let FixChoices { mut advised, mut conditional } = fix_choices(cx);
+    let needs_backup = advised.contains(&Action::Fix(FixKind::Restore));
+
     // While the user searches for a cause, Enter must not do the exercise for them.
-    let is_searching = cx.live.hides_cause();
-    let choices = [
-        (cx.live.tutorial().is_some(), ClusterAction::Exercises),
-        (can_enable_tls(cx), ClusterAction::EnableTls),
-        (cx.capabilities.backups && needs_backup && !can_enable_tls(cx), ClusterAction::Backups),
-        (can_renew, ClusterAction::Renew),
-        (can_compact(cx), ClusterAction::Compact),
-        (can_repair && !is_searching, ClusterAction::Repair),
-        (cx.capabilities.shell, ClusterAction::Shell),
-        (help::next(cx).is_some(), ClusterAction::Help),
-        (can_repair && is_searching, ClusterAction::Repair),
-        (true, ClusterAction::Log),
-        (cx.capabilities.rerun, ClusterAction::CheckAgain),
-        (cx.capabilities.rerun, ClusterAction::Change),
-        (cx.capabilities.backups && !needs_backup, ClusterAction::Backups),
-        (live::has_vitals(cx), ClusterAction::Vitals),
-        (true, ClusterAction::Leave),
-    ];
-    choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
+    if cx.live.hides_cause() {
+        conditional.extend(advised.extract_if(.., |action| *action == Action::Fix(FixKind::Up)));
+    }
+
+    let tutorial = offered([(cx.live.tutorial().is_some(), Action::Exercises)]);
+    let by_hand = offered([(can.shell, Action::Shell), (help::next(cx).is_some(), Action::Help)]);
+    let others = offered([
+        (true, Action::Log),
+        (can.rerun, Action::CheckAgain),
+        (can.rerun, Action::Change),
+        (can.backups && !needs_backup, Action::Backups),
+        (live::has_vitals(cx), Action::Vitals),
+        (true, Action::Leave),
+    ]);
+    [tutorial, advised, by_hand, conditional, others].concat()
 }
 
-/// The choice that helps an unhealthy cluster, if there is one.
+fn offered(choices: impl IntoIterator<Item = (bool, ClusterAction)>) -> Vec<ClusterAction> {
+    choices.into_iter().filter(|(is_offered, _)| *is_offered).map(|(_, action)| action).collect()
+}
+
+#[derive(Default)]
+struct FixChoices {
+    advised: Vec<ClusterAction>,
+    conditional: Vec<ClusterAction>,
+}
+
+fn fix_choices(cx: &Context) -> FixChoices {
+    let mut choices = FixChoices::default();
+    for offer in fixes::offers(cx) {
+        let list = if offer.is_advised() { &mut choices.advised } else { &mut choices.conditional };
+        list.push(ClusterAction::Fix(offer.fix.kind()));
+    }
+    choices
+}
+
+/// The first choice, if it is an advised fix.
 pub(super) fn remedy(cx: &Context) -> Option<ClusterAction> {
-    use ClusterAction::{Backups, Compact, EnableTls, Renew, Repair};
-    live::if_unhealthy(cx)?;
-    let first = choices(cx).first().copied();
-    first.filter(|action| matches!(action, EnableTls | Backups | Renew | Compact | Repair))
-}
-
-/// Whether the cluster needs the move to TLS. Until that is done, `up` is refused.
-pub(super) fn can_enable_tls(cx: &Context) -> bool {
-    let advises = |diagnosis: &Diagnosis| diagnosis.fixes().contains(&Fix::EnableTls);
-    cx.capabilities.rerun && cx.run.diagnoses().iter().any(advises)
-}
-
-/// Whether the database is full, which compaction may fix.
-pub(super) fn can_compact(cx: &Context) -> bool {
-    cx.capabilities.rerun && live::status(cx).is_some_and(live::Status::is_full)
-}
-
-/// Whether the certificates expire soon, and can be renewed here.
-pub(super) fn should_offer_renewal(cx: &Context) -> bool {
-    let soon = cx.certificate_expiry().is_some_and(|(_, days_left)| days_left < i64::from(SOON));
-    soon && cx.capabilities.renew && cx.capabilities.rerun
+    let best = *fix_choices(cx).advised.first()?;
+    (choices(cx).first() == Some(&best)).then_some(best)
 }
 
 /// Whether Connect goes near the start of the menu: the cluster is meant for an application, or it

@@ -14,10 +14,15 @@ use super::{
 };
 use crate::{
     logic::{
-        connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
+        connect::Client,
+        findings::{FindingId, Tag},
+        run_view::cluster::ClusterHealth,
+        spec::Application,
     },
     ui::screen::{
-        Context, applications, backups, live,
+        Context,
+        findings::{self, DiagnosedFinding},
+        live::{self, repair_options},
         widgets::{
             cluster_panel, facts,
             header::cells,
@@ -153,7 +158,7 @@ impl Dashboard<'_> {
 
     fn problem(&mut self, area: Rect) {
         let (title, emphasis) = match self.cx.cluster().health {
-            _ if live::if_unhealthy(self.cx).is_none() => ("Warnings", Emphasis::Warning),
+            _ if !repair_options::has_fault(self.cx) => ("Warnings", Emphasis::Warning),
             ClusterHealth::Degraded => ("Problem", Emphasis::Warning),
             _ => ("Problem", Emphasis::Failed),
         };
@@ -199,24 +204,23 @@ fn side_width(area: Rect) -> u16 {
     if area.width < MIN_WIDTH_FOR_WIDE_PICTURE { area.width / 3 + 2 } else { area.width / 9 * 4 }
 }
 
-/// The applications' problems, the run's findings while they still apply, and a failed backup.
+/// The warnings about a healthy cluster. Those that explain an entry of the menu have their remedy.
 fn current_warnings(cx: &Context) -> Vec<String> {
-    if !cx.succeeded() || live::if_unhealthy(cx).is_some() {
+    if repair_options::has_fault(cx) {
         return Vec::new();
     }
-    let problems = applications::findings(cx).into_iter();
-    let problems = problems.map(|problem| format!("{} {}", problem.says, problem.remedy));
-    let others = applications::other_findings(cx)
-        .into_iter()
-        .filter(|finding| !cx.is_lab() || !SPEED_FINDINGS.iter().any(|id| finding.id == *id))
-        .map(|finding| finding.says);
-    let mut warnings: Vec<_> = problems.chain(others).collect();
-    // A check reports failed backups too, so skip the backup's warning if it is already listed.
-    let backup = backups::listing(cx).filter(|(status, _)| {
-        !status.warnings.iter().any(|warning| warnings.contains(&warning.finding().says))
-    });
-    warnings.extend(backup.and_then(|(status, _)| status.warning()));
-    warnings
+    let mut all = findings::current(cx);
+    all.retain(|found| !cx.is_lab() || !SPEED_FINDINGS.iter().any(|id| found.finding.id == *id));
+
+    let describe = |DiagnosedFinding { finding, diagnosis }| {
+        let has_fix = !diagnosis.fixes().is_empty() || !diagnosis.conditional_fixes().is_empty();
+        if has_fix && !diagnosis.has_tag(Tag::Informational) {
+            format!("{} {}", finding.says, finding.remedy)
+        } else {
+            finding.says
+        }
+    };
+    all.into_iter().map(describe).collect()
 }
 
 /// Commands to try next, each after its purpose.
@@ -238,11 +242,7 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 
 /// The sidebar: the problem or the warnings in full, and commands to try.
 pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let problem = problem::lines(cx, theme, writer.width());
-    let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
-    lines.extend((!problem.is_empty()).then(String::new));
-    lines.extend(warnings::paragraphs(&applications::findings(cx)));
-    lines.extend(warnings::paragraphs(&applications::other_findings(cx)));
+    let mut lines = problem::paragraphs(cx, theme, writer.width());
     let note = live::status(cx).and_then(live::Status::tunnel_note);
     lines.extend(note.into_iter().flat_map(|note| [note, String::new()]));
     for (purpose, command) in commands(cx) {
