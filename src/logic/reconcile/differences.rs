@@ -255,11 +255,16 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
 
 /// The failed probes that none of the node's `values` explains, such as a file's mode.
 pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
+    let has_failed = |name: &str| facts.drift.iter().flatten().any(|(task, _)| task.name == name);
     let is_explained = |task: &TaskId| {
         let Some(action) = corrective_action(task) else { return true };
+        // Unmasking is the last part of an installation.
+        if task.name == task_name::RELEASE && has_failed(task_name::PACKAGES) {
+            return true;
+        }
+
         // This probe also fails for a key that is not on the node yet.
-        let awaits_key =
-            facts.drift.iter().flatten().any(|(other, _)| other.name == task_name::CLIENT_KEY);
+        let awaits_key = has_failed(task_name::CLIENT_KEY);
         awaits_key && action == Action::SetPermissions && task.name == task_name::KEY
             || facts.is_foreign() && !TASKS_AFTER_TAKEOVER.contains(&task.name.as_str())
             || !CLIENT_FILE_TASKS.contains(&task.name.as_str())

@@ -173,7 +173,10 @@ fn replacement(
     identify: impl Fn(&[X509]) -> Option<String>,
 ) -> Option<Replacement> {
     let days_only_in = |these: &[X509], others: &[X509]| {
-        these.iter().filter(|cert| !others.contains(cert)).filter_map(expiry_day).collect()
+        // One CA can be in the files for both peers and clients.
+        let only = these.iter().filter(|cert| !others.contains(cert));
+        let days: BTreeSet<_> = only.filter_map(expiry_day).collect();
+        Vec::from_iter(days)
     };
     let expiries = Expiries { removed: days_only_in(old, new), added: days_only_in(new, old) };
 

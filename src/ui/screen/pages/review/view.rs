@@ -376,6 +376,13 @@ fn shows_ids(cx: &Context) -> bool {
     !cx.run.has_existing_cluster() || replaces_ids(cx) || cx.run.course.is_some()
 }
 
+fn is_added(cx: &Context, peer_url: &str) -> bool {
+    let mut differences = cx.run.changes.rows().iter().flat_map(|row| &row.change.differences);
+    differences.any(|difference| {
+        difference.subject == Subject::Member && difference.new.as_deref() == Some(peer_url)
+    })
+}
+
 /// The cluster after the run, with its IDs and peer URLs.
 fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let plans = || cx.run.nodes.iter().map(|node| &node.plan);
@@ -400,6 +407,7 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
         let id = match unknown_id {
             Some(word) => word.to_owned(),
             None if shows_ids(cx) => plan.id.to_string(),
+            None if is_added(cx, &address.peer_url()) => "new".to_owned(),
             None => "stays".to_owned(),
         };
         lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
