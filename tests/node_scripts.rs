@@ -22,6 +22,7 @@ use quorate::{
         reconcile::{self},
         render::{plan_text::Basis, puppet, shell_script},
         script::{LocalFile, Script, Task},
+        status::node_report::NodeReport,
         steps::{
             Assignment, NodeContext, NodeFiles, NodeInputs, Operation, RootUserFiles, SurveyedNode,
             backup::{
@@ -292,6 +293,7 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     scripts.add("pem_files", [Listing::script("jo", ""), KeyMatch::script("/a.key", &["00"])]);
     scripts.add("journal", [survey::journal::script("s=1;i=2")]);
     scripts.add("firewall_survey", [survey::firewall_survey::script(member)]);
+    scripts.add("node report", [NodeReport::script(cluster)]);
     scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);
     scripts.add("mistakes", common_mistakes::probe(Step::Start));
     scripts.add("failed_start", [failed_start_log()]);

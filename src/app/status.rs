@@ -1,23 +1,27 @@
 //! Asks a cluster for its current health, and collects what else needs attention.
 
-use std::{sync::Arc, thread, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, thread, time::Duration};
 
 use super::{
     Error, Exit, Result, applications, backups,
     certificates::{client_expiry, expiry_warning},
     cluster_file::LoadedCluster,
     connector::status_reader,
-    launch::open_vault,
+    launch::{open_vault, run_config},
     lock_file,
     machines::{options_if_all_off, switched_off},
 };
 use crate::{
-    cluster::{Identity, Member},
+    cluster::{Identity, Member, MemberName},
+    event::{Intent, words::list},
     logic::{
         connect::{Client, client_network, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, Tag, found, values},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
-        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
+        status::{
+            Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status,
+            node_report::NodeReport,
+        },
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
     },
@@ -25,6 +29,8 @@ use crate::{
     runtime::engine::{
         Connector,
         connector::ssh::{SilentConnector, SshConnector},
+        evaluate,
+        status::without_root::PendingReports,
     },
 };
 
@@ -36,7 +42,7 @@ const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
 pub(crate) enum Depth {
     /// Only what the members answer.
     Metrics,
-    /// Also whether a restore or a move to TLS is unfinished.
+    /// Also whether a restore or a move to TLS is unfinished, and whether a disk fills up.
     Verdict,
     /// Also why a member is down or slow.
     Causes,
@@ -85,6 +91,10 @@ pub(crate) fn query(
 ) -> Result<StatusReport> {
     let is_switched_off = options_if_all_off(loaded).is_some();
     let ssh = Arc::new(ssh);
+    let needs_reports =
+        !is_switched_off && (depth != Depth::Metrics || loaded.etcd.backup.is_some());
+    let reports =
+        needs_reports.then(|| PendingReports::start(&loaded.cluster, &(Arc::clone(&ssh) as _)));
     let (queried, backups) = thread::scope(|scope| {
         let backups = scope.spawn(|| backups::status(loaded, &ssh));
         let queried = if is_switched_off {
@@ -94,20 +104,34 @@ pub(crate) fn query(
         };
         (queried, backups.join())
     });
-    let (status, notes, mut warnings) = queried?;
-    let members_ca = members_ca(loaded, &status, &ssh)?;
-    let mut backups =
+    let (status, mut notes, mut warnings) = queried?;
+
+    let reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
+    let disks =
+        reports.iter().filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node));
+    warnings.extend(disks);
+    notes.extend(unseen_disks(loaded, &status, &reports));
+
+    // A member also refuses a faulty certificate, which is no sign of a move to a new CA.
+    let local_faults = local_faults(loaded, &status)?;
+    let has_local_fault = !local_faults.is_empty();
+    let members_ca = if has_local_fault { None } else { members_ca(loaded, &status, &ssh)? };
+    warnings.splice(..0, local_faults);
+
+    let backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
+    let mut backups = with_summaries(loaded, backups, &reports);
     // That listing never prompts. During a fault, no question should delay the answer.
     let can_ask = depth == Depth::Causes && status.health() == Health::Healthy;
     if !backups.unreachable.is_empty() && can_ask {
-        backups = backups::status_with_prompts(loaded, &ssh);
+        backups = with_summaries(loaded, backups::status_with_prompts(loaded, &ssh), &reports);
     } else if !backups.unreachable.is_empty() && ssh.has_prompted() {
-        backups = backups::status(loaded, &ssh);
+        backups = with_summaries(loaded, backups::status(loaded, &ssh), &reports);
     }
     if !is_switched_off {
         warnings.extend(backups.unreachable_warnings());
     }
+
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
@@ -135,9 +159,60 @@ pub(crate) fn query(
         is_switched_off,
         notes,
         warnings,
-        certificate_warning,
+        certificate_warning: if has_local_fault { None } else { certificate_warning },
         now_unix,
     })
+}
+
+/// Asks the members as [`query`] does, but nothing else, and without a prompt.
+pub(crate) fn poll(loaded: &LoadedCluster, ssh: &Arc<SshConnector>) -> Result<Status> {
+    let ssh = Arc::new(SilentConnector(Arc::clone(ssh)));
+    Ok(status_reader(loaded, open_vault(loaded)?, Some(ssh)).poll())
+}
+
+/// What `check` finds wrong with the certificates on this computer, if a request has failed on one.
+fn local_faults(loaded: &LoadedCluster, status: &Status) -> Result<Vec<Diagnosis>> {
+    let kinds =
+        [NoAnswerKind::LocalCertificate, NoAnswerKind::CertificateMismatch, NoAnswerKind::Expired];
+    let has_failed = |member: &MemberStatus| kinds.iter().any(|kind| member.fails_with(*kind));
+    if !status.members.iter().any(has_failed) && status.with_other_ca().is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(evaluate::local_faults(&run_config(loaded, Intent::Check)?))
+}
+
+/// A sentence about the members that are up, but whose free disk space is unknown.
+fn unseen_disks(
+    loaded: &LoadedCluster,
+    status: &Status,
+    reports: &BTreeMap<MemberName, NodeReport>,
+) -> Option<String> {
+    let members = loaded.cluster.members.iter().zip(&status.members);
+    let up = members.filter(|(_, polled)| polled.is_up()).map(|(member, _)| &member.name);
+    let unseen: Vec<_> =
+        up.filter(|name| reports.get(*name).is_none_or(|report| report.disk.is_none())).collect();
+    if unseen.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "The free disk space on {} is unknown: it takes an SSH login without a prompt.",
+        list(&unseen)
+    ))
+}
+
+/// Fills in the nodes whose backups could not be listed for lack of root.
+fn with_summaries(
+    loaded: &LoadedCluster,
+    mut status: BackupStatus,
+    reports: &BTreeMap<MemberName, NodeReport>,
+) -> BackupStatus {
+    let now_unix = jiff::Timestamp::now().as_second();
+    for (node, report) in reports {
+        if let Some(timer) = &report.timer {
+            status.add_summary(node, timer, report.backup.as_ref(), now_unix);
+        }
+    }
+    backups::name_cluster(loaded, status)
 }
 
 /// `None` if no member has answered.

@@ -39,7 +39,7 @@ use crate::{
         TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Tag, UNKNOWN_CLUSTER, has_tag},
+        findings::{Diagnosis, FindingId, Fix, Key, Tag, UNKNOWN_CLUSTER, has_tag},
         record::{
             Detail, Record, exercise::ExerciseEvent, release_note::ReleaseNote,
             shell::ShellPurpose, syllabus::Syllabus, wizard::WizardAnswers,
@@ -238,6 +238,9 @@ impl RunView {
                 self.activities.set_upload(node, Some((*sent, *bytes)));
             }
             (Detail::Diagnosis(diagnosis), RunEvent::Found { finding }) => {
+                if diagnosis.is(Key::ALARM_NOSPACE) {
+                    self.tracker.set_full();
+                }
                 self.diagnoses.retain(|(known, _)| known != finding);
                 self.diagnoses.push((finding.clone(), diagnosis.clone()));
             }
@@ -384,6 +387,11 @@ impl RunView {
     pub fn cluster_argument(&self) -> &str {
         let name = self.started.as_ref().map(|started| started.cluster.as_str());
         self.argument.as_deref().or(name).unwrap_or(UNKNOWN_CLUSTER)
+    }
+
+    /// Whether a file on this computer keeps the run from asking the members.
+    pub fn has_local_fault(&self) -> bool {
+        member_tracker::has_local_fault(&self.state)
     }
 
     /// One for each current finding.

@@ -1,15 +1,21 @@
 //! Interprets a poll: whether clients can write, and how many more members can fail.
 
+pub mod monitoring;
 mod no_answer;
+pub mod node_report;
+mod obstacle;
 mod reach;
 mod strangers;
+pub mod verdict;
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use self::verdict::{ClusterHealth, Tally};
 pub use self::{
     no_answer::{DownCause, NoAnswer, NoAnswerKind},
+    obstacle::Obstacle,
     reach::Reach,
 };
 
@@ -64,6 +70,7 @@ pub struct Readings {
     pub read_us: Option<u64>,
 }
 
+/// A [`ClusterHealth`] as exit codes, JSON and metrics have it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
     /// All members are up.
@@ -115,7 +122,17 @@ impl MemberStatus {
 
     /// Whether the poll does not show if the member is up.
     pub fn is_unknown(&self) -> bool {
-        self.needs_login() || self.fails_with(NoAnswerKind::OutOfReach)
+        self.needs_login()
+            || self.fails_with(NoAnswerKind::OutOfReach)
+            || self.fails_with(NoAnswerKind::NoRoute)
+            || self.fails_with(NoAnswerKind::LocalCertificate)
+    }
+
+    /// Whether the member's node shows that it serves no client.
+    fn is_down(&self) -> bool {
+        self.fails_with(NoAnswerKind::NotListening)
+            || self.fails_with(NoAnswerKind::Hung)
+            || self.has_expired()
     }
 
     /// Whether the member's certificate has expired. etcd may still be running.
@@ -224,9 +241,7 @@ impl Status {
 
     /// Whether an alarm, a full database or a stall blocks writes, even with a quorum.
     pub fn has_alarm(&self) -> bool {
-        self.is_full()
-            || self.members.iter().any(|member| member.has_alarm("CORRUPT"))
-            || stall::blocks_all_writes(self.answers())
+        self.is_full() || verdict::refuses_writes(&self.answers().collect::<Vec<_>>())
     }
 
     /// Whether a member that may be running was slow to answer, or did not.
@@ -283,22 +298,30 @@ impl Status {
         self.count_voters(MemberStatus::is_up).saturating_sub(quorum(self.voters()))
     }
 
-    pub fn health(&self) -> Health {
-        if self.members.iter().all(|member| member.response.is_err()) {
-            let down = |member: &MemberStatus| {
-                member.fails_with(NoAnswerKind::NotListening) || member.has_expired()
-            };
-            let needed = quorum(self.members.len());
-            let too_many = self.members.iter().filter(|member| down(member)).count() >= needed;
-            return if too_many { Health::NoWrites } else { Health::Unknown };
-        }
-        let up = self.count_voters(MemberStatus::is_up);
-        if up == 0 || self.has_alarm() {
-            return Health::NoWrites;
-        }
+    pub fn verdict(&self) -> ClusterHealth {
         let serves = |member: &MemberStatus| member.is_up() && member.stall().is_none();
-        let all = up == self.voters() && self.members.iter().all(serves);
-        if all { Health::Healthy } else { Health::Degraded }
+        let tally = Tally {
+            voters: self.voters(),
+            up: self.count_voters(MemberStatus::is_up),
+            waiting: self.count_voters(|member| !member.is_up()),
+            down: self.members.iter().filter(|member| member.is_down()).count(),
+            unknown: self.members.iter().filter(|member| member.is_unknown()).count(),
+            has_fault: !self.members.iter().all(serves),
+            is_simultaneous: true,
+            refuses_writes: self.has_alarm() || self.has_expired(),
+        };
+        tally.health()
+    }
+
+    pub fn health(&self) -> Health {
+        match self.verdict() {
+            ClusterHealth::Healthy => Health::Healthy,
+            ClusterHealth::Degraded => Health::Degraded,
+            ClusterHealth::NoQuorum | ClusterHealth::NoWrites => Health::NoWrites,
+            ClusterHealth::Unknown | ClusterHealth::NotStarted | ClusterHealth::Forming => {
+                Health::Unknown
+            }
+        }
     }
 
     /// Summarizes the cluster's health in a sentence or two.
@@ -337,20 +360,9 @@ impl Status {
                 [self.describe_unavailable(if_isolated), format!("Writes still work{tolerance}.")]
             }
             Health::NoWrites => [self.why_no_writes(), String::new()],
-            Health::Unknown
-                if self.members.iter().any(|m| m.fails_with(NoAnswerKind::NeedsPassword)) =>
-            {
-                [
-                    "etcd answers, but its status needs a user and password.".to_owned(),
-                    String::new(),
-                ]
+            Health::Unknown => {
+                self.obstacle().unwrap_or(Obstacle::Node).sentences().map(String::from)
             }
-            Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => [
-                "etcd answers, but its status needs an SSH login.",
-                "`quorate check` asks for one.",
-            ]
-            .map(String::from),
-            Health::Unknown => ["No member answers.".to_owned(), String::new()],
         }
     }
 
@@ -377,6 +389,9 @@ impl Status {
                 (_, true, _) => if_isolated,
                 _ if unavailable.iter().all(|member| member.needs_login()) => {
                     "cannot be checked without SSH"
+                }
+                _ if unavailable.iter().all(|m| m.fails_with(NoAnswerKind::LocalCertificate)) => {
+                    "cannot be checked with the certificate on this computer"
                 }
                 _ if unavailable.iter().all(|member| member.is_unknown()) => {
                     "cannot be reached from this computer"

@@ -7,12 +7,13 @@ pub mod check;
 pub mod lines;
 pub(crate) mod prometheus;
 pub mod summary;
+pub(crate) mod wrap;
 
 use std::io::{self, Write};
 
 use crate::{
     event::{Ended, RunEvent, Severity},
-    logic::{record::Record, run_view::RunView},
+    logic::{record::Record, run_view::RunView, status::Status},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,11 +39,23 @@ pub struct Reporter<W> {
     out: W,
     options: OutputOptions,
     state: RunView,
+    width: usize,
 }
 
 impl<W: Write> Reporter<W> {
     pub fn new(out: W, options: OutputOptions) -> Self {
-        Self { out, options, state: RunView::default() }
+        Self { out, options, state: RunView::default(), width: usize::MAX }
+    }
+
+    /// Wraps the findings for a terminal with this many columns.
+    #[must_use]
+    pub fn with_width(self, width: usize) -> Self {
+        Self { width, ..self }
+    }
+
+    /// Takes in a poll that has followed the run.
+    pub fn set_status(&mut self, status: Status) {
+        self.state.set_status(self.state.ms, status);
     }
 
     /// Everything known about the run so far.
@@ -86,7 +99,7 @@ impl<W: Write> Reporter<W> {
             }
         };
         for line in lines {
-            writeln!(self.out, "{line}")?;
+            writeln!(self.out, "{}", wrap::wrap(&line, self.width))?;
         }
         self.out.flush()
     }
@@ -98,7 +111,9 @@ impl<W: Write> Reporter<W> {
     pub fn finish(&mut self, ended: Ended, table: &str) -> io::Result<()> {
         if !self.options.json {
             let paint = lines::Paint(self.options.color);
-            write!(self.out, "{}", summary::summary(&self.state, ended, table, paint))?;
+            let verbose = self.options.verbosity == Verbosity::Verbose;
+            let summary = summary::summary(&self.state, ended, table, paint, verbose);
+            write!(self.out, "{}", wrap::wrap(&summary, self.width))?;
         }
         self.out.flush()
     }

@@ -9,11 +9,11 @@ use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
-    app::{Exit, backups, launch::run_config},
+    app::{Exit, backups, launch::run_config, status},
     cli::{
         args::{GlobalArgs, Target},
         keys::{self, Need},
-        output::terminal_table,
+        output::{terminal_table, terminal_width},
         plain_run::{load_cluster, plain_connector, run_engine},
     },
     event::{Ended, Intent},
@@ -40,8 +40,13 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
 
     let mut config = run_config(&loaded, Intent::Check)?;
     config.expiry_warning_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
-    let mut reporter = Reporter::new(io::stdout(), global.output_options());
+    let mut reporter =
+        Reporter::new(io::stdout(), global.output_options()).with_width(terminal_width());
     let ended = run_engine(global, &loaded, config, Arc::clone(&connector), &mut reporter)?;
+    if !global.json && reporter.state().needs_poll() {
+        reporter.set_status(status::poll(&loaded, &connector)?);
+    }
+
     let mut exit = Exit::from(ended);
     if ended != Ended::Stopped {
         let backups = backups::status(&loaded, &connector);

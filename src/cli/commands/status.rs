@@ -19,10 +19,12 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         keys::{self, Need},
+        output::terminal_width,
         plain_run::{load_cluster, plain_connector},
     },
+    event::words::capitalize,
     logic::findings::Diagnosis,
-    ui::plain::{lines::Paint, prometheus},
+    ui::plain::{lines::Paint, prometheus, wrap::wrap},
 };
 
 #[derive(Debug, Args)]
@@ -62,8 +64,13 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         json::format(name, &report, &summary)?
     } else {
         let paint = Paint(global.output_options().color);
-        let verdict = text::verdict(name, report.status.health(), &summary, paint);
-        if global.quiet { verdict } else { verdict + &text::details(&report, &summary, paint) }
+        let verdict = text::verdict(name, report.exit(), &summary, paint);
+        let rest = if global.quiet {
+            text::reasons(&report, paint)
+        } else {
+            text::details(&report, &summary, paint)
+        };
+        wrap(&(verdict + &rest), terminal_width())
     };
     io::stdout().write_all(out.as_bytes())?;
     Ok(report.exit())
@@ -79,7 +86,12 @@ fn summarize(loaded: &LoadedCluster, report: &StatusReport) -> Summary {
         report.status.headline()
     };
     let warnings = report.warnings.iter().map(Diagnosis::with_remedy);
-    Summary { headline, warnings: warnings.collect() }
+    Summary { headline, warnings: warnings.chain(certificate_warning(report)).collect() }
+}
+
+fn certificate_warning(report: &StatusReport) -> Option<String> {
+    let clause = report.certificate_warning.as_ref()?;
+    Some(format!("{}.", capitalize(clause)))
 }
 
 fn metrics(loaded: &LoadedCluster, report: &StatusReport) -> Result<String> {

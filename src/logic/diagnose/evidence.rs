@@ -46,6 +46,8 @@ pub struct Evidence {
     pub lacks_data: bool,
     /// The data directory has a database, but no write-ahead log.
     pub lacks_log: bool,
+    /// Less than 1 MB is free for the data.
+    pub has_full_disk: bool,
     /// The process is stopped by a signal, or its cgroup is frozen.
     pub is_suspended: bool,
     /// The unit has no process, but an etcd is running.
@@ -125,6 +127,7 @@ impl Evidence {
                 "ended" => evidence.ended_secs = rest.parse().ok(),
                 "data" if rest == "none" => evidence.lacks_data = true,
                 "data" => evidence.lacks_log = rest == "no-log",
+                "disk" => evidence.has_full_disk = true,
                 "job" => evidence.was_started = rest == "start",
                 "restarts" => evidence.restarts_repeatedly = true,
                 "blocked" => evidence.dependency = Some(rest.to_owned()),

@@ -126,6 +126,11 @@ pub(super) fn diagnose(
                     let damaged = found(Key::DAMAGED_DATA, Some(name), values!());
                     Diagnosis { evidence: known.evidence, ..damaged }
                 }
+                // A full disk can also keep etcd's error out of the journal.
+                None if evidence.has_full_disk => Diagnosis {
+                    evidence: line.into_iter().collect(),
+                    ..found(Key::DATA_DISK_FULL, Some(name), values!())
+                },
                 known => known.unwrap_or_else(|| quoting(line, Symptom::Failed)),
             }
         }
@@ -224,6 +229,12 @@ mod tests {
                 false,
             ),
             (&format!("{failed}\n{full}"), "its disk is full", false),
+            (&format!("{failed}\ndisk full"), "its disk is full", false),
+            (
+                &format!("{failed}\nfatal cannot access data directory: no space left on device"),
+                "its disk is full",
+                false,
+            ),
             (
                 "unit ActiveState=activating\nunit SubState=start\nunit Result=success",
                 "etcd is starting, and waits for the others",

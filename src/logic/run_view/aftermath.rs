@@ -1,9 +1,15 @@
 //! What the polls have found since the run's verdict. The report and the farewell end on it.
 
-use super::RunView;
+use super::{
+    RunView,
+    cluster::{ClusterHealth, MemberState},
+};
 use crate::{
-    event::Ended,
-    logic::status::{Health, Status},
+    event::{Ended, Intent},
+    logic::{
+        findings::Key,
+        status::{Health, Status},
+    },
 };
 
 /// Covers only the polls that could tell the cluster's health.
@@ -23,6 +29,34 @@ impl Aftermath {
 }
 
 impl RunView {
+    /// Whether this is a failed check that leaves the cluster's state to a poll. A check sees a
+    /// member only through a login, while a poll asks as a client does.
+    pub fn needs_poll(&self) -> bool {
+        if !self.has_intent(Intent::Check)
+            || self.ended != Some(Ended::Incomplete)
+            || self.has_no_cluster()
+        {
+            return false;
+        }
+
+        // While the practice network is gone, its addresses may route to other hosts.
+        let diagnoses = self.diagnoses();
+        let switched_off = diagnoses.iter().filter(|found| found.is(Key::NO_WAY_IN_SWITCHED_OFF));
+        if switched_off.count() == self.nodes.len() {
+            return false;
+        }
+
+        let cluster = self.cluster(None);
+        let is_plain = match cluster.health {
+            ClusterHealth::NotStarted => true,
+            ClusterHealth::Degraded | ClusterHealth::NoWrites => {
+                cluster.count(MemberState::Unknown) == 0
+            }
+            _ => cluster.members.iter().all(|member| member.state == MemberState::Down),
+        };
+        !is_plain || self.status.is_some()
+    }
+
     /// The last known state of the cluster, if the verdict no longer describes it.
     pub fn change_since_verdict(&self) -> Option<&Status> {
         let at_verdict = match self.ended? {

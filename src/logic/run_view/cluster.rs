@@ -1,6 +1,7 @@
 //! The state of the cluster at one moment. The header's badge, the picture and the member table all
 //! show this one value.
 
+pub use crate::logic::status::verdict::ClusterHealth;
 use crate::{
     cluster::{MemberId, quorum},
     event::observation::KnownMember,
@@ -61,21 +62,6 @@ pub enum Role {
     Follower,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ClusterHealth {
-    #[default]
-    Unknown,
-    NotStarted,
-    /// The members of a new cluster are starting.
-    Forming,
-    Healthy,
-    /// Clients can write, but not all members are up.
-    Degraded,
-    NoQuorum,
-    /// An alarm or expired certificates block clients.
-    NoWrites,
-}
-
 impl MemberState {
     pub fn label(self) -> &'static str {
         match self {
@@ -89,21 +75,6 @@ impl MemberState {
             Self::Down => "down",
             Self::NoAnswer => "no answer",
             Self::Outside => "not a member",
-        }
-    }
-}
-
-impl ClusterHealth {
-    /// The text of the header's badge.
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Unknown => "UNKNOWN",
-            Self::NotStarted => "NOT STARTED",
-            Self::Forming => "STARTING",
-            Self::Healthy => "HEALTHY",
-            Self::Degraded => "DEGRADED",
-            Self::NoQuorum => "NO QUORUM",
-            Self::NoWrites => "NO WRITES",
         }
     }
 }

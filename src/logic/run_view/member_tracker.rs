@@ -8,14 +8,20 @@ use super::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role};
 use crate::{
     cluster::{Address, MemberId, MemberName, quorum},
     event::{
-        Intent, Observation, RunEvent, RunState, Step, StepOutcome, TaskOutcome,
+        Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome, TaskOutcome,
         drill::Drilled,
         observation::{KnownMember, MemberSeen, NodeSeen},
+        state::Link,
     },
     logic::{
+        findings::{Tag, has_tag},
         record::change::{Voter, VoterStatus},
         script::task_name,
-        status::{Health, NoAnswerKind, Status},
+        status::{
+            Health, NoAnswerKind, Status,
+            monitoring::UNKNOWN_TERM,
+            verdict::{self, Tally},
+        },
         steps::verify::stall::Stall,
     },
 };
@@ -109,7 +115,8 @@ impl MemberTracker {
     fn observe(&mut self, ms: u64, run: &RunState, observation: &Observation) {
         match observation {
             Observation::Node(seen) => {
-                let is_check = run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
+                let intent = run.started.as_ref().map(|run| run.intent);
+                let is_check = matches!(intent, Some(Intent::Check | Intent::Members));
                 if is_check && !seen.there.is_empty() && !self.is_unformed() {
                     self.age = Age::Established;
                 }
@@ -117,9 +124,8 @@ impl MemberTracker {
             }
             Observation::Member(seen) => {
                 self.apply_report(ms, seen.node.as_str(), seen);
-                self.refuses_writes = seen.has_alarm("NOSPACE")
-                    || seen.has_alarm("CORRUPT")
-                    || Stall::of(seen).is_some();
+                let answers: Vec<_> = run.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
+                self.refuses_writes = verdict::refuses_writes(&answers);
                 let is_first = !matches!(self.membership, Membership::Listed(_));
                 if !seen.knows.is_empty() && (seen.reads || is_first) {
                     self.membership = Membership::Listed(seen.knows.clone());
@@ -164,7 +170,6 @@ impl MemberTracker {
         step: Step,
         outcome: StepOutcome,
     ) {
-        let was_asked = run.node(node).is_some_and(|node| node.member.is_some());
         let state = match (step, outcome, self.state(node.as_str())) {
             // The step ends only once the member has found a quorum.
             (Step::Start, StepOutcome::Done, state)
@@ -175,7 +180,9 @@ impl MemberTracker {
             (Step::Start, StepOutcome::Failed | StepOutcome::Stopped, MemberState::Starting) => {
                 MemberState::Unknown
             }
-            (Step::Verify, StepOutcome::Failed, MemberState::Unknown) if !was_asked => {
+            (Step::Verify, StepOutcome::Failed | StepOutcome::Unchanged, MemberState::Unknown)
+                if was_asked_in_vain(run, node) =>
+            {
                 MemberState::NoAnswer
             }
             _ => return,
@@ -207,6 +214,12 @@ impl MemberTracker {
             Drilled::Ended => self.by_name.values_mut().for_each(|last_seen| last_seen.ms = ms),
             _ => {}
         }
+    }
+
+    /// The database has reached its quota, which etcd's own alarm shows only after the next write.
+    pub(super) fn set_full(&mut self) {
+        self.refuses_writes = true;
+        self.is_dirty = true;
     }
 
     pub(super) fn set_unformed(&mut self) {
@@ -286,15 +299,7 @@ impl MemberTracker {
         }
         self.age = Age::Established;
         self.refuses_writes = status.has_alarm();
-        self.polled = Some(match health {
-            Health::Healthy => ClusterHealth::Healthy,
-            Health::Degraded => ClusterHealth::Degraded,
-            Health::NoWrites if self.refuses_writes || status.has_expired() => {
-                ClusterHealth::NoWrites
-            }
-            Health::NoWrites => ClusterHealth::NoQuorum,
-            Health::Unknown => ClusterHealth::Unknown,
-        });
+        self.polled = Some(status.verdict());
     }
 
     fn apply_report(&mut self, ms: u64, name: &str, seen: &MemberSeen) {
@@ -306,7 +311,8 @@ impl MemberTracker {
         self.set(ms, name, state);
         let last_seen = self.last_seen_mut(name);
         last_seen.id = Some(seen.id);
-        last_seen.leader = seen.leader.map(|id| (id, Some(seen.term)));
+        last_seen.leader =
+            seen.leader.map(|id| (id, Some(seen.term).filter(|term| *term != UNKNOWN_TERM)));
         if self.all_are(MemberState::Up) {
             self.age = Age::Established;
         }
@@ -413,7 +419,7 @@ impl MemberTracker {
             members,
         };
         let polled = self.polled.filter(|_| self.by_name.values().any(|seen| is_fresh(&seen)));
-        state.health = polled.unwrap_or_else(|| self.health(&state));
+        state.health = polled.unwrap_or_else(|| self.health(run, &state));
         state
     }
 
@@ -469,34 +475,58 @@ impl MemberTracker {
         members
     }
 
-    fn health(&self, state: &ClusterState) -> ClusterHealth {
+    fn health(&self, run: &RunState, state: &ClusterState) -> ClusterHealth {
         let all = |wanted: &[MemberState]| state.members.iter().all(|m| wanted.contains(&m.state));
-        let up = state.count(MemberState::Up) + state.count(MemberState::Electing);
         let unknown = state.count(MemberState::Unknown);
-        let starting = state.count(MemberState::Starting) + state.count(MemberState::Waiting);
+        let starting = state.count(MemberState::Starting);
+        let waiting = state.count(MemberState::Waiting);
+        let down = state.count(MemberState::Down);
 
         if self.is_unformed() {
-            if starting > 0 { ClusterHealth::Forming } else { ClusterHealth::NotStarted }
-        } else if all(&[MemberState::Unknown]) {
-            ClusterHealth::Unknown
-        } else if self.all_are(MemberState::NotStarted) && unknown == 0 && !self.has_existed() {
-            ClusterHealth::NotStarted
-        } else if self.refuses_writes {
-            ClusterHealth::NoWrites
-        } else if all(&[MemberState::Up]) {
-            ClusterHealth::Healthy
-        } else if all(&[MemberState::Up, MemberState::Unknown])
-            || up < state.needed() && up + unknown >= state.needed()
-        {
-            ClusterHealth::Unknown
-        } else if !self.has_existed() && state.count(MemberState::Down) == 0 && unknown == 0 {
-            ClusterHealth::Forming
-        } else if up >= state.needed() {
-            ClusterHealth::Degraded
-        } else {
-            ClusterHealth::NoQuorum
+            return if starting + waiting > 0 {
+                ClusterHealth::Forming
+            } else {
+                ClusterHealth::NotStarted
+            };
         }
+        if all(&[MemberState::Unknown]) {
+            return ClusterHealth::Unknown;
+        }
+        let is_new = !self.has_existed() && down == 0 && unknown == 0;
+        if is_new && self.all_are(MemberState::NotStarted) {
+            return ClusterHealth::NotStarted;
+        }
+        if is_new && !all(&[MemberState::Up]) && !self.refuses_writes {
+            return ClusterHealth::Forming;
+        }
+
+        let mut answers = run.nodes.iter().filter_map(|node| node.member.as_ref());
+        let has_stall = answers.any(|seen| Stall::of(seen).is_some());
+        let tally = Tally {
+            voters: state.voters().count(),
+            up: state.count(MemberState::Up) + state.count(MemberState::Electing),
+            waiting,
+            down: down + starting + state.count(MemberState::NotStarted),
+            unknown,
+            has_fault: has_stall || !all(&[MemberState::Up, MemberState::Unknown]),
+            is_simultaneous: false,
+            refuses_writes: self.refuses_writes,
+        };
+        tally.health()
     }
+}
+
+pub(super) fn has_local_fault(run: &RunState) -> bool {
+    let mut blockers = run.findings.iter().filter(|finding| finding.severity == Severity::Stop);
+    blockers.any(|finding| has_tag(&finding.id, Tag::Local))
+}
+
+/// Whether verification got no answer from the member, although nothing kept it from asking.
+fn was_asked_in_vain(run: &RunState, name: &MemberName) -> bool {
+    !has_local_fault(run)
+        && run
+            .node(name)
+            .is_some_and(|node| node.member.is_none() && matches!(node.link, Link::Up { .. }))
 }
 
 /// A drill cuts no connection. So unless a majority is known to be stopped, the members that have

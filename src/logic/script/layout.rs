@@ -46,6 +46,9 @@ pub const BACKUP_SCRIPT: &str = "/usr/local/sbin/quorate-backup";
 /// Takes the place of [`BACKUP_SCRIPT`] if `/usr/local` is read-only.
 pub const FALLBACK_BACKUP_SCRIPT: &str = "/var/lib/quorate-node/backup.sh";
 
+/// The backup timer's state and its last backup. Any user can read it, so that monitoring needs no root.
+pub const BACKUP_SUMMARY: &str = "/var/lib/quorate-backup-summary";
+
 /// Lists the scheduled backups that retention may delete.
 pub const BACKUP_LEDGER: &str = "/var/lib/quorate-node/backup-ledger";
 

@@ -18,6 +18,14 @@ pub enum NoAnswerKind {
     NotListening,
     /// The member hangs, or a firewall drops the packets.
     TimedOut,
+    /// The member accepts connections, but does not even answer its own node.
+    Hung,
+    /// This computer has no route to the member.
+    NoRoute,
+    /// The certificate or key on this computer cannot be used, so the member was not asked.
+    LocalCertificate,
+    /// The member refuses this computer's certificate, or has one from another CA.
+    CertificateMismatch,
     /// This computer cannot reach the member, but the quorum shows that it may well be up.
     OutOfReach,
     /// The member's certificate has expired. etcd may still be running.

@@ -16,7 +16,7 @@ use super::{
     install::{apt_cache, tarball},
 };
 use crate::{
-    cluster::{Address, Digest, Member, kubeadm, releases::Feature},
+    cluster::{Address, Cluster, Digest, Member, MemberName, kubeadm, releases::Feature},
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values},
@@ -160,24 +160,40 @@ fn check_metrics_port(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let (free, _) = node.facts.disk.as_ref().filter(|(free, _)| *free < RECOMMENDED_FREE_KIB)?;
-    let space = match free >> 10 {
+    let (free_kib, _) = node.facts.disk.as_ref()?;
+    if apt_cache::cleaning_helps(node.facts) {
+        let cache_mb = node.facts.apt_cache_kib >> 10;
+        let values = values!(space = describe_space(*free_kib), cache_mb = cache_mb);
+        return Some(node_finding(node, Key::APT_CACHE_FULL, values));
+    }
+
+    let largest = node.facts.largest_dirs.iter();
+    let evidence = largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect();
+    Some(Diagnosis { evidence, ..disk_finding(node.cluster, &node.member.name, *free_kib)? })
+}
+
+/// Reports too little room for etcd's data.
+pub(crate) fn disk_finding(
+    cluster: &Cluster,
+    node: &MemberName,
+    free_kib: u64,
+) -> Option<Diagnosis> {
+    let space = describe_space(free_kib);
+    if free_kib < MIN_FREE_KIB {
+        let dir = cluster.data_dir.display();
+        Some(found(Key::DISK_FULL, Some(node), values!(space = space, dir = dir)))
+    } else if free_kib < RECOMMENDED_FREE_KIB {
+        Some(found(Key::DISK_SMALL, Some(node), values!(space = space)))
+    } else {
+        None
+    }
+}
+
+fn describe_space(free_kib: u64) -> String {
+    match free_kib >> 10 {
         0 => "no disk space left".to_owned(),
         free => format!("only {free} MB free"),
-    };
-    Some(if apt_cache::cleaning_helps(node.facts) {
-        let cache_mb = node.facts.apt_cache_kib >> 10;
-        node_finding(node, Key::APT_CACHE_FULL, values!(space = space, cache_mb = cache_mb))
-    } else if *free < MIN_FREE_KIB {
-        let largest = node.facts.largest_dirs.iter();
-        let dir = node.cluster.data_dir.display();
-        Diagnosis {
-            evidence: largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect(),
-            ..node_finding(node, Key::DISK_FULL, values!(space = space, dir = dir))
-        }
-    } else {
-        node_finding(node, Key::DISK_SMALL, values!(space = space))
-    })
+    }
 }
 
 fn check_apt_lock(node: &NodeContext<'_>) -> Option<Diagnosis> {

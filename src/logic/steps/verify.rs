@@ -122,7 +122,7 @@ pub fn quota(metrics: &str) -> Option<u64> {
 }
 
 /// Parses a metric without labels from etcd's metrics. A negative value is returned as 0.
-fn gauge(metrics: &str, name: &str) -> Option<u64> {
+pub(crate) fn gauge(metrics: &str, name: &str) -> Option<u64> {
     let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))?;
     value.trim().parse().ok().map(whole)
 }

@@ -449,6 +449,7 @@ impl Coordinator {
             self.changing.remove(node);
         }
         match message {
+            Message::Event(entry) if self.repeats_local_fault(&entry) => {}
             Message::Event(entry) => {
                 let event = entry.event.clone();
                 if let RunEvent::Output { node, .. }

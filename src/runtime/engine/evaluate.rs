@@ -256,6 +256,13 @@ pub fn before_run(
     (expiry, found)
 }
 
+/// What Preflight finds wrong with the certificates on this computer, without asking a node.
+pub fn local_faults(config: &RunConfig) -> Vec<Diagnosis> {
+    let mut found = certificates::check(config, &certificates::bundles(config), &BTreeMap::new());
+    found.retain(Diagnosis::is_blocker);
+    found
+}
+
 /// Refuses a run that would end a cluster with keys, and that nobody will be asked about.
 fn unconfirmed_end(config: &RunConfig, plan: &Plan) -> Option<Diagnosis> {
     let is_confirmed = !config.approved || config.request.consents.ends_used_cluster;

@@ -5,6 +5,7 @@ pub mod client_test;
 mod direct;
 mod route;
 mod tunnels;
+pub mod without_root;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -319,6 +320,7 @@ impl StatusReader {
     pub fn poll(&self) -> Status {
         let in_file = &self.cluster.members;
         let mut status = Status { members: self.query_each(in_file, &[]) };
+        status.complete_leaders();
         status.exclude_strangers(self.vault.listed_cluster());
         let unlisted = status.member_list().iter().filter_map(|known| {
             // quorate's own requests never use a client address.

@@ -289,6 +289,9 @@ impl Verifier {
             RequestError::Certificate { fault: TlsFault::OtherAddress, .. } => {
                 FailedRequest::OtherAddress
             }
+            _ if error.is_certificate_mismatch() => {
+                FailedRequest::CertificateMismatch(error.to_string())
+            }
             _ => FailedRequest::Other(error.to_string()),
         }
     }

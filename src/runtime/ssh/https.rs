@@ -118,7 +118,7 @@ impl TlsFault {
         }
     }
 
-    fn message(self, from_peer: bool) -> &'static str {
+    pub(crate) fn message(self, from_peer: bool) -> &'static str {
         match (self, from_peer) {
             (Self::Expired, true) => "it refuses this certificate as expired or not yet valid",
             (Self::Expired, false) => "its certificate has expired",

@@ -8,6 +8,14 @@ use crate::event::{RunState, Step, StepOutcome, TaskOutcome, state::NodeState, w
 /// Preflight and verify are not in the table: they report findings and proofs.
 const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
 
+/// Whether every node is as the cluster file says, so that [`report`] has no news.
+pub fn all_match(state: &RunState) -> bool {
+    let matches = |node: &NodeState| {
+        STEPS.iter().all(|step| node.outcome(*step) == Some(StepOutcome::Unchanged))
+    };
+    state.nodes.iter().all(matches)
+}
+
 /// A table of nodes and steps. Each difference is listed once below it.
 pub fn report(state: &RunState, paint: Paint) -> String {
     let mut out = String::from("\n");

@@ -53,6 +53,11 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
     let output_row = |line: &str| row("", "", &format!("| {line}"));
     match &event.event {
         RunEvent::RunStarted(_) => format_header(state, paint),
+        RunEvent::Connected { .. } | RunEvent::Seen { what: Observation::Node(_) }
+            if state.has_intent(Intent::Check) && !verbose =>
+        {
+            Vec::new()
+        }
         RunEvent::Connected { node, user, root, .. } => {
             let root = if root == "root" { String::new() } else { format!(", using {root}") };
             vec![row(node.as_str(), "connect", &format!("logged in as {user}{root}"))]

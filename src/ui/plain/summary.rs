@@ -13,9 +13,9 @@ use crate::{
         words::{all, number},
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Key, Tag, has_tag},
-        run_view::{Repair, RunView},
-        steps::verify::stall,
+        findings::{FindingId, Fix, Key, Tag, has_tag},
+        run_view::{Repair, RunView, cluster::ClusterHealth},
+        status::{Obstacle, Status},
     },
 };
 
@@ -64,6 +64,9 @@ fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
             state.restore_result(),
             all(count, "member")
         ),
+        (_, Ended::WithFindings) if state.cluster(None).health == ClusterHealth::Degraded => {
+            format!("{name} is degraded, and needs attention.")
+        }
         (_, Ended::WithFindings) => format!("{name} is up, but needs attention."),
         _ => describe_failure(state, name),
     }
@@ -72,8 +75,7 @@ fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
 /// Describes a cluster that failed its check.
 fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     let count = state.nodes.len();
-    let members: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
-    let answered = members.len();
+    let answered = state.nodes.iter().filter(|n| n.member.is_some()).count();
     let is_fresh = |n: &NodeState| n.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
     let up = Fix::Up.command(state.cluster_argument());
     if state.stopping {
@@ -85,41 +87,37 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     if answered == 0 && state.nodes.iter().all(is_fresh) {
         return format!("{name} is not set up yet. To set it up: {up}");
     }
-    let is_alarm = |found: &Diagnosis| {
-        let found = found.effect.as_deref().unwrap_or(found);
-        found.is(Key::ALARM_NOSPACE) || found.is(Key::ALARM_CORRUPT)
-    };
-    if stall::blocks_all_writes(members.iter().copied()) || state.diagnoses().iter().any(is_alarm) {
-        return format!("{name} accepts no writes: see above.");
-    }
-    if answered == count && has_quorum(state) {
-        return format!("{name} is up, but something is wrong: see above.");
-    }
-    let quorum = has_quorum(state);
-    let has_errors = members.iter().any(|member| !member.errors.is_empty());
-    let headline = match (answered, quorum) {
-        // Clients that connect by host name may still work.
-        (0, _) if state.diagnoses().iter().any(|found| found.is(Key::NO_ANSWER_OTHER_ADDRESS)) => {
-            return format!("{name} could not be checked: its certificates lack the addresses.");
+
+    let cluster = state.cluster(None);
+    let poll = state.status.as_ref().map(|(_, status)| status);
+    let headline = match (cluster.health, poll) {
+        (ClusterHealth::NotStarted | ClusterHealth::Forming, _) => {
+            format!("{name} is not set up yet.")
         }
-        (0, _) if state.diagnoses().iter().any(|found| found.id() == FindingId::EtcdLogin) => {
-            return format!("{name} could not be checked: etcd needs a user and password.");
-        }
-        (0, _) if state.nodes.iter().all(|node| node.seen.is_none()) => {
+        (ClusterHealth::Unknown, _) => return describe_unknown(state, name, poll),
+        (ClusterHealth::NoWrites, _) => return format!("{name} accepts no writes: see above."),
+        (ClusterHealth::Healthy, _) if answered < count => {
             return format!(
-                "{name} could not be checked: quorate could log in to none of its nodes."
+                "{name} is up, but {} of {count} nodes could not be checked from this computer: see above.",
+                count - answered
             );
         }
-        (0, _) => format!("{name} is down: no member answered."),
-        (_, false) => {
-            format!("{name} has no quorum: {answered} of {count} members answered. Writes fail.")
+        (ClusterHealth::Healthy, _) => {
+            return format!("{name} is up, but something is wrong: see above.");
         }
-        (_, true) if has_errors => {
-            format!("{name} is degraded: {answered} of {count} members answered.")
+        (ClusterHealth::Degraded, Some(poll)) => format!("{name} is degraded. {}", poll.headline()),
+        (ClusterHealth::Degraded, None) if answered == count => {
+            format!("{name} is degraded: not every member serves clients. Writes still work.")
         }
-        (_, true) => format!(
-            "{name} is degraded: {answered} of {count} members answered. Writes still work."
-        ),
+        (ClusterHealth::Degraded, None) => {
+            format!(
+                "{name} is degraded: {answered} of {count} members answered. Writes still work."
+            )
+        }
+        (ClusterHealth::NoQuorum, _) => match cluster.up() {
+            0 => format!("{name} is down: no member answered."),
+            up => format!("{name} has no quorum: {up} of {count} members answered. Writes fail."),
+        },
     };
     match state.repair() {
         Repair::Complete => format!("{headline} To repair: {up}"),
@@ -127,9 +125,28 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     }
 }
 
+/// Says why the cluster's state is unknown.
+fn describe_unknown(state: &RunView, name: &ClusterName, poll: Option<&Status>) -> String {
+    let found = state.diagnoses();
+    let reason = if found.iter().any(|found| found.is(Key::NO_ANSWER_OTHER_ADDRESS)) {
+        // Clients that connect by host name may still work.
+        "its certificates lack the addresses"
+    } else if found.iter().any(|found| found.id() == FindingId::EtcdLogin) {
+        "etcd needs a user and password"
+    } else if let Some(poll) = poll.filter(|poll| poll.obstacle() != Some(Obstacle::NoLogin)) {
+        return format!("{name} could not be checked. {}", poll.headline());
+    } else if state.nodes.iter().all(|node| node.seen.is_none()) {
+        "quorate could log in to none of its nodes"
+    } else {
+        "not every member could be asked"
+    };
+    format!("{name} could not be checked: {reason}.")
+}
+
 /// Whether a member answered a linearizable read: only one that reaches a quorum can.
 fn has_quorum(state: &RunView) -> bool {
     state.nodes.iter().filter_map(|n| n.member.as_ref()).any(|member| member.reads)
+        || matches!(state.cluster(None).health, ClusterHealth::Healthy | ClusterHealth::Degraded)
 }
 
 /// Summarizes the result of a check in one line.
@@ -138,15 +155,22 @@ pub fn check_verdict(state: &RunView, ended: Ended) -> String {
 }
 
 /// Formats the closing lines of a run's output. `table` is shown if a member has responded.
-pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint) -> String {
+pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose: bool) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
-    if started.intent == Intent::Check {
+    let is_check = started.intent == Intent::Check;
+    if is_check && (verbose || !super::check::all_match(state)) {
         out.push_str(&super::check::report(state, paint));
     }
-    if state.nodes.iter().any(|n| n.member.is_some()) {
+
+    let is_brief = is_check && !verbose && matches!(ended, Ended::Well | Ended::WithFindings);
+    if is_brief {
+        out.push_str("For the member table and each check, add -v.\n");
+        write_kubeadm(state, &mut out);
+    } else if state.nodes.iter().any(|n| n.member.is_some()) {
         write_proofs(state, table, &mut out);
     }
+
     let changes = matches!(started.intent, Intent::Up | Intent::Reset);
     let last = match ended {
         Ended::Well if started.intent == Intent::Up => {
@@ -209,17 +233,22 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     for (n, proof) in proof_lines(state).iter().enumerate() {
         let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
     }
-    if state.is_for_kubeadm
-        && let Some(version) = answered.iter().map(|m| m.version).min()
-    {
-        let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
-    }
+    write_kubeadm(state, out);
     // Skip connections to members that are down, which are reported separately.
     let up = |path: &&PathSeen| state.node(&path.to).is_some_and(|to| to.member.is_some());
     for path in state.nodes.iter().flat_map(|n| &n.paths).filter(up) {
         if let Some(fault) = &path.fault {
             let _ = writeln!(out, "  ✗ {} → {}  {fault}", path.from, path.to);
         }
+    }
+}
+
+fn write_kubeadm(state: &RunView, out: &mut String) {
+    let answered = state.nodes.iter().filter_map(|n| n.member.as_ref());
+    if state.is_for_kubeadm
+        && let Some(version) = answered.map(|m| m.version).min()
+    {
+        let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
     }
 }
 

@@ -137,7 +137,7 @@ fn cluster_exists(cx: &Context) -> bool {
 
     let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
     let was_up = cx.succeeded() || cx.run.was_running || cx.live.fault().is_some();
-    was_up || cx.run.nodes.iter().any(is_running)
+    was_up || cx.run.nodes.iter().any(is_running) || cx.run.needs_poll()
 }
 
 /// Starts the reads that are due.

@@ -1,31 +1,38 @@
 //! The output of `quorate status` for people.
 
-use super::Summary;
+use super::{Summary, certificate_warning};
 use crate::{
-    app::status::StatusReport,
+    app::{Exit, status::StatusReport},
     cluster::ClusterName,
     event::observation::MemberSeen,
     logic::{
         connect::Client,
-        status::{Health, MemberStatus, Status},
+        findings::{Diagnosis, Tag},
+        status::{MemberStatus, Status},
         steps::backup::status::BackupStatus,
     },
     ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
 };
 
-/// The first line, which is all that `--quiet` prints.
-pub(super) fn verdict(
-    name: &ClusterName,
-    health: Health,
-    summary: &Summary,
-    paint: Paint,
-) -> String {
-    let mark = match health {
-        Health::Healthy => paint.green("✓"),
-        Health::Degraded => paint.yellow("!"),
-        Health::NoWrites | Health::Unknown => paint.red("✗"),
+/// The first line. Its mark matches the exit code.
+pub(super) fn verdict(name: &ClusterName, exit: Exit, summary: &Summary, paint: Paint) -> String {
+    let mark = match exit {
+        Exit::Success => paint.green("✓"),
+        Exit::NeedsAttention => paint.yellow("!"),
+        Exit::Refused => paint.yellow("?"),
+        _ => paint.red("✗"),
     };
     format!("{mark} {name}: {}\n", summary.headline)
+}
+
+/// What `--quiet` prints below the verdict: the warnings that count for the exit code.
+pub(super) fn reasons(report: &StatusReport, paint: Paint) -> String {
+    let warnings = report.warnings.iter().filter(|warning| !warning.has_tag(Tag::Informational));
+    let warnings = warnings.chain(&report.backups.warnings).map(Diagnosis::with_remedy);
+    let lines = warnings
+        .chain(certificate_warning(report))
+        .map(|warning| format!("{} {warning}\n", paint.yellow("!")));
+    lines.collect()
 }
 
 /// The lines below the verdict.
@@ -35,9 +42,6 @@ pub(super) fn details(report: &StatusReport, summary: &Summary, paint: Paint) ->
     parts.extend(summary.warnings.iter().map(|warning| format!("\n{mark} {warning}\n")));
     parts.push(backup_lines(&report.backups, report.now_unix, paint));
     parts.extend(report.notes.iter().map(|note| format!("\n{note}\n")));
-    parts.extend(
-        report.certificate_warning.iter().map(|clause| format!("\n{mark} The {clause}.\n")),
-    );
     parts.concat()
 }
 
@@ -75,6 +79,7 @@ fn table(status: &Status) -> String {
 fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
     let role = match report.leader {
         Some(leader) if leader == report.id => "leader",
+        None if report.reads => "",
         None => "no leader",
         Some(_) if member.is_learner() => "learner",
         Some(_) if !report.reads => "no quorum",
@@ -89,10 +94,11 @@ fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
     ]
 }
 
+/// quorate knows only the files that it has written, and nothing about an application's health.
 fn application_line(applications: &[(Client, &str)]) -> String {
-    let all = applications.iter().map(|(client, state)| format!("{client}: {state}"));
+    let all = applications.iter().map(|(client, state)| format!("for {client}: {state}"));
     let all = all.collect::<Vec<_>>().join("; ");
-    if all.is_empty() { all } else { format!("\nApplications: {all}.\n") }
+    if all.is_empty() { all } else { format!("\nConnection files {all}.\n") }
 }
 
 fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {

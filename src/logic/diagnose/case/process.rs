@@ -35,7 +35,12 @@ impl Case<'_> {
             Some(FailedRequest::Expired { .. }) => {
                 return Some(found(Key::NO_ANSWER_EXPIRED, Some(name), values!()));
             }
-            Some(FailedRequest::Other(reason)) => Some(reason),
+            Some(FailedRequest::CertificateMismatch(_)) if self.state.has_local_fault() => {
+                return None;
+            }
+            Some(FailedRequest::Other(reason) | FailedRequest::CertificateMismatch(reason)) => {
+                Some(reason)
+            }
             None if failed_to_start(node) => None,
             Some(FailedRequest::OtherAddress) | None => return None,
         };

@@ -197,14 +197,28 @@ impl Properties {
             }
         }
         let describe = |((is_missing, source), texts): ((bool, &String), Vec<String>)| {
-            let prefix = if is_missing { "only elsewhere, " } else { "" };
-            (source.clone(), format!("{prefix}{source} has {}", texts.join("; ")))
+            let line = if is_missing {
+                format!("only elsewhere, {source} has {}", abridge(&texts))
+            } else {
+                format!("{source} has {}", texts.join("; "))
+            };
+            (source.clone(), line)
         };
         lines.into_iter().map(describe).collect()
     }
 
     fn comparable(&self, key: &Key) -> Option<&str> {
         self.values.get(key).map(|property| property.comparable.as_str())
+    }
+}
+
+/// A node that lacks a file lacks all its settings, so the first two say enough.
+fn abridge(settings: &[String]) -> String {
+    match settings {
+        [first, second, rest @ ..] if rest.len() > 1 => {
+            format!("{first}; {second}; and {} more", rest.len())
+        }
+        _ => settings.join("; "),
     }
 }
 

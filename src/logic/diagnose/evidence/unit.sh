@@ -8,6 +8,7 @@ pid=$(property MainPID) id=$(property InvocationID) restarts=$(property NRestart
 ended=$(property InactiveEnterTimestampMonotonic)
 [ "${ended:-0}" = 0 ] || echo "ended $((${now%.*} - ended / 1000000))"
 if has_no_data "$data"; then echo 'data none'; elif [ ! -d "$data/member/wal" ]; then echo 'data no-log'; fi
+df -Pk "$data" 2>/dev/null | awk 'NR == 2 && $4 < 1024 { print "disk full" }'
 [ "$pid" = 0 ] || sed -n 's/^State:[[:space:]]*/process /p' "/proc/$pid/status"
 # An etcd from a shell, cron or another unit may have the ports.
 if [ "$pid" = 0 ] && grep -qsE '^ *[0-9]+: [0-9A-F]+:094[BC] [0-9A-F:]+ 0A' /proc/net/tcp /proc/net/tcp6; then

@@ -8,7 +8,9 @@ use crate::{
     logic::{
         script::{
             Script, Task,
-            layout::{BACKUP_LEDGER, BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT, STATE_DIR},
+            layout::{
+                BACKUP_LEDGER, BACKUP_SCRIPT, BACKUP_SUMMARY, FALLBACK_BACKUP_SCRIPT, STATE_DIR,
+            },
             quote, task_name,
         },
         steps::{
@@ -100,7 +102,7 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
         "#!/bin/sh\n# Backs up this node's etcd. quorate writes this file from [backup] in the cluster file.\n\
          umask 077\nexport LC_ALL=C\n\
          schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\nafter={}\n\
-         ledger={BACKUP_LEDGER} gets_copy={}\n{}\n{}",
+         ledger={BACKUP_LEDGER} summary={BACKUP_SUMMARY} gets_copy={}\n{}\n{}",
         policy.schedule,
         policy.keep,
         status_file(),
@@ -136,7 +138,7 @@ pub fn remove(step: Step) -> Task {
     let probe =
         format!("[ ! -e {status} ] || {{ echo 'scheduled backups should stop'; exit 1; }}\n");
     let change = Script::builder()
-        .args([BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT, SERVICE, TIMER, &status])
+        .args([BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT, SERVICE, TIMER, BACKUP_SUMMARY, &status])
         .include(include_str!("remove_schedule.sh"));
     Task::new(
         step,

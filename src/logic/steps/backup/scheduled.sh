@@ -73,7 +73,17 @@ record() {
     sed -n 's/^ *\(Next elapse\|(in UTC)\): [^ ]* \([0-9-]* [0-9:]*\).*/\2/p' | tail -n 1)
   [ -n "$due" ] || fail "systemd finds no next time for the schedule '$schedule'"
   mkdir -p "${status_file%/*}"
-  printf '%s %s\n' "$(TZ=UTC0 date -d "$due" +%s)" "$1" >"$status_file.new" && put_in_place "$status_file.new" "$status_file"
+  printf '%s %s\n' "$(TZ=UTC0 date -d "$due" +%s)" "$1" >"$status_file.new" && put_in_place "$status_file.new" "$status_file" &&
+    publish
+}
+
+# Repeats the result for a `quorate status` that has no root.
+publish() {
+  newest=$(head -n 1 "$ledger" 2>/dev/null | cut -d ' ' -f 3-)
+  {
+    sed 's/^/timer /' "$status_file"
+    if [ -e "$newest" ] && is_intact "$newest"; then stat -c 'backup %Y %s %n' "$newest"; fi
+  } >"$summary.new" && chmod 0644 "$summary.new" && put_in_place "$summary.new" "$summary"
 }
 
 if [ "${1:-}" = --reschedule ]; then

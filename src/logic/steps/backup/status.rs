@@ -1,5 +1,7 @@
 //! Which backups exist, and whether the scheduled ones work.
 
+use std::cmp::Reverse;
+
 use serde::Serialize;
 
 use crate::{
@@ -165,6 +167,25 @@ impl NodeSchedule {
 }
 
 impl BackupStatus {
+    /// Takes what the timer has published, if the node's backups could not be listed.
+    pub fn add_summary(
+        &mut self,
+        node: &MemberName,
+        timer: &TimerState,
+        newest: Option<&BackupEntry>,
+        now_unix: i64,
+    ) {
+        let Some(index) = self.unreachable.iter().position(|(name, _)| name == node) else {
+            return;
+        };
+        self.unreachable.remove(index);
+
+        self.schedules.push(NodeSchedule::new(node, Some(timer), newest));
+        self.warnings.extend(timer.warning(node, now_unix));
+        self.backups.extend(newest.cloned());
+        self.backups.sort_by_key(|backup| Reverse(backup.taken_unix));
+    }
+
     pub fn last_good(&self) -> Option<&BackupEntry> {
         self.backups.iter().find(|backup| !backup.doubtful)
     }

@@ -68,6 +68,8 @@ pub enum FailedRequest {
     },
     /// The member's certificate lacks its address.
     OtherAddress,
+    /// One side refuses the other's certificate, with this error. Either may have the wrong files.
+    CertificateMismatch(String),
     /// The error, as a lower-case clause.
     Other(String),
 }

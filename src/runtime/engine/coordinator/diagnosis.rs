@@ -5,8 +5,9 @@ use crate::{
     event::Intent,
     logic::{
         diagnose::case::{Case, failed_task, needs_evidence},
-        findings::{Diagnosis, FindingId, Fix},
+        findings::{Diagnosis, FindingId, Fix, Key},
         plan::Reason,
+        record::{Detail, Entry},
     },
     runtime::engine::{evaluate::Overview, job::Job},
 };
@@ -32,6 +33,12 @@ impl Coordinator {
             is_collecting |= progress.busy;
         }
         is_collecting
+    }
+
+    /// Whether a worker has only run into the unusable certificate that Preflight has reported.
+    pub(super) fn repeats_local_fault(&self, entry: &Entry) -> bool {
+        let Some(Detail::Diagnosis(found)) = entry.detail.as_deref() else { return false };
+        found.is(Key::CERTIFICATE_UNUSABLE_VERIFY) && self.state.has_local_fault()
     }
 
     /// Adds the causes of the run's failures to the verdict's findings.

@@ -79,7 +79,7 @@ pub(crate) fn query_member(
 
 pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdentity, RequestError> {
     TlsIdentity::for_member(vault, name)
-        .map_err(|reason| RequestError::Unusable(format!("the certificate here: {reason}")))
+        .map_err(|reason| RequestError::LocalCertificate(reason.to_string()))
 }
 
 /// Queries a member. Without the `version` from an earlier answer, asks for it first, and also

@@ -43,7 +43,10 @@ pub enum RequestError {
         /// The start of the response's body, sanitized.
         excerpt: String,
     },
-    /// An error from `etcdctl`, a missing or malformed response, or an unusable local certificate.
+    /// The member was not asked.
+    #[error("the certificate on this computer cannot be used: {0}")]
+    LocalCertificate(String),
+    /// An error from `etcdctl`, or a missing or malformed response.
     #[error("{0}")]
     Unusable(String),
 }
@@ -59,6 +62,15 @@ impl RequestError {
         use TlsFault::{Expired, NotYetValid, OtherAddress};
         let Self::Certificate { fault, .. } = self else { return false };
         !matches!(fault, Expired | NotYetValid | OtherAddress)
+    }
+
+    /// Whether the certificates on this computer may be the fault, as well as the member's.
+    pub(crate) fn is_certificate_mismatch(&self) -> bool {
+        matches!(
+            self,
+            Self::Certificate { by_member: true, .. }
+                | Self::Certificate { fault: TlsFault::UnknownCa, .. }
+        )
     }
 
     /// Whether etcd's role-based access control denied the request.
@@ -139,13 +151,20 @@ impl From<RequestError> for NoAnswer {
     fn from(error: RequestError) -> Self {
         let kind = match error {
             _ if error.has_expired() => NoAnswerKind::Expired,
+            _ if error.is_certificate_mismatch() => NoAnswerKind::CertificateMismatch,
+            RequestError::LocalCertificate(_) => NoAnswerKind::LocalCertificate,
             RequestError::NotListening(_) => NoAnswerKind::NotListening,
             RequestError::TimedOut => NoAnswerKind::TimedOut,
             RequestError::Node(HostError::NoRoot(_)) => NoAnswerKind::NeedsLogin,
             RequestError::Node(HostError::EtcdLogin(_)) => NoAnswerKind::NeedsPassword,
             _ => NoAnswerKind::Other,
         };
-        Self::new(kind, error.to_string())
+        match error {
+            RequestError::Certificate { by_member, fault, .. } => {
+                Self::new(kind, fault.message(by_member))
+            }
+            _ => Self::new(kind, error.to_string()),
+        }
     }
 }
 

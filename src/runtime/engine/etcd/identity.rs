@@ -27,7 +27,7 @@ pub enum IdentityError {
     #[error("it is missing")]
     Missing,
     /// OpenSSL rejects the certificate, its key or the CA.
-    #[error(transparent)]
+    #[error("its key does not match it, or a file is damaged")]
     Rejected(#[from] ErrorStack),
 }
 

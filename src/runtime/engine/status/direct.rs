@@ -14,11 +14,13 @@ pub(super) struct DirectHost<'a> {
     network: &'a Network,
     has_dialed: bool,
     has_connected: bool,
+    /// This computer's routing table has no way to the member.
+    pub(super) lacks_route: bool,
 }
 
 impl<'a> DirectHost<'a> {
     pub(super) fn new(network: &'a Network) -> Self {
-        Self { network, has_dialed: false, has_connected: false }
+        Self { network, has_dialed: false, has_connected: false, lacks_route: false }
     }
 
     /// Whether no connection could be opened. A refusal counts too, because a firewall's REJECT looks
@@ -45,6 +47,10 @@ impl Host for DirectHost<'_> {
         });
         self.has_dialed = true;
         self.has_connected |= connected.is_ok();
+        self.lacks_route = connected
+            .as_ref()
+            .is_err_and(|error| error.kind() == io::ErrorKind::NetworkUnreachable);
+
         match connected {
             Ok(wire) => Ok(Box::new(wire)),
             Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {

@@ -88,8 +88,21 @@ impl StatusReader {
         }
         let mut host = DirectHost::new(&self.network);
         let answer = self.or_as_root(member, self.query_one(&mut host, member));
+        let answer = answer.or_else(|error| {
+            if lacks_root(&error) {
+                self.query_monitoring(&mut host, member).ok_or(error)
+            } else {
+                Err(error)
+            }
+        });
+
         let reach = if host.is_shut_out() { Reach::Unreachable } else { Reach::Direct };
-        member_status(member, answer, reach)
+        let mut status = member_status(member, answer, reach);
+        if host.lacks_route {
+            status.response =
+                Err(NoAnswer::new(NoAnswerKind::NoRoute, "this computer has no route to it"));
+        }
+        status
     }
 
     /// Asks over SSH after `direct` has failed. Monitoring often has no login, and must still see
@@ -98,6 +111,7 @@ impl StatusReader {
         let is_refused = direct.fails_with(NoAnswerKind::NotListening);
         let (answer, is_same_route) = match self.query_through_tunnel(member, effort) {
             Ok(asked) => asked,
+            Err(_) if direct.fails_with(NoAnswerKind::NoRoute) => return direct.clone(),
             Err(Some(reason)) if !is_refused && direct.reach == Reach::Unreachable => {
                 let port = self.client_address(member).port();
                 let message = format!("this computer cannot reach port {port}; over SSH, {reason}");
@@ -106,8 +120,16 @@ impl StatusReader {
             }
             Err(_) => return direct.clone(),
         };
-        // The member may have started since the refusal.
-        let is_shut_out = answer.is_ok() && !(is_refused && self.can_connect(member));
+
+        if direct.reach == Reach::Direct && matches!(answer, Err(RequestError::TimedOut)) {
+            let response =
+                Err(NoAnswer::new(NoAnswerKind::Hung, "timed out, even from its own node"));
+            return MemberStatus { response, ..direct.clone() };
+        }
+
+        // The member may have started since the first attempt, or its machine may have booted.
+        let is_shut_out =
+            answer.is_ok() && !(direct.reach == Reach::Unreachable && self.can_connect(member));
         if !is_shut_out {
             return member_status(member, answer, Reach::Direct);
         }
@@ -125,9 +147,20 @@ impl StatusReader {
         effort: Effort,
     ) -> Result<(Result<Answer, RequestError>, bool), Option<String>> {
         let query = |host: &mut dyn Host| self.query_one(host, member);
-        let asked = self.tunnels.as_ref().ok_or(None)?.ask(member, effort, &query)?;
+        let tunnels = self.tunnels.as_ref().ok_or(None)?;
+        let asked = tunnels.ask(member, effort, &query)?;
         let is_same_route = asked.node_address == Some(self.client_address(member).ip());
-        Ok((self.or_as_root(member, asked.result), is_same_route))
+
+        let answer = match self.or_as_root(member, asked.result) {
+            Err(error) if lacks_root(&error) => {
+                let query = |host: &mut dyn Host| {
+                    self.query_monitoring(host, member).ok_or_else(|| error.clone())
+                };
+                tunnels.ask(member, effort, &query)?.result
+            }
+            answer => answer,
+        };
+        Ok((answer, is_same_route))
     }
 
     /// Logs in as root if the member answers, but its JSON gateway cannot be used, or it has another CA.
@@ -140,7 +173,9 @@ impl StatusReader {
             Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
                 self.query_over_ssh(self.take_node(member).map_err(|_| error)?, member)
             }
-            Err(error) if error.is_ca_mismatch() => self.query_with_node_files(member).ok_or(error),
+            Err(error) if error.is_ca_mismatch() || error.is_certificate_mismatch() => {
+                self.query_with_node_files(member).ok_or(error)
+            }
             answer => answer,
         }
     }
@@ -176,6 +211,10 @@ impl StatusReader {
         let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
         endpoint.at_listener(self.vault.client_listeners().get(&member.name)).address
     }
+}
+
+fn lacks_root(error: &RequestError) -> bool {
+    matches!(error, RequestError::Node(HostError::NoRoot(_)))
 }
 
 fn member_status(

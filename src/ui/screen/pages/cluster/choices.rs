@@ -88,7 +88,9 @@ impl ClusterAction {
         let node = cx.selected().map(|node| node.plan.name.as_str()).unwrap_or_default();
         let sentence = match self {
             Self::Fix(kind) => {
-                return fixes::find(cx, kind).map(|offer| offer.description(cx)).unwrap_or_default();
+                return fixes::find(cx, kind)
+                    .map(|offer| offer.description(cx))
+                    .unwrap_or_default();
             }
             Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",
             Self::Shell => return format!("Open a shell on {node}, with a checklist above it."),

@@ -1,0 +1,74 @@
+//! A member's state from `/health` and `/metrics`, which etcd serves without a user even if its
+//! authentication is on.
+
+use serde::Deserialize;
+
+use super::Status;
+use crate::{
+    cluster::{ClusterId, MemberId, MemberName},
+    event::observation::{KnownMember, MemberSeen},
+    logic::steps::verify::{NO_GATEWAY, gauge},
+};
+
+/// The metrics lack the Raft term, and the frozen [`MemberSeen`] needs one. Real terms start at 1.
+pub const UNKNOWN_TERM: u64 = 0;
+
+#[derive(Deserialize)]
+struct HealthResponse {
+    health: String,
+    /// Since etcd 3.5.
+    reason: Option<String>,
+}
+
+/// `cluster` and `listed` are from `cluster.lock`. `None` for a member whose ID is not listed there,
+/// and for one that is unhealthy without showing why.
+pub fn observation(
+    node: &MemberName,
+    cluster: ClusterId,
+    listed: &[KnownMember],
+    metrics: &str,
+    health: &str,
+) -> Option<MemberSeen> {
+    let id = MemberId(u64::from_str_radix(label(metrics, "etcd_server_id{server_id=")?, 16).ok()?);
+    listed.iter().find(|known| known.id == id)?;
+
+    let HealthResponse { health, reason } = serde_json::from_str(health).ok()?;
+    let alarm = ["NOSPACE", "CORRUPT"]
+        .into_iter()
+        .find(|alarm| reason.as_ref().is_some_and(|reason| reason.contains(alarm)));
+    let has_leader = gauge(metrics, "etcd_server_has_leader")? == 1;
+    if has_leader && health != "true" && alarm.is_none() {
+        return None;
+    }
+
+    let is_leader = gauge(metrics, "etcd_server_is_leader")? == 1;
+    Some(MemberSeen {
+        node: node.clone(),
+        cluster,
+        id,
+        leader: is_leader.then_some(id),
+        term: UNKNOWN_TERM,
+        version: label(metrics, "etcd_server_version{server_version=")?.parse().ok()?,
+        db_bytes: gauge(metrics, "etcd_mvcc_db_total_size_in_bytes")?,
+        reads: has_leader,
+        took_us: 0,
+        knows: listed.to_vec(),
+        errors: alarm.into_iter().chain([NO_GATEWAY]).map(str::to_owned).collect(),
+    })
+}
+
+/// The quoted value that follows `prefix`.
+fn label<'a>(metrics: &'a str, prefix: &str) -> Option<&'a str> {
+    metrics.lines().find_map(|line| line.strip_prefix(prefix))?.split('"').nth(1)
+}
+
+impl Status {
+    /// The metrics of a follower do not name its leader, so it gets the one that another member names.
+    pub(crate) fn complete_leaders(&mut self) {
+        let leader = self.answers().filter(|seen| seen.reads).find_map(|seen| seen.leader);
+        let answers = self.members.iter_mut().filter_map(|member| member.response.as_mut().ok());
+        for seen in answers.filter(|seen| seen.reads && seen.term == UNKNOWN_TERM) {
+            seen.leader = seen.leader.or(leader);
+        }
+    }
+}

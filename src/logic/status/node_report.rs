@@ -1,0 +1,88 @@
+//! What a node shows without root: its free disk space, and the state of its scheduled backups.
+
+use crate::{
+    cluster::{Cluster, MemberName},
+    logic::{
+        findings::Diagnosis,
+        script::{
+            Script,
+            layout::{BACKUP_SUMMARY, MIN_FREE_KIB},
+        },
+        steps::{
+            backup::status::BackupEntry, preflight::disk_finding, verify::measurement::nearly_full,
+        },
+        survey::records::TimerState,
+    },
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeReport {
+    /// The disk with etcd's data.
+    pub disk: Option<DiskUsage>,
+    pub timer: Option<TimerState>,
+    /// The timer's last backup, which it has verified when it saved it.
+    pub backup: Option<BackupEntry>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DiskUsage {
+    used_kib: u64,
+    free_kib: u64,
+}
+
+impl NodeReport {
+    pub fn script(cluster: &Cluster) -> Script {
+        Script::builder()
+            .var("data", cluster.data_dir.display())
+            .var("backup_summary", BACKUP_SUMMARY)
+            .include(include_str!("node_report.sh"))
+            .build()
+    }
+
+    pub fn parse(node: &MemberName, output: &str) -> Self {
+        let value = |key: &str| output.lines().find_map(|line| line.strip_prefix(key));
+        Self {
+            disk: value("disk ").and_then(DiskUsage::parse),
+            timer: value("timer ").and_then(TimerState::parse),
+            backup: value("backup ").and_then(|line| BackupEntry::parse(node, line)),
+        }
+    }
+}
+
+impl DiskUsage {
+    fn parse(line: &str) -> Option<Self> {
+        let (used, free) = line.split_once(' ')?;
+        Some(Self { used_kib: used.parse().ok()?, free_kib: free.parse().ok()? })
+    }
+
+    /// The finding of `check`, unless the disk is merely small: that would alert forever.
+    pub fn warning(self, cluster: &Cluster, node: &MemberName) -> Option<Diagnosis> {
+        let size_kib = self.used_kib.saturating_add(self.free_kib);
+        if self.free_kib >= MIN_FREE_KIB && nearly_full(self.used_kib, Some(size_kib)).is_none() {
+            return None;
+        }
+        disk_finding(cluster, node, self.free_kib)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::file::tests::lab;
+
+    #[test]
+    fn a_disk_that_fills_up_is_a_warning_but_a_small_or_unseen_one_is_not() {
+        let node = "n1".parse().unwrap();
+        for (output, expected) in [
+            ("disk 20000000 0", Some("disk-full")),
+            ("disk 20000000 1000000", Some("disk-small")),
+            ("disk 200000000 9000000", None),
+            ("disk 200000 1000000", None),
+            ("disk - -", None),
+        ] {
+            let disk = NodeReport::parse(&node, output).disk;
+            let warning = disk.and_then(|disk| disk.warning(&lab(), &node));
+            assert_eq!(warning.as_ref().map(Diagnosis::id), expected, "{output}");
+        }
+    }
+}

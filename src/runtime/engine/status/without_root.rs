@@ -1,0 +1,98 @@
+//! What a poll can find out without root on the nodes, as from cron with a sudo password.
+
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        mpsc::{Receiver, channel},
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use super::{Answer, Constants, StatusReader, tunnels::TIMEOUT};
+use crate::{
+    cluster::{Cluster, Member, MemberName},
+    event::observation::MemberSeen,
+    logic::{
+        script::Script,
+        status::{Reach, Readings, Status, monitoring, node_report::NodeReport},
+        steps::verify,
+        survey::endpoint::Port,
+    },
+    runtime::{
+        engine::{
+            connector::{Connector, TunnelLogin},
+            etcd::{client::identity_for, connection::get},
+            exec::{elapsed_micros, root_call},
+        },
+        ssh::{Call, Host},
+    },
+};
+
+/// The longest wait for the nodes' reports after a poll.
+const REPORT_WAIT: Duration = Duration::from_secs(5);
+
+impl StatusReader {
+    /// Asks the endpoints that need no user of etcd. `None` if they do not show the member's state.
+    pub(super) fn query_monitoring(&self, host: &mut dyn Host, member: &Member) -> Option<Answer> {
+        let cluster = self.vault.listed_cluster()?;
+        let identity = identity_for(&self.vault, &member.name).ok()?;
+
+        let started_at = Instant::now();
+        let mut connection = identity.open(host, member, Port::Client, TIMEOUT).ok()?;
+        connection.pipeline([&get("/metrics"), &get("/health")]).ok()?;
+        let metrics = connection.receive_text().ok()?;
+        let took_us = elapsed_micros(started_at);
+        let health = connection.receive_text().ok()?;
+
+        let listed = self.vault.listed_members();
+        let seen = monitoring::observation(&member.name, cluster, listed, &metrics, &health)?;
+        let constants = Constants { version: seen.version, quota_bytes: verify::quota(&metrics) };
+        self.constants().insert(member.address, constants);
+        Some((MemberSeen { took_us, ..seen }, Readings::default()))
+    }
+}
+
+/// The nodes' reports, which are read in the background. No login prompts, or uses sudo.
+pub struct PendingReports(BTreeMap<MemberName, Receiver<Option<NodeReport>>>);
+
+impl PendingReports {
+    pub fn start(cluster: &Cluster, connector: &Arc<dyn Connector>) -> Self {
+        let mut pending = BTreeMap::new();
+        for member in cluster.members.clone() {
+            let (sender, receiver) = channel();
+            pending.insert(member.name.clone(), receiver);
+
+            let connector = Arc::clone(connector);
+            let script = NodeReport::script(cluster);
+            // A thread that cannot start is like a node that does not answer.
+            let _ = thread::Builder::new().name("report".to_owned()).spawn(move || {
+                let _ = sender.send(read_report(connector.as_ref(), &member, &script));
+            });
+        }
+        Self(pending)
+    }
+
+    /// Does not wait for the nodes that `status` has found unreachable.
+    pub fn finish(self, status: &Status) -> BTreeMap<MemberName, NodeReport> {
+        let deadline = Instant::now() + REPORT_WAIT;
+        let reports = self.0.into_iter().filter_map(|(name, receiver)| {
+            let member = status.members.iter().find(|member| member.name == name.as_str())?;
+            let wait = if member.reach == Reach::Unreachable {
+                Duration::ZERO
+            } else {
+                deadline.saturating_duration_since(Instant::now())
+            };
+            Some((name, receiver.recv_timeout(wait).ok()??))
+        });
+        reports.collect()
+    }
+}
+
+fn read_report(connector: &dyn Connector, member: &Member, script: &Script) -> Option<NodeReport> {
+    let mut host = connector.open_tunnel(member, TunnelLogin::Silent).ok()?.host;
+    let call = Call { as_root: false, ..root_call(script) };
+    let output = host.run(&[call], &mut |_, _, _| {}).ok()?.pop()?;
+    Some(NodeReport::parse(&member.name, &output.stdout))
+}
