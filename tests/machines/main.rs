@@ -140,6 +140,7 @@ mod support {
     pub(crate) mod university;
     pub(crate) mod user;
     pub(crate) mod variant;
+    pub(crate) mod verdict;
     pub(crate) mod virtual_machine;
 }
 

@@ -20,6 +20,7 @@ use crate::{
         foreign::Foreign,
         lab::Lab,
         run::{RunOutput, is_load_warning},
+        verdict,
     },
 };
 
@@ -74,8 +75,15 @@ pub(crate) fn run(lab: &Lab, script: &Script) {
         problems: Vec::new(),
         transcript: Vec::new(),
     };
+    let compares_verdicts = std::env::var_os("QUORATE_VERDICTS").is_some()
+        || !script.fixture.in_gate && script.name.starts_with("advice::diagnosis::");
     for statement in script.statements() {
-        if let Err(error) = reader.perform(&statement) {
+        let mut result = reader.perform(&statement);
+        if result.is_ok() && compares_verdicts && is_failing_check(&statement) {
+            result = verdict::compare(lab, &reader.workplace.cluster_file()).map(drop);
+        }
+
+        if let Err(error) = result {
             let Statement { line, text, .. } = statement;
             let transcript = reader.transcript.join("\n");
             panic!("{transcript}\n{}:{line}: {text}\n{error}", script.path.display());
@@ -84,6 +92,10 @@ pub(crate) fn run(lab: &Lab, script: &Script) {
     if std::env::var_os("QUORATE_TRANSCRIPT").is_some() {
         println!("{}\n{}", script.name, reader.transcript.join("\n"));
     }
+}
+
+fn is_failing_check(statement: &Statement) -> bool {
+    statement.text.ends_with("$ quorate check icc-etcd/") && statement.exit_codes == [1]
 }
 
 impl Reader<'_> {
@@ -115,6 +127,14 @@ impl Reader<'_> {
             Action::Passage(passage) => self.take_advice(&passage.text, passage.commands()),
             Action::Follow { place, start } => self.follow(place, start, exit_codes)?,
             Action::Resolved(shell) => self.check_resolved(shell.as_ref(), exit_codes)?,
+            Action::Agree(state) => {
+                let agreement = verdict::compare(lab, &self.workplace.cluster_file())?;
+                self.transcript.push(agreement.output.clone());
+                self.last_output = agreement.output;
+                if agreement.state != state {
+                    return Err(format!("all agree on {}", agreement.state));
+                }
+            }
             Action::Off(node) => lab.power_off(node),
             Action::Screen(action) => {
                 let shown = self.screen.perform(action, &self.workplace);

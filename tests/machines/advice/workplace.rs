@@ -1,6 +1,13 @@
 //! The folder and the machines on which a script's shell commands run.
 
-use std::{collections::BTreeMap, env, fs, path::Path, process::Output, thread, time::Instant};
+use std::{
+    collections::BTreeMap,
+    env, fs,
+    path::{Path, PathBuf},
+    process::Output,
+    thread,
+    time::Instant,
+};
 
 use quorate::logic::script::quote;
 
@@ -62,6 +69,10 @@ impl<'a> Workplace<'a> {
     /// The folder in which commands run, which is also their home directory.
     pub(crate) fn home(&self) -> &Path {
         self.folder.parent()
+    }
+
+    pub(crate) fn cluster_file(&self) -> PathBuf {
+        self.folder.parent().join("icc-etcd/cluster.toml")
     }
 
     /// Returns one result for each machine.

@@ -12,6 +12,7 @@ use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
     run::task_outcomes,
+    verdict::assert_agreement,
 };
 
 pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
@@ -188,6 +189,7 @@ pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
     };
     alarm("ACTIVATE");
     let check = lab.quorate(&["check", &lab.file(), "--plain"]);
+    assert_agreement(lab, &lab.file());
     alarm("DEACTIVATE");
     check.assert_exit(1).assert_prints("The database of icc-etcd-3 is full");
     assert!(!check.output().contains("The database of icc-etcd-1"), "{}", check.output());
@@ -199,6 +201,7 @@ pub(crate) fn a_broken_network_is_found_and_reported_once(lab: &Lab) {
     let members = || lab.quorate(&["members", &lab.file(), "--plain"]);
     let clients = Firewall::new(lab, "icc-etcd-3", &["tcp dport 2379 drop"]);
     let blocked = members();
+    assert_agreement(lab, &lab.file());
     drop(clients);
     blocked
         .assert_exit(1)

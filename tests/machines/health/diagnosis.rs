@@ -15,6 +15,7 @@ use crate::support::{
     releases::VERSION,
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
+    verdict::assert_agreement,
 };
 
 const DROP_IN: &str = "/etc/systemd/system/etcd.service.d/50-site.conf";
@@ -40,6 +41,7 @@ fn only_problem(cluster: &Scenario<'_>, text: &str) -> RunOutput {
     let check = await_output(cluster, text);
     assert_eq!(problems(&check), 1, "{}", check.output());
     check.assert_exit(1);
+    assert_agreement(cluster.lab(), cluster.save());
     check
 }
 

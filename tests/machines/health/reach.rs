@@ -111,7 +111,8 @@ pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
     cluster.run(&["status"]).assert_exit(0).assert_prints("The first backup is due in");
     lab.run_on_all("systemctl start quorate-backup\n");
 
-    // Without a terminal, nothing can be asked.
+    // The timer of an earlier quorate publishes no summary. Without a terminal, nothing can be asked.
+    lab.run_on_all("rm /var/lib/quorate-backup-summary\n");
     cluster.ssh_user = "ops";
     cluster.run(&["status"]).assert_exit(4).assert_prints("could not be checked: sudo");
 

@@ -10,6 +10,7 @@ use crate::support::{
     members::Members,
     releases::{VERSION, releases},
     scenario::{N1, N3, Scenario},
+    verdict::assert_agreement,
 };
 
 pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: &Lab) {
@@ -49,7 +50,7 @@ pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: 
         .assert_exit(0)
         .assert_prints("All three members are up")
         .assert_prints("Authentication is enabled");
-    without_login().assert_exit(3).assert_prints("etcd answers");
+    without_login().assert_exit(0).assert_prints("All three members are up");
 
     lab.run_on_all("systemctl stop etcd\n");
     status().assert_exit(1).assert_prints("none of three members is up");
@@ -89,6 +90,7 @@ pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
     let status = cluster.run(&["status"]);
     status.assert_exit(4).assert_prints("icc-etcd-3 is a learner");
     assert!(!status.output().contains("no quorum"), "{}", status.output());
+    assert_agreement(lab, cluster.save());
     cluster.run(&["check"]).assert_exit(4).assert_prints("To promote it: quorate up");
     cluster.run(&["up"]).assert_exit(0);
     cluster.run(&["status"]).assert_exit(0);

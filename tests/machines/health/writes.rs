@@ -8,6 +8,7 @@ use crate::support::{
     releases::PREVIOUS,
     run::RunOutput,
     scenario::{N1, N3, Scenario},
+    verdict::assert_agreement,
 };
 
 const BEHIND: &str = "the Raft log is behind the database";
@@ -85,6 +86,7 @@ pub(crate) fn one_member_without_its_log_is_not_said_to_have_lost_its_data(lab: 
     let check = cluster.run(&["check"]);
     check.assert_exit(1).assert_prints("its Raft log is missing").assert_prints("If wal-dir was");
     assert!(!check.output().contains("data is gone"), "{}", check.output());
+    assert_agreement(lab, cluster.save());
     lab.run_on(N3, put_back);
     assert_repaired(&cluster);
 }

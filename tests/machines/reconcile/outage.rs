@@ -111,7 +111,7 @@ pub(crate) fn an_expired_ca_is_named_and_its_advice_brings_the_cluster_back(lab:
     let mut cluster = Scenario::prepared(lab);
     lab.run_on(N1, "etcdctl put kept yes\n");
     let _folder = expire_ca(&mut cluster);
-    cluster.run(&["status"]).assert_exit(1).assert_prints("the CA has expired");
+    cluster.run(&["status"]).assert_exit(1).assert_prints("The CA has expired");
     cluster.refuses(&["up"]).assert_prints("The CA has expired");
     let check = cluster.run(&["check"]);
     check

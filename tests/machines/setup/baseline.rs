@@ -79,24 +79,19 @@ fn compare(name: &str, old: f64, new: f64) {
     speed::record_ratio(&format!("{name}, as a multiple"), new / old, MAX_RATIO);
 }
 
-/// After an election, `status` logs in to look for its cause. With `--quiet`, it never does.
+/// `status` logs in to measure the disks. With `--prometheus`, it only asks the members.
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let baseline = program().expect("a baseline");
     let current = lab::program();
-    for command in ["check", "status"] {
-        let [old, new] =
-            race(lab, REPEATS * ROUNDS, [(&baseline, &[command]), (&current, &[command])]);
-        compare(command, old, new);
+    for command in [&["check"][..], &["status", "--prometheus"]] {
+        let [old, new] = race(lab, REPEATS * ROUNDS, [(&baseline, command), (&current, command)]);
+        compare(&command.join(" "), old, new);
     }
 
+    let [usual] = race(lab, REPEATS * ROUNDS, [(&current, &["status"])]);
     hand_over_the_leadership(lab);
-    let [old, new, without_login] = race(
-        lab,
-        REPEATS * ROUNDS,
-        [(&baseline, &["status"]), (&current, &["status"]), (&current, &["status", "--quiet"])],
-    );
-    compare("status after an election", old, new);
-    println!("that is {:.1} times the {without_login:.3} s without a login", new / without_login);
+    let [after_election] = race(lab, REPEATS * ROUNDS, [(&current, &["status"])]);
+    println!("status: {usual:.3} s, and {after_election:.3} s after an election");
 }
 
 pub(crate) fn backup_and_restart_take_at_most_a_tenth_longer(lab: &Lab) {

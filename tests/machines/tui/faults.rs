@@ -31,6 +31,7 @@ use crate::{
     support::{
         lab::{Lab, wait_until},
         run::parse_log,
+        verdict::assert_agreement,
     },
 };
 
@@ -54,6 +55,7 @@ pub(crate) fn every_fault_is_detected_and_can_be_repaired(lab: &Lab) {
             lab.run_on(node, &script.text);
         }
         wait_until("it shows", || status().code == 4);
+        assert_agreement(lab, &lab.file());
         match fault.name {
             "two-stopped" => {
                 status().assert_prints("icc-etcd-4 and icc-etcd-5 are down.");
