@@ -132,7 +132,8 @@ fn a_dialog_shields_the_page_even_before_it_is_drawn() {
     let place = find(&mut model, "icc-etcd-2");
     key(&mut model, KeyCode::Char('q'));
     click_at(&mut model, place);
-    click(&mut model, "icc-etcd-2");
+    find(&mut model, "Stop?");
+    click_at(&mut model, place);
     click(&mut model, "Keep going");
     assert_eq!((model.node, model.dialogs.len()), (0, 0));
 }

@@ -140,6 +140,7 @@ fn the_page_has_its_designed_layout_and_colors() {
         ("unpacking etcd-server", Color::Cyan, Modifier::empty()),
         ("Keep etcd", Color::Reset, Modifier::DIM),
         (COMMAND, Color::Cyan, Modifier::empty()),
+        ("0 of 5 up", Color::Reset, Modifier::DIM),
         ("The package would", Color::Reset, Modifier::DIM),
     ] {
         let (before, _) = screen.split_once(words).expect(words);

@@ -278,8 +278,9 @@ impl Page for Guided {
                     .with_help(&["next node", "previous node"]),
             );
         } else {
-            key_hints.push(KeyHint::new(&[Command::Enter, Command::Log], "log"));
             key_hints.push(KeyHint::arrows_up_down("node"));
+            key_hints.push(KeyHint::new(&[Command::Log], "log"));
+            key_hints.push(KeyHint::new(&[Command::Enter], "").with_help(&["log"]));
         }
         if self.undo_node(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
