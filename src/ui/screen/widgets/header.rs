@@ -50,7 +50,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
         _ if model.replay.as_ref().is_some_and(|replay| replay.following) => {
             Span::styled("READ-ONLY", theme.strong)
         }
-        RunMode::Live => Span::styled("LIVE", theme.warn),
+        RunMode::Live => Span::styled("LIVE", theme.strong),
         // The cluster's default name already shows that these are practice machines.
         RunMode::Practice if name == "practice" => Span::default(),
         RunMode::Practice => theme.muted("practice"),

@@ -34,7 +34,8 @@ pub(crate) fn draw(
     buf: &mut Buffer,
 ) {
     let width = usize::from(parts.status_line.width);
-    let style = if model.notice.is_some() { theme.warn } else { theme.dim };
+    // Not yellow, because a notice can be good news.
+    let style = if model.notice.is_some() { theme.strong } else { theme.dim };
     let rows = status.into_iter().map(|row| Span::styled(row, style));
     RowWriter::new(parts.status_line.inner(Margin::new(1, 0)), buf).lines(rows);
     let key_hints: Vec<_> =

@@ -42,7 +42,7 @@ pub(crate) fn draw(
         let leader = cluster.leader().filter(|_| member.role == Some(Role::Follower));
         let leader = leader.filter(|leader| !is_broken(index, *leader));
         if let Some(ends) = leader.and_then(|leader| ends(index, leader)) {
-            draw_line(ends, &labels, look(member, theme).1, buf);
+            draw_line(ends, &labels, look(member, cluster.health, theme).1, buf);
         }
     }
     let broken = cluster.broken_paths.iter().filter_map(|(a, b)| ends(*a.min(b), *a.max(b)));
@@ -51,7 +51,7 @@ pub(crate) fn draw(
         buf[middle].set_symbol("×");
     }
     for ((member, name), label) in cluster.members.iter().zip(names).zip(labels) {
-        let (symbol, style) = look(member, theme);
+        let (symbol, style) = look(member, cluster.health, theme);
         let style = if style == theme.dim { style } else { style.patch(theme.strong) };
         let text = Span::styled(format!("{symbol} {name}"), style);
         RowWriter::new(label, buf).line(text);
@@ -59,12 +59,15 @@ pub(crate) fn draw(
 }
 
 /// The symbol for a member's state, in its color. The leader has its own.
-pub(crate) fn look(member: &Member, theme: &Theme) -> (&'static str, Style) {
+fn look(member: &Member, health: ClusterHealth, theme: &Theme) -> (&'static str, Style) {
     if member.role == Some(Role::Leader) {
-        ("★", theme.leader)
-    } else {
-        state_look(member.state, theme)
+        return ("★", theme.leader);
     }
+
+    // The first members of a new cluster always wait for the others.
+    let is_expected = health == ClusterHealth::Forming && member.state == MemberState::Waiting;
+    let (symbol, style) = state_look(member.state, theme);
+    (symbol, if is_expected { theme.busy } else { style })
 }
 
 pub(crate) fn state_look(state: MemberState, theme: &Theme) -> (&'static str, Style) {
@@ -82,7 +85,7 @@ pub(crate) fn state_look(state: MemberState, theme: &Theme) -> (&'static str, St
 
 /// One symbol for each member: `● ● ★ ✗ ●`.
 pub(crate) fn dots(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
-    let looks = cluster.members.iter().map(|member| look(member, theme));
+    let looks = cluster.members.iter().map(|member| look(member, cluster.health, theme));
     looks.map(|(symbol, style)| Span::styled(format!("{symbol} "), style)).collect()
 }
 
@@ -93,6 +96,7 @@ pub(crate) fn summary(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
     let style = match cluster.health {
         ClusterHealth::NoQuorum => theme.bad,
         ClusterHealth::Degraded => theme.warn,
+        ClusterHealth::NotStarted => theme.dim,
         _ => theme.plain,
     };
     let (count, rest) = match unknown {
@@ -120,7 +124,7 @@ fn draw_list(cluster: &ClusterState, theme: &Theme, mut writer: RowWriter<'_>) {
     }
     let width = names.iter().map(|name| text::width(name)).max().unwrap_or_default();
     for (member, name) in cluster.members.iter().zip(&names) {
-        let (symbol, style) = look(member, theme);
+        let (symbol, style) = look(member, cluster.health, theme);
         let is_leader = member.role == Some(Role::Leader);
         let word = if is_leader { "leader" } else { member.state.label() };
         let name = text::pad_to_width(name, width);

@@ -180,8 +180,8 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         notes.push((Verdict::Ok, format!("{reason}, etcd has to be an upstream release.")));
     }
     if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
-        let message = "Some machines have no apt package lists yet. Install fetches them first.";
-        notes.push((Verdict::Look, message.to_owned()));
+        let message = "Install first fetches apt's package lists, where they are missing.";
+        notes.push((Verdict::Ok, message.to_owned()));
     }
     let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
     for finding in
