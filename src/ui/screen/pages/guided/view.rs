@@ -36,7 +36,7 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     let above = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
 
     // The blank rows around the panels give way to the lesson.
-    let panel_rows = step_panels::rows(cx);
+    let panel_rows = step_panels::rows_within(cx, above.height / 2);
     let spare_rows = above.height.saturating_sub(panel_rows + LESSON_ROWS);
     let (_, rest) = split_top(above, u16::from(spare_rows > 2));
     let (panels, rest) = split_top(rest, panel_rows);
