@@ -102,6 +102,28 @@ fn a_finished_restore_names_its_revision_and_warns_no_longer() {
 }
 
 #[test]
+fn the_plan_and_the_result_of_a_restore_say_what_changes_for_clients() {
+    let assert_shown = |model: &Model| {
+        let screen = large_text(model);
+        for part in ["Authentication: on → off", "Users lost: patroni", "must restart after"] {
+            assert!(screen.contains(part), "{part}: {screen}");
+        }
+    };
+
+    let mut model = review_of(RESTORE);
+    emit(&mut model, found(Key::AUTHENTICATION_CHANGES, None, values!(before = "on")));
+    emit(&mut model, found(Key::USERS_CHANGE, None, values!(users = "lost: patroni")));
+    emit(&mut model, found(Key::LOG_IN_AGAIN, None, values!(clients = "Every client")));
+    assert_shown(&model);
+
+    for line in RESTORE.lines().skip_while(|line| !line.contains(r#""is":"went""#)) {
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("a record"))));
+    }
+    assert!(large_text(&model).contains("Your cluster is up"));
+    assert_shown(&model);
+}
+
+#[test]
 fn a_stopped_operation_is_continued_by_its_own_command() {
     for (kind, operation, command) in [
         (OperationKind::Restart, Operation::Restart { before_ms: 0 }, "restart icc-etcd"),

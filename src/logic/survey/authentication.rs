@@ -20,10 +20,24 @@ pub struct Authentication {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
-    pub has_password: bool,
+    /// Digests of the password's hashes; empty without a password. Before etcd 3.5, each member
+    /// hashes it with a salt of its own.
+    pub password_hashes: Vec<Digest>,
     pub has_root_role: bool,
-    /// Changes with the password, the roles, and the permissions of those roles.
-    pub fingerprint: Digest,
+    /// Changes with the roles, and with their permissions.
+    pub rights: Digest,
+}
+
+impl User {
+    pub fn has_password(&self) -> bool {
+        !self.password_hashes.is_empty()
+    }
+
+    /// Whether the passwords are known to be the same.
+    pub fn shares_password_with(&self, other: &Self) -> bool {
+        self.password_hashes == other.password_hashes
+            || self.password_hashes.iter().any(|hash| other.password_hashes.contains(hash))
+    }
 }
 
 impl Authentication {
@@ -35,10 +49,27 @@ impl Authentication {
         Some(Self { is_on, users: read_users(database) })
     }
 
+    /// Combines the states of two members. Whatever they disagree on is unknown.
+    pub fn merge(self, other: &Self) -> Option<Self> {
+        if self.is_on != other.is_on {
+            return None;
+        }
+
+        let both = self.users.zip(other.users.as_ref());
+        let users = both.and_then(|(mut users, others)| {
+            for (name, user) in &mut users {
+                let other = others.get(name).filter(|other| other.rights == user.rights)?;
+                user.password_hashes.extend_from_slice(&other.password_hashes);
+            }
+            if users.len() == others.len() { Some(users) } else { None }
+        });
+        Some(Self { is_on: self.is_on, users })
+    }
+
     /// Whether any client can have a token. True if the users are unknown.
     pub fn may_use_passwords(&self) -> bool {
         let users = self.users.as_ref();
-        self.is_on && users.is_none_or(|users| users.values().any(|user| user.has_password))
+        self.is_on && users.is_none_or(|users| users.values().any(User::has_password))
     }
 
     /// Whether this user is known to have the role root.
@@ -57,21 +88,22 @@ fn read_users(database: &Database<'_>) -> Option<BTreeMap<String, User>> {
 }
 
 fn parse_user(message: &[u8], roles: &BTreeMap<Vec<u8>, Vec<u8>>) -> Option<User> {
-    let (mut has_password, mut has_root_role) = (false, false);
-    let mut rights = message.to_vec();
+    let mut password_hashes = Vec::new();
+    let mut has_root_role = false;
+    let mut rights = Vec::new();
 
     let mut rest = message;
     while !rest.is_empty() {
         match take_field(&mut rest)? {
-            (PASSWORD_FIELD, hash) => has_password = !hash.is_empty(),
+            (PASSWORD_FIELD, hash) if !hash.is_empty() => password_hashes.push(Digest::of(hash)),
             (ROLE_FIELD, role) => {
                 has_root_role |= role == b"root";
-                rights.extend(roles.get(role).into_iter().flatten());
+                rights.extend_from_slice(roles.get(role).map_or(role, Vec::as_slice));
             }
             _ => {}
         }
     }
-    Some(User { has_password, has_root_role, fingerprint: Digest::of(&rights) })
+    Some(User { password_hashes, has_root_role, rights: Digest::of(&rights) })
 }
 
 /// Returns the number and the content of a protobuf field. A user has only fields with a length,

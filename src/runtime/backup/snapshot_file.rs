@@ -215,7 +215,8 @@ mod tests {
         let state = read("authentication.db").unwrap();
         assert!(state.is_on && state.is_root("admin") && !state.is_root("patroni"));
         let users = state.users.iter().flatten();
-        let users: Vec<_> = users.map(|(name, user)| (name.as_str(), user.has_password)).collect();
+        let users: Vec<_> =
+            users.map(|(name, user)| (name.as_str(), user.has_password())).collect();
         assert_eq!(users, [("admin", true), ("k8s", false), ("patroni", true), ("root", false)]);
     }
 

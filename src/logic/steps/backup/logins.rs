@@ -6,7 +6,10 @@ use crate::{
     logic::{
         findings::{Diagnosis, Key, found, values},
         steps::configure::env_file,
-        survey::{Facts, authentication::Authentication},
+        survey::{
+            Facts,
+            authentication::{Authentication, User},
+        },
     },
 };
 
@@ -64,13 +67,20 @@ impl LoginChange {
             return Some(report(Key::USERS_CHANGE_UNCOMPARED, names(after.keys())?));
         };
 
-        let differs = |name: &&String| {
-            before.get(*name).zip(after.get(*name)).is_some_and(|(old, new)| old != new)
+        let changed = |differs: fn(&User, &User) -> bool| {
+            let users = after
+                .iter()
+                .filter(|(name, new)| before.get(*name).is_some_and(|old| differs(old, new)));
+            names(users.map(|(name, _)| name))
         };
         let groups = [
             ("lost", names(before.keys().filter(|name| !after.contains_key(*name)))),
             ("returning", names(after.keys().filter(|name| !before.contains_key(*name)))),
-            ("with their earlier password and permissions", names(after.keys().filter(differs))),
+            ("with earlier permissions", changed(|old, new| old.rights != new.rights)),
+            (
+                "perhaps with an earlier password",
+                changed(|old, new| !old.shares_password_with(new)),
+            ),
         ];
         let groups: Vec<_> = groups
             .into_iter()
@@ -111,8 +121,8 @@ fn newest(members: &[&Facts]) -> Option<Authentication> {
 
     let mut states =
         members.iter().filter(is_newest).filter_map(|facts| facts.authentication.as_ref());
-    let first = states.next()?;
-    if states.all(|other| other == first) { Some(first.clone()) } else { None }
+    let first = states.next()?.clone();
+    states.try_fold(first, Authentication::merge)
 }
 
 fn names<'a>(users: impl Iterator<Item = &'a String>) -> Option<String> {
@@ -127,15 +137,21 @@ fn names<'a>(users: impl Iterator<Item = &'a String>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{cluster::Digest, logic::survey::authentication::User};
+    use crate::cluster::Digest;
 
     /// `users` are `NAME:PASSWORD`, with spaces between them.
     fn state(is_on: bool, users: &str) -> Authentication {
         let users = users.split(' ').filter_map(|user| user.split_once(':'));
         let users = users.map(|(name, password)| {
-            let (has_password, fingerprint) =
-                (!password.is_empty(), Digest::of(password.as_bytes()));
-            (name.to_owned(), User { has_password, has_root_role: false, fingerprint })
+            let password_hashes = if password.is_empty() {
+                Vec::new()
+            } else {
+                vec![Digest::of(password.as_bytes())]
+            };
+            (
+                name.to_owned(),
+                User { password_hashes, has_root_role: false, rights: Digest::of(b"") },
+            )
         });
         Authentication { is_on, users: Some(users.collect()) }
     }
@@ -150,7 +166,14 @@ mod tests {
             (on("a:1"), on("a:1"), &["must restart"]),
             (on("a:1"), off(""), &["on → off", "lost: a", "must restart"]),
             (off(""), on("a:"), &["off → on", "returning: a"]),
-            (off("a:1 b:1"), off("a:1 b:2"), &["permissions: b"]),
+            (off("a:1 b:1"), off("a:1 b:2"), &["earlier password: b"]),
+            // Two members have salted the same password differently.
+            (state(false, "a:1").merge(&state(false, "a:2")), off("a:2"), &[]),
+            (
+                state(true, "a:").merge(&state(true, "b:")),
+                off("a:"),
+                &["on → off", "afterwards: a", "must restart"],
+            ),
             (None, off(""), &["unknown → off"]),
             (None, on("a:1"), &["unknown → on", "afterwards: a", "must restart"]),
             (off(""), None, &["off → unknown"]),
