@@ -89,7 +89,7 @@ fn verified() -> Snapshot {
 #[test]
 fn the_cluster_page_shows_the_last_backup_and_a_failed_one() {
     let screen = draw(&cluster_page(), 80, 24).backend().to_string();
-    for text in ["3 h ago, on icc-etcd-2", "backup on icc-etcd-2 failed", "Backups", "Leave"] {
+    for text in ["today at 00:43", "backup on icc-etcd-2 failed", "Backups", "Leave"] {
         assert!(screen.contains(text), "{text}\n{screen}");
     }
 }

@@ -190,7 +190,7 @@ fn a_stop_that_fails_is_told() {
 #[test]
 fn the_run_once_more_and_back() {
     let mut model = result();
-    (0..6).for_each(|_| key(&mut model, KeyCode::Right));
+    super::select_entry(&mut model, "Replay");
     assert!(matches!(enter(&mut model).as_slice(), [Effect::OpenReplay(ReplaySource::CurrentRun)]));
     let early = model_at(DRILL, 3_000);
     let opened =
@@ -217,7 +217,7 @@ fn the_run_once_more_and_back() {
 #[test]
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
-    (0..2).for_each(|_| key(&mut model, KeyCode::Right));
+    super::select_entry(&mut model, "Report");
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
     let saved = SavedReport { path: "/root/quorate-report-1.md".into(), unanswered: Some(7) };
     update(&mut model, Msg::Done(JobResult::ReportWritten(Ok(saved))));

@@ -255,7 +255,7 @@ fn a_fault_without_an_effect_is_called_off_and_does_not_count() {
         lab.assert_shows(&["Breaking it now.", "▸ Exercises"], &[]);
         lab.poll(&[]);
     }
-    lab.assert_shows(&["Not started: the fault had no effect.", "Break something"], &[]);
+    lab.assert_shows(&["Not started: the fault had no effect.", "Drill"], &[]);
     assert_eq!(exercises::list(&runs::split(&lab.log)), []);
 }
 
@@ -487,7 +487,7 @@ fn every_answer_fits_on_the_page_and_above_the_shell() {
         lab.poll(&lab.victims()[..1]);
         lab.press(&[Char('h'), Char('h')]);
         let ending = fault.conclusion.rsplit(' ').next().expect("a word");
-        lab.assert_shows(&[ending, "Leave"], &[]);
+        lab.assert_shows(&[ending, "Check again"], &[]);
         lab.press(&[Char('s')]);
         let command = fault.steps[0].command.as_deref().unwrap_or_default();
         lab.assert_shows(&[ending, "is part of the quorum", command], &[]);

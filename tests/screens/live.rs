@@ -79,13 +79,13 @@ fn report_status(model: &mut Model, down: &[usize]) {
 fn a_member_that_dies_later_is_seen_and_can_be_repaired() {
     let mut model = result();
     let before = draw(&model, 80, 24).backend().to_string();
-    // Make changes is in the menu before the fault, and during it.
-    update(&mut model, Msg::Key(KeyCode::Right.into()));
+    // Check again is in the menu before the fault, and during it.
+    super::select_entry(&mut model, "Check again");
     assert!(after(&mut model, 0).is_empty(), "the run has just asked");
     report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("icc-etcd-4 is down. Writes still work"), "{screen}");
-    assert!(screen.contains("▸ Make changes"), "{screen}");
+    assert!(screen.contains("▸ Check again"), "{screen}");
     select_first(&mut model);
     snapshot("live-degraded", result_with(&[3]));
     snapshot("live-no-quorum", result_with(&[1, 2, 3]));

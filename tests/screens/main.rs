@@ -133,6 +133,16 @@ fn key(model: &mut Model, code: KeyCode) {
     update(model, Msg::Key(code.into()));
 }
 
+/// Moves right to the menu entry with this label, also if it is under *More*.
+#[track_caller]
+fn select_entry(model: &mut Model, label: &str) {
+    while !ui_text(model).contains(&format!("▸ {label} ")) {
+        let before = ui_text(model);
+        key(model, KeyCode::Right);
+        assert!(ui_text(model) != before, "no {label} in\n{before}");
+    }
+}
+
 #[test]
 fn pages() {
     let end = u64::MAX;

@@ -23,11 +23,9 @@ const CONTRADICTIONS: [(&str, &str); 17] = [
 
 /// What is wrong with a frame, which has one line for each row.
 pub(crate) fn flaws(screen: &str) -> Vec<String> {
-    let (header, page) = screen.split_once('\n').unwrap_or_default();
-    // History has the badge's earlier words.
-    let shown = format!("{header}\n{}", page.replace("HEALTHY", ""));
+    let (_, page) = screen.split_once('\n').unwrap_or_default();
     let stale =
-        CONTRADICTIONS.iter().filter(|(one, other)| shown.contains(one) && shown.contains(other));
+        CONTRADICTIONS.iter().filter(|(one, other)| screen.contains(one) && screen.contains(other));
     let mut flaws: Vec<_> = stale.map(|pair| format!("stale: {pair:?}")).collect();
     for cell in screen.split(['│', '\n']).map(str::trim) {
         let is_cut_name = cell

@@ -25,5 +25,7 @@ pub fn checked_at(cx: &Context) -> Option<String> {
 
 /// Whether polls keep the health current, so that [`checked_at`] needs no time of day.
 pub(crate) fn is_checked_just_now(cx: &Context) -> bool {
-    live::has_vitals(cx) && cx.cluster().seen_ms.is_some_and(|ms| cx.clock_ms() <= ms + FRESH_MS)
+    live::has_polls(cx)
+        && cx.replay.is_none()
+        && cx.cluster().seen_ms.is_some_and(|ms| cx.clock_ms() <= ms + FRESH_MS)
 }

@@ -107,9 +107,9 @@ watch_quietly() {
   sleep 15
   await 'HEALTHY  checked just now'
   terminal capture-pane -p
-  terminal kill-server
 
   for number in 1 2 3; do on "$number" "journalctl -u etcd -o cat --since @$since"; done >journal
+  terminal kill-server
   # A busy computer makes etcd warn about its speed, whoever asks.
   ! grep -vE '"level":"info"|took too long|slow fdatasync|heartbeat on time|likely overloaded' journal
 }

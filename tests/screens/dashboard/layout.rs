@@ -54,8 +54,7 @@ fn a_healthy_cluster_of_any_size_is_whole_and_calm_in_every_window() {
         save_pictures(&format!("cluster-of-{members}"), &scene.model);
         for size in SIZES {
             let screen = text(&frame(&mut scene.model, size));
-            let mut expected =
-                vec!["checked just now", "today at 03:00", "╭ Cluster", "Report   More"];
+            let mut expected = vec!["checked just now", "today at 03:00", "╭ Cluster", "   More"];
             if size != (80, 24) {
                 expected.extend([
                     "RESPONSE",

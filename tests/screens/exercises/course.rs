@@ -8,7 +8,7 @@ use crate::shared::snapshots::assert_snapshot;
 #[test]
 fn the_list_leads_from_the_setup_to_the_report() {
     let mut lab = Lab::new(HEALTHY);
-    lab.assert_shows(&["Exercises   Report"], &[]);
+    lab.assert_shows(&["Exercises   Make changes   Connect   Report"], &[]);
     lab.choose(ClusterAction::Exercises);
     assert_snapshot!("course-start", lab.text());
     lab.press(&[KeyCode::End]);

@@ -242,11 +242,10 @@ impl Lab {
     pub(super) fn assert_export_matches(&self) {
         let mut exported = render_still(&self.log, u64::MAX, &RenderOptions::default());
         let mut live = draw(&self.model, 80, 24).backend().buffer().clone();
-        // A log has neither the vital signs nor the background check, which are at the lower left.
-        let is_unlogged =
-            |row: &str| row.contains("Vital signs") || row.contains("Checking whether");
+        // A log lacks the background check, whose row moves the panels below it.
+        let is_unlogged = |row: &str| row.contains("Checking whether");
         let first = self.text().lines().position(is_unlogged).unwrap_or(21);
-        for index in (first..21).flat_map(|row| row * 80..row * 80 + 52) {
+        for index in first * 80..21 * 80 {
             live.content[index].reset();
             exported.content[index].reset();
         }

@@ -176,7 +176,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (has_exercises && is_practice, Action::InjectFault),
         (can.backups, Action::Backups),
         (can.rerun, Action::CheckAgain),
-        (live::has_vitals(cx), Action::Vitals),
+        (live::has_polls(cx), Action::Vitals),
         (can.archive && !cx.is_lab(), Action::Report),
         (!cx.is_lab() && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
@@ -210,7 +210,7 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (can.rerun, Action::CheckAgain),
         (can.rerun, Action::Change),
         (can.backups && !needs_backup, Action::Backups),
-        (live::has_vitals(cx), Action::Vitals),
+        (live::has_polls(cx), Action::Vitals),
         (true, Action::Leave),
     ]);
     [tutorial, advised, by_hand, conditional, others].concat()
