@@ -17,7 +17,7 @@ use crate::{
     event::Intent,
     logic::{
         findings::{Diagnosis, Fix, FixKind, Key, Tag},
-        steps::Operation,
+        steps::OperationKind,
     },
     pki::inspect::SOON,
 };
@@ -134,15 +134,16 @@ fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
 /// Leaves out what this screen cannot do, and what *Try again* does already.
 fn is_possible(cx: &Context, fix: &Fix) -> bool {
     let can = cx.capabilities;
-    let has_failed = |operation| shows_failed_change(cx) && cx.request.operation == operation;
+    let has_failed = |kind| shows_failed_change(cx) && cx.run.operation_kind() == kind;
     match fix {
-        Fix::Up => !has_failed(Operation::Apply) || repair_options::can_repair(cx),
-        Fix::EnableTls => !has_failed(Operation::EnableTls),
-        Fix::Recover => !has_failed(Operation::Recover),
+        Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx),
+        Fix::EnableTls => !has_failed(OperationKind::EnableTls),
+        Fix::Recover => !has_failed(OperationKind::Recover),
         Fix::AcceptHostKeys => !shows_failure(cx),
         Fix::Replace { node } => {
             let has_cluster = !shows_failure(cx) || has_running_member(cx);
-            has_cluster && !has_failed(Operation::Replace(node.clone()))
+            let is_same_node = cx.request.operation.replaced() == Some(node);
+            has_cluster && !(is_same_node && has_failed(OperationKind::Replace))
         }
         Fix::Renew => can.renew,
         Fix::RequestCertificates => can.save && !can.renew,

@@ -78,9 +78,21 @@ fn a_command_for_the_node_stays_above_its_shell() {
     key(&mut scene.model, KeyCode::Char('s'));
     assert_shows(
         &scene.model,
-        &["by hand", "systemctl thaw etcd; systemctl kill --signal CONT etcd"],
+        &["root@icc-etcd-3", "systemctl thaw etcd; systemctl kill --signal CONT etcd"],
         &[],
     );
+
+    assert!(!starts_check(&scene.poll("++t")));
+    key(&mut scene.model, KeyCode::F(2));
+    key(&mut scene.model, KeyCode::Esc);
+    assert!(starts_check(&scene.poll("++t")), "the remedy may have a second step");
+}
+
+#[test]
+fn a_long_headline_and_seven_members_leave_room_for_the_whole_remedy() {
+    let reason = values!(reason = "a long fingerprint ".repeat(30));
+    let scene = with_fault("++++++x", [found(Key::HOST_KEY_CHANGED, Some(&node(7)), reason)]);
+    assert_shows(&scene.model, &["icc-etcd-7 cannot be used", "Find out why", " pg "], &[]);
 }
 
 #[test]

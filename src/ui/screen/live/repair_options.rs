@@ -39,6 +39,8 @@ pub struct State {
     repair_options: Option<RepairOptions>,
     checked_at: Option<Duration>,
     is_pending: bool,
+    /// A repair shell was open at the last poll.
+    had_shell: bool,
 }
 
 impl RepairOptions {
@@ -101,9 +103,16 @@ pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
             fault,
             checked_at: known.is_some().then_some(now),
             repair_options: known,
-            is_pending: false,
+            ..State::default()
         };
     }
+
+    // The user may have followed the remedy there.
+    let has_shell = cx.live.shell.is_some();
+    if std::mem::replace(&mut state.had_shell, has_shell) && !has_shell {
+        state.checked_at = None;
+    }
+
     state.is_pending = state.checked_at.is_none_or(|last| now >= last + RECHECK_INTERVAL);
     state.is_pending.then_some(Effect::Job(Job::CheckRepair))
 }

@@ -17,6 +17,9 @@ use crate::{
     },
 };
 
+/// What the panel has for one finding at 80×24, however many members there are.
+const MIN_FINDING_ROWS: usize = 6;
+
 /// Empty if no poll has found a problem.
 pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     if !repair_options::has_fault(cx) {
@@ -28,11 +31,13 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
     };
     let mut lines = Vec::new();
     let findings = main_findings(cx);
+    let max_rows = usize::from(cx.window.1 / 4).max(MIN_FINDING_ROWS);
     for (index, finding) in findings.iter().enumerate() {
-        lines.extend(wrap(&finding.says, theme.strong));
         // Members with the same fault share one explanation.
-        if findings.get(index + 1).map(explanation) != Some(explanation(finding)) {
-            lines.extend(wrap(&explanation(finding), theme.plain));
+        if findings.get(index + 1).map(explanation) == Some(explanation(finding)) {
+            lines.extend(wrap(&finding.says, theme.strong));
+        } else {
+            lines.extend(finding_lines(finding, theme, width, max_rows));
         }
     }
 
@@ -74,6 +79,25 @@ pub(super) fn paragraphs(cx: &Context, theme: &Theme, width: usize) -> Vec<Strin
         paragraphs.push(String::new());
     }
     paragraphs
+}
+
+/// To fit into `max_rows`, leaves out the cause, and then shortens the headline, but never the remedy.
+fn finding_lines(
+    finding: &Finding,
+    theme: &Theme,
+    width: usize,
+    max_rows: usize,
+) -> Vec<Line<'static>> {
+    let mut headline = text::wrap(&finding.says, width, "", "");
+    let mut rest = text::wrap(&explanation(finding), width, "", "");
+    if headline.len() + rest.len() > max_rows {
+        let remedy = format!("{}{}", theme.key_hint("Press w for the cause. "), finding.remedy);
+        rest = text::wrap(&remedy, width, "", "");
+        text::truncate_lines(&mut headline, max_rows.saturating_sub(rest.len()).max(1), width);
+    }
+
+    let headline = headline.into_iter().map(|row| Span::styled(row, theme.strong));
+    headline.chain(rest.into_iter().map(Span::from)).map(Line::from).collect()
 }
 
 fn explanation(finding: &Finding) -> String {
