@@ -122,7 +122,13 @@ pub(crate) fn replace_ca(set: Set, folder: &Path) -> Result<()> {
 /// life unasked.
 pub(crate) fn default_days(loaded: &LoadedCluster) -> u32 {
     let (tls, now) = (&loaded.cluster.tls, jiff::Timestamp::now().as_second());
-    let bundles = loaded.cluster.members.iter().filter_map(|m| files::read_bundle(tls, m).ok());
+    // A clone may lack the keys.
+    let read = |path: &Path| pem::certificates(&files::read(path).ok()?).ok();
+    let bundles = loaded.cluster.members.iter().filter_map(|member| {
+        let mut chain = read(&tls.cert_of(&member.name))?.into_iter();
+        Some(Bundle::of(read(&tls.ca)?, chain.next()?, chain.collect(), None))
+    });
+
     let days_left = |bundle: Bundle| u32::try_from((bundle.ends()? - now) / DAY_SECS + 1).ok();
     bundles.filter_map(days_left).fold(DEFAULT_DAYS, u32::max)
 }

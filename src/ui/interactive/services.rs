@@ -13,6 +13,7 @@ use crate::{
         cluster_file::LoadedCluster,
         edits::PendingEdits,
         exercises::{Attempt, PracticeMachines},
+        keys::search::KeySearch,
         launch::run_config,
         recordings,
         report_file::{self, SavedReport},
@@ -166,6 +167,11 @@ impl RunServices {
         let written = match files {
             CertificateFiles::NewCa => certificates::renew(loaded, days, true)?,
             CertificateFiles::RootUser => root_user::issue(loaded, days)?,
+            CertificateFiles::RootUserOfNodes => {
+                let connector = self.connector.as_ref();
+                KeySearch::run(loaded, &[], connector).copy_root_user(loaded, connector)?;
+                return Ok(folder.to_owned());
+            }
             CertificateFiles::Missing => certificates::issue(loaded, folder, days, false)?.written,
             CertificateFiles::Requests => certificates::request(loaded, None)?,
         };

@@ -147,7 +147,9 @@ fn is_possible(cx: &Context, fix: &Fix) -> bool {
         }
         Fix::Renew => can.renew,
         Fix::RequestCertificates => can.save && !can.renew,
-        Fix::NewCa | Fix::RootUser | Fix::IssueCertificates | Fix::Connect => can.save,
+        Fix::NewCa | Fix::RootUser | Fix::CopyRootUser | Fix::IssueCertificates | Fix::Connect => {
+            can.save
+        }
         Fix::Restore | Fix::Backup => can.backups,
         Fix::MoveAside { nodes } => !nodes.is_empty(),
         Fix::Compact
@@ -169,6 +171,7 @@ fn supersedes(offer: &FixOffer, other: &FixOffer) -> bool {
     match (offer.fix.kind(), other.fix.kind()) {
         (FixKind::EnableTls | FixKind::TakeOver, FixKind::Up)
         | (FixKind::NewCa, FixKind::Renew) => offer.is_advised(),
+        (FixKind::CopyRootUser, FixKind::Up) => true,
         (FixKind::Renew | FixKind::RootUser, FixKind::Up) => offer.urgency == Urgency::Fault,
         _ => false,
     }

@@ -240,6 +240,8 @@ pub enum Artifact {
 pub enum CertificateFiles {
     NewCa,
     RootUser,
+    /// The pair that the nodes already have.
+    RootUserOfNodes,
     /// The certificates that the folder lacks.
     Missing,
     /// Keys and signing requests for a CA team.

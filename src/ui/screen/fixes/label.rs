@@ -41,6 +41,7 @@ impl FixOffer {
             Fix::AcceptHostKeys => "Compare host keys",
             Fix::NewCa => "Create a new CA",
             Fix::RootUser => "Issue root's certificate",
+            Fix::CopyRootUser => "Copy root's key",
             Fix::IssueCertificates => "Create certificates",
             Fix::RequestCertificates => "Ask the CA team",
             Fix::Connect => "Update applications",
@@ -74,6 +75,7 @@ impl FixOffer {
             Fix::AcceptHostKeys => "asks about each new key",
             Fix::NewCa => "in this folder; the members get it later",
             Fix::RootUser => "saves it here, then shows the plan",
+            Fix::CopyRootUser => "from a node to this computer",
             Fix::IssueCertificates => "saves those that this folder lacks",
             Fix::RequestCertificates => "saves signing requests and a letter",
             Fix::Connect => "new files to copy to their machines",
@@ -96,7 +98,10 @@ pub(crate) fn enter_label(kind: FixKind) -> &'static str {
     match kind {
         FixKind::Renew => "renew",
         FixKind::Restore | FixKind::Backup => "backups",
-        FixKind::RootUser | FixKind::IssueCertificates | FixKind::RequestCertificates => "save",
+        FixKind::RootUser
+        | FixKind::CopyRootUser
+        | FixKind::IssueCertificates
+        | FixKind::RequestCertificates => "save",
         FixKind::AcceptHostKeys | FixKind::NewCa | FixKind::Connect | FixKind::Reset => "continue",
         FixKind::Up
         | FixKind::Recover

@@ -51,6 +51,7 @@ pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
 
         Fix::Renew => save(Artifact::Certificates),
         Fix::RootUser => save(Artifact::Files(CertificateFiles::RootUser)),
+        Fix::CopyRootUser => save(Artifact::Files(CertificateFiles::RootUserOfNodes)),
         Fix::IssueCertificates => save(Artifact::Files(CertificateFiles::Missing)),
         Fix::RequestCertificates => save(Artifact::Files(CertificateFiles::Requests)),
 
@@ -64,8 +65,8 @@ pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
 
 /// Whether [`start`] issues certificates or keys, with no question first.
 pub(crate) fn writes_files(kind: FixKind) -> bool {
-    use FixKind::{IssueCertificates, Renew, RequestCertificates, RootUser};
-    matches!(kind, Renew | RootUser | IssueCertificates | RequestCertificates)
+    use FixKind::{CopyRootUser, IssueCertificates, Renew, RequestCertificates, RootUser};
+    matches!(kind, Renew | RootUser | CopyRootUser | IssueCertificates | RequestCertificates)
 }
 
 /// Continues a fix whose first step was to write files on this computer.
@@ -88,6 +89,8 @@ pub(crate) fn on_files_written(
         (CertificateFiles::NewCa, _) if !shows_failed_change(cx) || cx.run.was_running => {
             Exit::Check
         }
+        (CertificateFiles::RootUserOfNodes, _) if shows_failed_change(cx) => Exit::Requested,
+        (CertificateFiles::RootUserOfNodes, _) => Exit::Check,
         // Only `up` installs the files on the nodes.
         _ if shows_failed_change(cx) && cx.request.operation == Operation::Apply => Exit::Requested,
         _ => Exit::Repair,
