@@ -68,6 +68,8 @@ install_files() {
   await has_logged_more "$reloaded" "$reloads"
 }
 
+restart_patroni() { on 4 systemctl restart test-patroni; }
+
 sql() { echo "$1" | on 4 psql -h 127.0.0.1 -p 5433 -U postgres -At -v ON_ERROR_STOP=1; }
 
 as_root() { echo "etcdctl $1" | on 1 bash -l; }

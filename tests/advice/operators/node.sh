@@ -26,5 +26,5 @@ postgresql:
   pg_hba: ['local all all trust', 'host all all 127.0.0.1/32 trust', 'host replication all 127.0.0.1/32 trust']
   authentication: {superuser: {username: postgres}, replication: {username: replicator}}
 END
-  systemd-run --unit test-patroni -p KillMode=process --uid postgres patroni /etc/patroni/conf
+  systemd-run --unit test-patroni -p KillMode=process -p TimeoutSec=30 --uid postgres patroni /etc/patroni/conf
 }
