@@ -114,7 +114,8 @@ fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
 
     let urgency = |fix: &Fix| match fix {
         // Only all findings together show whether `up` helps.
-        Fix::Up => Urgency::Conditional,
+        // Only the user knows whether machines are off for good.
+        Fix::Up | Fix::RecoverWithout { .. } | Fix::RestoreWithout { .. } => Urgency::Conditional,
         // The CA may be a company's.
         Fix::NewCa if !cx.capabilities.renew => Urgency::Conditional,
         Fix::Connect if found.is(Key::APPLICATION_LOCKED_OUT_LATER) => Urgency::Prerequisite,

@@ -19,7 +19,7 @@ const KEYS: [(&str, &str); 7] = [
 
 #[derive(Debug)]
 pub(crate) enum ScreenAction {
-    Open,
+    Open(String),
     Shows(String),
     Lacks(String),
     Press(String),
@@ -31,7 +31,7 @@ impl ScreenAction {
     pub(crate) fn parse(verb: &str, text: &str) -> Result<Self, String> {
         let text = text.to_owned();
         Ok(match verb {
-            "open" => Self::Open,
+            "open" => Self::Open(text),
             "shows" => Self::Shows(text),
             "lacks" => Self::Lacks(text),
             "press" => Self::Press(text),
@@ -59,7 +59,7 @@ impl Screen {
             text.replace("$ADVICE", place.variables.get("ADVICE").map_or("$ADVICE", String::as_str))
         };
         match action {
-            ScreenAction::Open => self.open(place),
+            ScreenAction::Open(arguments) => self.open(arguments, place),
             ScreenAction::Shows(text) => self.wait_for(&[&expand(text)]),
             ScreenAction::Lacks(text) if self.shows(text) => Err("shown".to_owned()),
             ScreenAction::Lacks(_) => Ok(()),
@@ -69,7 +69,7 @@ impl Screen {
         }
     }
 
-    fn open(&mut self, place: &Workplace<'_>) -> Result<(), String> {
+    fn open(&mut self, arguments: &str, place: &Workplace<'_>) -> Result<(), String> {
         self.0 = None;
         let environment = [
             ("QUORATE_STATE", place.lab.state().as_os_str()),
@@ -78,7 +78,11 @@ impl Screen {
             // Without color, every menu marks its selection with a character.
             ("NO_COLOR", "1".as_ref()),
         ];
-        self.0 = Some(Session::start_with_env(&program(), &[], (80, 24), &environment));
+        let arguments: Vec<_> = arguments.split_whitespace().collect();
+        self.0 = Some(Session::start_with_env(&program(), &arguments, (80, 24), &environment));
+        if !arguments.is_empty() {
+            return Ok(());
+        }
 
         self.wait_for(&["Enter open"])?;
         self.press("<enter>")

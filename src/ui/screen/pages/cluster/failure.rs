@@ -296,11 +296,7 @@ pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, JobError>
 fn precedes_retry(offer: &FixOffer) -> bool {
     let gives_up = matches!(
         offer.fix,
-        Fix::StartOver { is_unused: false, .. }
-            | Fix::MoveAside { .. }
-            | Fix::Replace { .. }
-            | Fix::RestoreWithout { .. }
-            | Fix::RecoverWithout { .. }
+        Fix::StartOver { is_unused: false, .. } | Fix::MoveAside { .. } | Fix::Replace { .. }
     );
     offer.is_advised() && !gives_up
 }

@@ -119,6 +119,8 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
         all.retain(|found| is_cause(&found.diagnosis) || !found.diagnosis.fixes().is_empty());
     }
     all.retain(|found| !is_routine(&found.diagnosis));
+    // How to continue without the lost members is more useful than that each is unreachable.
+    all.sort_by_key(|found| found.diagnosis.fixes().iter().all(|fix| fix.gone().is_empty()));
     all.into_iter().map(|found| found.finding).collect()
 }
 
