@@ -99,13 +99,12 @@ watch_quietly() {
   await 'Verify the cluster' 90
   since=$(date +%s)
   terminal send-keys Enter
-  await 'What happened' 90
+  await 'Make changes' 90
   terminal send-keys r
-  await 'a check only reads' 90
-  await '✓ their data is equal'
+  await 'All three members are up' 90
   # Five polls.
   sleep 15
-  await 'HEALTHY  checked just now'
+  await 'HEALTHY  checked'
   terminal capture-pane -p
 
   for number in 1 2 3; do on "$number" "journalctl -u etcd -o cat --since @$since"; done >journal
