@@ -253,7 +253,15 @@ pub fn before_run(
 
     let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
     start_over::findings::merge_consents(&mut found);
-    (expiry, found)
+    (expiry, without_presumed_new_ca(found))
+}
+
+/// Older releases of etcd refuse an expired certificate with the same alert as one from another CA.
+fn without_presumed_new_ca(mut found: Vec<Diagnosis>) -> Vec<Diagnosis> {
+    if found.iter().any(|f| f.is_blocker() && f.id() == FindingId::CertificateDates) {
+        found.retain(|f| f.id() != FindingId::NewCa);
+    }
+    found
 }
 
 /// What Preflight finds wrong with the certificates on this computer, without asking a node.

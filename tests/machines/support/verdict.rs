@@ -108,7 +108,7 @@ impl Observer<'_> {
                 "`status` advises another repair than `check`"
             } else if conflicts(&screen, &check) {
                 "the screen advises another repair than `check`"
-            } else if output.contains(" routines:") {
+            } else if output.contains(" routines:") || status.contains(" alert ") {
                 "an error of OpenSSL is shown"
             } else {
                 return Ok(Agreement { state: state.id, output });

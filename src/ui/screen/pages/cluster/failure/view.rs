@@ -5,7 +5,7 @@ use ratatui::text::Line;
 
 use super::{FailureAction, FailurePanel};
 use crate::{
-    event::Step,
+    event::{Intent, Step},
     logic::findings::{FindingId, Fix},
     ui::screen::{
         Context, fixes,
@@ -134,6 +134,8 @@ fn describe_problem(
         "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
     } else if cx.run.diagnoses().iter().any(|found| found.id() == FindingId::TlsSwitchUnfinished) {
         "Safe to leave? The cluster may be down until you run `enable-tls` again.".to_owned()
+    } else if cx.run.has_intent(Intent::Check) {
+        "Safe to leave? Yes. This was only a check.".to_owned()
     } else {
         format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
     };
