@@ -74,6 +74,12 @@ impl Renewal {
         let Self { folder, set } = self;
         fs::create_dir_all(folder)?;
         gitignore::cover_keys(folder, set.keys())?;
+
+        // Git has the earlier versions of the other files.
+        let old_files = set.names().filter(|name| folder.join(name).exists());
+        let dated: Vec<_> = old_files.map(|name| format!("{name}.2*")).collect();
+        gitignore::append(folder, "Dated copies", dated.iter().map(String::as_str))?;
+
         for path in set.names().map(|name| folder.join(name)) {
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
             if path.exists() {
