@@ -91,6 +91,15 @@ pub(super) fn keep_for_unknown_clients(loaded: &LoadedCluster) -> io::Result<()>
     cluster_lock::write(&loaded.file, Some(&lock))
 }
 
+/// Like [`keep_for_unknown_clients`], before a company's files arrive. Their CA's key is always
+/// missing, so only an import is a sign of unknown clients.
+pub(crate) fn keep_if_imported(loaded: &LoadedCluster) -> io::Result<()> {
+    if cluster_lock::read(&loaded.file)?.is_some_and(|lock| lock.has_unknown_clients) {
+        keep_for_unknown_clients(loaded)?;
+    }
+    Ok(())
+}
+
 fn has_expired(ca: &Path, now_unix: i64) -> bool {
     matches!(Authority::read(ca, now_unix), Err(BadAuthority::Expired(_)))
 }

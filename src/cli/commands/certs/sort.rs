@@ -82,6 +82,8 @@ pub(crate) fn sort(
         let set = sorted
             .set_with_ca_key(&assignment)
             .wrap_err("failed to write the certificates as PEM")?;
+        certificates::new_ca::keep_if_imported(&loaded)
+            .wrap_err("failed to update cluster.lock")?;
         print_paths(&certificates::replace_with(set, into)?)?;
         let paths = assignment.paths();
         writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
