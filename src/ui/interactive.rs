@@ -20,7 +20,7 @@ use self::{keys::KeyOffer, next_run::NextRun, reload::reload, services::RunServi
 use crate::{
     app::{
         Exit, FailedTo, Result,
-        certificates::{client_expiry, expiry_warning, new_ca},
+        certificates::{ca_key, client_expiry, expiry_warning, new_ca},
         cluster_file::LoadedCluster,
         connector::{for_cluster, network},
         disposable,
@@ -215,7 +215,9 @@ fn run_once(
     if continues_lab {
         services.enable_exercises(run.commands());
     }
+    // Without the key of its own CA, a renewal says where to find it. There is no CA team to ask.
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
+        || ca_key::is_own(&loaded.cluster.tls.ca)
         || new_ca::is_needed(loaded);
     let members_are_due = expiry_warning(loaded, now).is_some();
     let zone = jiff::tz::TimeZone::system();

@@ -10,7 +10,7 @@ pub(crate) fn is_missing(ca: &Path) -> bool {
 }
 
 /// Whether quorate has created this CA, so that there is no CA team to ask.
-pub(super) fn is_own(ca: &Path) -> bool {
+pub(crate) fn is_own(ca: &Path) -> bool {
     let cas = files::read(ca).ok().and_then(|content| pem::certificates(&content).ok());
     cas.is_some_and(|cas| cas.iter().all(is_own_ca))
 }
