@@ -14,7 +14,7 @@ use quorate::{
         steps::backup::status::{BackupStatus, NodeSchedule},
         survey::records::TimerState,
     },
-    ui::screen::{Effect, Job, JobResult, PageId, backups::BackupReport},
+    ui::screen::{Effect, Job, JobResult, PageId, RunMode, backups::BackupReport},
 };
 
 use super::{
@@ -102,6 +102,19 @@ fn a_new_schedule_shows_its_first_backup_and_an_unseen_one_is_unknown() {
         (BackupStatus { unreachable, ..BackupStatus::default() }, "! unknown, 1 node not asked"),
     ] {
         let report = BackupReport::Listed { status, now_unix: MIDNIGHT - 3_600 };
+        scene.finish(JobResult::Backup(Box::new(report)));
+        assert_has_row(&scene, row);
+    }
+}
+
+#[test]
+fn no_backup_is_a_warning_only_after_the_setup() {
+    for (log, row) in [(crate::HEALTHY, "  none yet"), (crate::AGREES, "! none found")] {
+        let mut scene = Scene::new(5, SHORT);
+        scene.model = crate::model_at(log, u64::MAX);
+        scene.model.mode = RunMode::Live;
+
+        let report = BackupReport::Listed { status: BackupStatus::default(), now_unix: 0 };
         scene.finish(JobResult::Backup(Box::new(report)));
         assert_has_row(&scene, row);
     }

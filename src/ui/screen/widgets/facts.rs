@@ -21,6 +21,7 @@ use crate::{
     event::words::{count, list},
     logic::{
         findings::FindingId,
+        run_view::cluster::ClusterHealth,
         steps::verify::{self, measurement::nearly_full},
     },
     pki::inspect::SOON,
@@ -267,9 +268,16 @@ fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
             Fact::with_symbol("last backup", theme.warning(), "unknown".to_owned())
                 .with_note(format!(", {} not asked", count(unasked, "node")))
         }
-        None if cx.is_lab() => Fact::new("last backup", theme.muted("none yet")),
+        None if cx.is_lab() || is_new_cluster(cx) => {
+            Fact::new("last backup", theme.muted("none yet"))
+        }
         None => Fact::with_symbol("last backup", theme.warning(), "none found".to_owned()),
     })
+}
+
+/// Whether this run has started the cluster for the first time, so that no backup can be missing.
+fn is_new_cluster(cx: &Context) -> bool {
+    cx.run.history.moments().iter().any(|moment| moment.health == ClusterHealth::Forming)
 }
 
 /// A time in the past, as `today at 03:00` or `2 days ago`.
