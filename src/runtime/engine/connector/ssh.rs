@@ -14,6 +14,7 @@ use std::{
 use super::{ConnectFailure, Connection, Connector, Tunnel, TunnelLogin};
 use crate::{
     cluster::{Login, Member, MemberName, Secret},
+    logic::findings::FindingId,
     runtime::{
         engine::diagnose::failures,
         ssh::{
@@ -269,7 +270,13 @@ impl Connector for SshConnector {
     ) -> Result<Tunnel, Box<ConnectFailure>> {
         let cancel = Cancel::default();
         let ssh = match login {
-            TunnelLogin::Full => self.log_in(member, &cancel, SshHost::connect),
+            TunnelLogin::Full => match self.log_in(member, &cancel, SshHost::connect) {
+                // From cron, sudo cannot ask for its password. A tunnel works without it.
+                Err(failure) if failure.finding.id() == FindingId::NoRoot => {
+                    return self.open_tunnel(member, TunnelLogin::Silent);
+                }
+                result => result,
+            },
             TunnelLogin::Silent => {
                 self.non_interactive().log_in(member, &cancel, SshHost::connect_without_root)
             }
