@@ -72,8 +72,8 @@ impl History {
         let mut transitions = Vec::new();
         for moment in &self.moments {
             let mut add = |transition| transitions.push((moment.ms, transition));
-            for (name, state) in &moment.members {
-                let state = match state {
+            for (name, seen) in &moment.members {
+                let state = match seen {
                     MemberState::Unknown | MemberState::NotStarted => continue,
                     MemberState::Outside if !states.contains_key(name) => continue,
                     // A unit that keeps restarting alternates between `NoAnswer` and `Down`, which
@@ -82,7 +82,7 @@ impl History {
                     state => *state,
                 };
                 if states.insert(name, state) != Some(state) {
-                    add(Transition::Member(name, state));
+                    add(Transition::Member(name, *seen));
                     // Forget a leader that is no longer up. If it leads again later, it has won
                     // another election, which is a new transition.
                     leader.take_if(|leader| *leader == name && state != MemberState::Up);

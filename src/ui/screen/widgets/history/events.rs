@@ -146,7 +146,8 @@ fn describe_state(state: MemberState) -> &'static str {
         MemberState::Electing => "is electing",
         MemberState::Up => "is up",
         MemberState::Learner => "is a learner",
-        MemberState::Down | MemberState::NoAnswer => "is down",
+        MemberState::Down => "is down",
+        MemberState::NoAnswer => "does not answer",
         MemberState::Outside => "has left",
     }
 }
