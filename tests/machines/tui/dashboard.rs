@@ -78,7 +78,12 @@ pub(crate) fn the_dashboard_follows_the_journal_and_offers_only_real_repairs(lab
     for node in ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-4"] {
         lab.run_on("icc-etcd-5", &format!("ip route add blackhole {}\n", lab.address(node)));
     }
-    session.wait_longer("blackhole", STEP_TIMEOUT_FACTOR);
+    let is_diagnosed = |screen: &str| {
+        let has_no_finding =
+            screen.contains("Checking whether") || screen.contains("found no cause");
+        screen.contains("╭ Problem") && screen.contains("Shell") && !has_no_finding
+    };
+    session.wait_until("the finding of a check", STEP_TIMEOUT_FACTOR, is_diagnosed);
     assert!(!session.text().contains("Repair"), "{}", session.text());
     lab.run_on("icc-etcd-5", "ip route flush type blackhole\n");
     session.wait_longer(" HEALTHY ", STEP_TIMEOUT_FACTOR);
