@@ -60,6 +60,8 @@ pub struct RunView {
     pub changes: Changes,
     pub activities: Activities,
     pub history: History,
+    /// The latest step that all nodes have finished, and when.
+    last_tick: Option<(u64, Step)>,
     pub credits: Credits,
     pub predictions: Predictions,
     /// The name that the practice machines were built for.
@@ -141,6 +143,12 @@ impl RunView {
         self.legacy.as_ref().is_some_and(|legacy| legacy.has_polls)
     }
 
+    /// The step of a setup that its last node has finished this very moment. A recording waits there.
+    pub fn just_finished(&self) -> Option<Step> {
+        let (ms, step) = self.last_tick?;
+        (ms == self.ms && self.went && step.has_tasks() && self.changes.is_empty()).then_some(step)
+    }
+
     pub fn apply(&mut self, record: &Record) {
         let ms = record.ms;
         let event = &record.event;
@@ -171,6 +179,11 @@ impl RunView {
 
     fn apply_event(&mut self, ms: u64, event: &RunEvent) {
         self.changes.apply(&self.state, event);
+        if let RunEvent::StepEnded { step, .. } = event
+            && self.nodes.iter().all(|node| node.is_past(*step))
+        {
+            self.last_tick = Some((ms, *step));
+        }
         self.activities.apply(event);
         self.predictions.apply(event);
         self.guidance.apply(event);

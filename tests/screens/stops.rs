@@ -1,9 +1,9 @@
 //! The frames on which a talk waits: the last one of each chapter.
 
 use quorate::{
-    event::{RunEvent, Step},
-    logic::{record::Record, run_view::RunView},
-    runtime::history::{chapters::spans, run_log_reader::chapters},
+    event::RunEvent,
+    logic::record::Record,
+    runtime::history::{chapters::spans, excerpt::Moments, run_log_reader::chapters},
     ui::export::frames::{RenderOptions, render_still},
 };
 use ratatui::buffer::Cell;
@@ -21,19 +21,31 @@ fn stop_ms(records: &[Record], key: &str) -> u64 {
     span.end - 1
 }
 
+fn screen_at_stop(records: &[Record], key: &str) -> String {
+    let frame = render_still(records, stop_ms(records, key), &RenderOptions::default());
+    frame.content.iter().map(Cell::symbol).collect()
+}
+
 #[test]
 fn each_step_stops_on_its_ticks() {
     let records = unmarked_run();
-    for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
-        let stop_ms = stop_ms(&records, step.id());
-
-        let mut run = RunView::default();
-        for record in records.iter().take_while(|record| record.ms <= stop_ms) {
-            run.apply(record);
-        }
-
-        assert_eq!(run.nodes.iter().filter(|node| node.is_past(step)).count(), 5, "{step}");
+    for (key, headline) in [
+        ("certificates", "The certificates are in place. All five"),
+        ("install", "etcd is installed. All five"),
+        ("configure", "The settings are written. All five"),
+        ("start", "etcd is running. All five"),
+    ] {
+        let screen = screen_at_stop(&records, key);
+        assert!(screen.contains(headline), "{screen}");
     }
+}
+
+#[test]
+fn the_picture_of_a_step_is_its_stop() {
+    let records = unmarked_run();
+    let chapters = chapters(&records);
+    let moments = Moments { logged: &chapters, shown: &chapters, end_ms: u64::MAX };
+    assert_eq!(moments.shown_ms("install"), Ok(stop_ms(&records, "install")));
 }
 
 #[test]
@@ -46,8 +58,7 @@ fn the_result_stops_on_the_member_table_before_a_drill_and_before_another_run() 
     before_run.drain(verdict.expect("a verdict") + 1..repair.expect("a run"));
 
     for records in [before_drill, before_run] {
-        let frame = render_still(&records, stop_ms(&records, "end"), &RenderOptions::default());
-        let screen: String = frame.content.iter().map(Cell::symbol).collect();
+        let screen = screen_at_stop(&records, "end");
         assert!(screen.contains("Your cluster is up") && screen.contains("PEER ADDRS"), "{screen}");
     }
 }

@@ -8,6 +8,8 @@ use crate::{
 };
 
 const MAX_FINDING_CHAPTERS: usize = 20;
+/// The chapters that end on a result.
+const RESULT_KEYS: [&str; 3] = ["end", "drill", "drill-restart"];
 /// How long a chapter is shown that has a single frame.
 pub(super) const STILL_MS: u64 = 3000;
 
@@ -18,7 +20,7 @@ pub struct Chapter {
     pub ms: u64,
     pub title: String,
     /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text,
-    /// `prediction`, `drill`, `drill-restart`, `end`, or that of a wizard's page.
+    /// `changes`, `prediction`, `drill`, `drill-restart`, `end`, or that of a wizard's page.
     pub key: String,
     /// The presenter's text, from a narration.
     pub caption: Option<String>,
@@ -70,7 +72,7 @@ pub(super) struct ChapterBuilder {
     postponed: Option<Chapter>,
     /// The first moment after the latest tick of a setup.
     after_tick_ms: u64,
-    /// The page that has replaced the member table. It becomes a chapter once another follows it.
+    /// The page that has replaced a result. It becomes a chapter once another follows it.
     after_result: Option<Chapter>,
 }
 
@@ -83,8 +85,10 @@ impl ChapterBuilder {
         self.all.extend(self.postponed.take().map(|step| Chapter { ms, ..step }));
         self.forget_repeated_steps(event);
 
-        if let Some(Detail::Prediction(PredictionEvent::Asked(_))) = detail.as_deref() {
-            self.leave_result(Chapter::new(ms, "Prediction", "prediction"));
+        if let Some(Detail::Prediction(PredictionEvent::Asked(_))) = detail.as_deref()
+            && self.is_in(&["end"])
+        {
+            self.after_result.get_or_insert(Chapter::new(ms, "Prediction", "prediction"));
         }
 
         // A run that was left long after its verdict has no second result.
@@ -98,7 +102,9 @@ impl ChapterBuilder {
             // Connecting to the nodes counts as part of the first step.
             RunEvent::RunStarted(started) => {
                 let first = started.steps.first().copied().unwrap_or(Step::Preflight);
-                self.leave_result(Chapter::new(ms, first.title(), first.id()));
+                if self.is_in(&RESULT_KEYS) {
+                    self.after_result.get_or_insert(Chapter::new(ms, first.title(), first.id()));
+                }
                 self.start_step(ms, first);
             }
             // A change repeats its steps for each member, so only a setup has a last tick.
@@ -106,7 +112,7 @@ impl ChapterBuilder {
             RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
-            RunEvent::Went if self.all.last().is_some_and(|last| last.key == "ready") => {
+            RunEvent::Went if self.is_in(&["ready"]) => {
                 self.approved_ms = Some(ms);
             }
             RunEvent::Ready => self.push(ms, "Review", "ready"),
@@ -128,8 +134,13 @@ impl ChapterBuilder {
             }
             RunEvent::Judged { ended } | RunEvent::RunEnded { ended }
                 // An end that follows a drill belongs to the drill's chapter.
-                if self.all.last().is_none_or(|last| !matches!(last.key.as_str(), "end" | "drill" | "drill-restart")) =>
+                if !self.is_in(&RESULT_KEYS) =>
             {
+                // The plan has run, but none of its steps has begun a chapter.
+                if let Some(approved_ms) = self.approved_ms {
+                    self.push(approved_ms, "Changes", "changes");
+                }
+
                 let title = match ended {
                     Ended::Well | Ended::WithFindings => "Result",
                     Ended::Incomplete | Ended::Refused => "What went wrong",
@@ -192,11 +203,9 @@ impl ChapterBuilder {
         }
     }
 
-    /// Ends a result's chapter while the member table is still on the screen.
-    fn leave_result(&mut self, next: Chapter) {
-        if self.all.last().is_some_and(|last| last.key == "end") {
-            self.after_result.get_or_insert(next);
-        }
+    /// Whether the current chapter has one of these keys.
+    fn is_in(&self, keys: &[&str]) -> bool {
+        self.all.last().is_some_and(|last| keys.contains(&last.key.as_str()))
     }
 
     fn push(&mut self, ms: u64, title: &str, key: &str) {
@@ -238,6 +247,27 @@ mod tests {
         }
         let keys: Vec<_> = chapters.all.iter().map(|c| (c.ms, c.key.as_str())).collect();
         assert_eq!(keys, [(10, "ready"), (20, "end"), (30, "drill")]);
+    }
+
+    #[test]
+    fn a_repair_after_a_drill_leaves_the_drills_result_and_the_plan_their_own_stops() {
+        let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
+        let start: Record = serde_json::from_str(setup.lines().next().unwrap()).unwrap();
+        let mut chapters = ChapterBuilder::default();
+        chapters.apply(0, &start);
+        chapters.push(10, "Drill", "drill");
+
+        for (ms, event) in [
+            (20, start.event),
+            (30, RunEvent::Ready),
+            (40, RunEvent::Went),
+            (50, RunEvent::Judged { ended: Ended::Well }),
+        ] {
+            chapters.apply(ms, &Record::new(ms, event));
+        }
+
+        let keys: Vec<_> = chapters.all.iter().skip(2).map(|c| (c.ms, c.key.as_str())).collect();
+        assert_eq!(keys, [(20, "preflight"), (30, "ready"), (40, "changes"), (50, "end")]);
     }
 
     #[test]

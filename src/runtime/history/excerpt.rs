@@ -6,7 +6,7 @@ use super::{
     chapters::{Chapter, STILL_MS, index_at, spans},
     narration::Narration,
 };
-use crate::base::units::elapsed;
+use crate::{base::units::elapsed, event::Step};
 
 /// The key of the chapter that shows a narration's poster.
 const POSTER_KEY: &str = "(poster)";
@@ -128,12 +128,18 @@ pub struct Moments<'a> {
 }
 
 impl Moments<'_> {
-    /// The run time at which `moment` begins.
+    /// The run time for a picture of `moment`: its beginning, or a step's last tick.
     ///
     /// # Errors
     /// If the log has no such moment, or if it is cut.
     pub fn shown_ms(&self, moment: &str) -> Result<u64, ExcerptError> {
-        let ms = self.find(moment, 0)?.start;
+        let span = self.find(moment, 0)?;
+        let has_ticks = |chapter: &Chapter| {
+            Step::BOOTSTRAP.iter().any(|step| step.has_tasks() && step.id() == chapter.key)
+        };
+        let is_step = spans(self.shown).any(|(chapter, shown)| shown == span && has_ticks(chapter));
+        let ms = if is_step && !span.is_empty() { span.end - 1 } else { span.start };
+
         let first_ms = self.logged.first().map_or(0, |first| first.ms);
         let shown = Some(ms.max(first_ms)).filter(|ms| index_at(self.shown, *ms).is_some());
         shown.ok_or_else(|| ExcerptError::IsCut(moment.to_owned()))

@@ -12,9 +12,10 @@ const MAX_HOLD_SECONDS: f64 = 60.0;
 const LEAD_IN: &str = "Beginning";
 
 /// The key, the caption and the hold of each chapter that a presenter need not narrate.
-const DEFAULTS: [(&str, &str, u64); 14] = [
+const DEFAULTS: [(&str, &str, u64); 16] = [
     ("preflight", "quorate checks every machine, and changes nothing.", 0),
     ("ready", "The plan. Nothing changes until it is approved.", STILL_MS),
+    ("changes", "quorate carries out the plan, one change at a time.", 0),
     ("members", "The member list changes one member at a time.", 0),
     ("certificates", "Certificates let each member prove who it is.", STEP_HOLD_MS),
     ("install", "Every machine gets the same etcd.", STEP_HOLD_MS),
@@ -31,6 +32,7 @@ const DEFAULTS: [(&str, &str, u64); 14] = [
     ("drill", "A client keeps writing while a member is stopped.", STEP_HOLD_MS),
     ("drill-restart", "The member returns. Then every acknowledged write is looked up.", STILL_MS),
     ("wizard-nodes", "The wizard logs in to each machine, and changes nothing.", 0),
+    ("wizard-etcd", "The settings follow from what the cluster is for.", 0),
 ];
 const STEP_HOLD_MS: u64 = 1200;
 

@@ -448,6 +448,10 @@ impl Context {
     pub(crate) fn begun_step(&self) -> Option<Step> {
         let step = self.step()?;
         let is_between = self.page == PageId::Run && self.run.went && self.running();
+        if is_between && let Some(finished) = self.run.just_finished() {
+            return Some(finished);
+        }
+
         let latest = self
             .run
             .nodes

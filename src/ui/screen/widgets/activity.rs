@@ -41,11 +41,13 @@ pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, 
     let inner = Panel::inner(area);
     let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
     let name = names::of_node(cx, node.plan.name.as_str(), width);
+    let shown_step = cx.run.just_finished().or(node.step);
     // While an existing cluster changes, the list of changes shows the current step instead.
-    let step = node.step.filter(|_| cx.run.changes.is_empty()).map(Step::title).unwrap_or_default();
+    let step =
+        shown_step.filter(|_| cx.run.changes.is_empty()).map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
-    let is_of_step = |task: &TaskState| Some(task.plan.id.step) == node.step;
+    let is_of_step = |task: &TaskState| Some(task.plan.id.step) == shown_step;
     let has_history = above == Above::Nothing
         || rows >= MIN_ROWS_FOR_HISTORY
         || !node.tasks.iter().any(is_of_step);
