@@ -47,7 +47,7 @@ pub fn verdict(version: EtcdVersion) -> String {
 #[must_use]
 pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
     // 3.7 ignores the old name with a warning, and then checks nothing.
-    let check = if version.has(Feature::FeatureGates) {
+    let check = if version.has(Feature::Gates) {
         ("feature-gates", "InitialCorruptCheck=true")
     } else {
         ("experimental-initial-corrupt-check", "true")

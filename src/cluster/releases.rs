@@ -63,7 +63,7 @@ pub(crate) enum Feature {
     /// Upstream's build starts on arm64 and s390x without `ETCD_UNSUPPORTED_ARCH`.
     Arm64AndS390x,
     /// `--feature-gates`.
-    FeatureGates,
+    Gates,
     /// The `--experimental-*` flags are ignored.
     ExperimentalFlagsRemoved,
     /// etcdctl needs no `ETCDCTL_API=3`. From 3.6 on, it warns about the variable.
@@ -111,10 +111,9 @@ impl Feature {
             | Self::Arm64AndS390x
             | Self::Etcdutl
             | Self::NewAuthLogFormat => const { &[v3(5, 0)] },
-            Self::FeatureGates
-            | Self::V2ApiRemoved
-            | Self::RestoreNeedsEtcdutl
-            | Self::Downgrade => const { &[v3(6, 0)] },
+            Self::Gates | Self::V2ApiRemoved | Self::RestoreNeedsEtcdutl | Self::Downgrade => {
+                const { &[v3(6, 0)] }
+            }
             Self::ExperimentalFlagsRemoved => const { &[v3(7, 0)] },
             Self::BumpRevision => const { &[v3(4, 27), v3(5, 10)] },
             Self::LeasePermissions => const { &[v3(4, 42), v3(5, 28), v3(6, 9)] },

@@ -34,8 +34,8 @@ pub(crate) fn cover_keys<'a>(
     names: impl IntoIterator<Item = &'a str>,
 ) -> io::Result<()> {
     let names = names.into_iter().map(|name| name.replace('\\', r"\\").replace('[', r"\["));
-    let named = names.flat_map(|name| [format!("/{name}"), format!("/{name}.*")]);
-    append_lines(dir, KEY_COMMENT, KEY_PATTERNS.map(str::to_owned).into_iter().chain(named))
+    let lines = names.flat_map(|name| [format!("/{name}"), format!("/{name}.*")]);
+    append_lines(dir, KEY_COMMENT, KEY_PATTERNS.map(str::to_owned).into_iter().chain(lines))
 }
 
 /// Like [`name_keys`], for other secret files.

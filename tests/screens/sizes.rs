@@ -124,8 +124,8 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
 }
 
 fn missing_key() -> Model {
-    let mut model = Model::default();
-    model.page = PageId::Keys;
+    let mut model =
+        Model::from(quorate::ui::screen::Context { page: PageId::Keys, ..Default::default() });
     model.pages.keys.missing =
         vec!["The key kubernetes-key.pem is not on this computer.".to_owned()];
     model

@@ -100,7 +100,8 @@ impl<'a> Case<'a> {
                 Some(finding) if self.is_waiting(node) => waiting.push(finding),
                 Some(finding) => members.push(finding),
                 None => {
-                    members.extend(self.explain_lost_link(node).or_else(|| self.explain_task(node)))
+                    members
+                        .extend(self.explain_lost_link(node).or_else(|| self.explain_task(node)));
                 }
             }
         }

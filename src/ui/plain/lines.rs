@@ -77,10 +77,7 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         RunEvent::Seen { what: Observation::Changes { .. } }
             if !state.went && !state.changes.is_empty() =>
         {
-            let numbered = state.changes.rows().iter().zip(1..);
-            let numbered = numbered.map(|(row, n)| format!("  {n:>2}. {}", row.change));
-            let heading = format!("{}:", state.operation_kind().plan_heading());
-            std::iter::once(heading).chain(numbered).collect()
+            format_changes(state)
         }
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
         | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
@@ -139,12 +136,7 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         }
         // Omit a comparison that found no differences.
         RunEvent::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
-            let mut rows: Vec<_> =
-                unlike.iter().map(|line| format!("    differs   {line}")).collect();
-            rows.extend(
-                (!ruled_out.is_empty()).then(|| format!("    ruled out {}", ruled_out.join(" · "))),
-            );
-            rows
+            format_comparison(unlike, ruled_out)
         }
         RunEvent::Offered { remedy, .. } => {
             let title = remedy.title();
@@ -155,6 +147,21 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
         _ => Vec::new(),
     }
+}
+
+fn format_changes(state: &RunView) -> Vec<String> {
+    let numbered = state.changes.rows().iter().zip(1..);
+    let numbered = numbered.map(|(row, n)| format!("  {n:>2}. {}", row.change));
+    let heading = format!("{}:", state.operation_kind().plan_heading());
+    std::iter::once(heading).chain(numbered).collect()
+}
+
+fn format_comparison(unlike: &[String], ruled_out: &[String]) -> Vec<String> {
+    let mut rows: Vec<_> = unlike.iter().map(|line| format!("    differs   {line}")).collect();
+    if !ruled_out.is_empty() {
+        rows.push(format!("    ruled out {}", ruled_out.join(" · ")));
+    }
+    rows
 }
 
 fn format_stop(state: &RunView) -> String {

@@ -89,9 +89,12 @@ pub(crate) fn on_files_written(
         (CertificateFiles::NewCa, _) if !shows_failed_change(cx) || cx.run.was_running => {
             Exit::Check
         }
-        (CertificateFiles::RootUserOfNodes, _) if shows_failed_change(cx) => Exit::Requested,
+        (CertificateFiles::RootUserOfNodes | CertificateFiles::Missing, _)
+            if shows_failed_change(cx) =>
+        {
+            Exit::Requested
+        }
         (CertificateFiles::RootUserOfNodes, _) => Exit::Check,
-        (CertificateFiles::Missing, _) if shows_failed_change(cx) => Exit::Requested,
         // Only `up` installs the files on the nodes.
         _ if shows_failed_change(cx) && cx.request.operation == Operation::Apply => Exit::Requested,
         _ => Exit::Repair,

@@ -21,6 +21,7 @@ pub struct Changes {
     choice: usize,
 }
 
+#[expect(clippy::large_enum_variant, reason = "a menu has a dozen entries")]
 enum Entry {
     Edit(EditKind),
     Backups,
