@@ -603,7 +603,17 @@ fn git_stages_no_key_that_the_user_brings_into_an_older_folder() {
     quorate(&dir, "certs inspect").assert().success();
 
     fs::create_dir(dir.path().join("patroni")).unwrap();
-    for name in ["root-user-key.pem", "client-ca-key.pem", "ca.key", "patroni/patroni.key"] {
+    for name in [
+        "root-user-key.pem",
+        "client-ca-key.pem",
+        "ca.key",
+        "patroni/patroni.key",
+        "ca-key.pem~",
+        "kubernetes-key.pem-old",
+        "kubernetes-key (1).pem",
+        "ca-key-old.pem",
+        "ca.key~",
+    ] {
         fs::copy(dir.path().join("ca-key.pem"), dir.path().join(name)).unwrap();
     }
     assert_eq!(staged_keys(&dir), "");

@@ -13,9 +13,10 @@ pub const ADVICE: &str = "Keep a copy of ca-key.pem in your password manager or 
                           No node has it, and anyone who does can issue certificates for this cluster. \
                           `connect` and `certs renew` need it in this folder.";
 
-/// The usual names of keys and their dated copies, at any depth. They also cover a key that the user
+/// The usual names of keys and of their copies, at any depth. They also cover a key that the user
 /// brings, and spare a clone any edit that would be in the way of `git pull`.
-const KEY_PATTERNS: [&str; 4] = ["*-key.pem", "*-key.pem.*", "*.key", "*.key.*"];
+const KEY_PATTERNS: [&str; 7] =
+    ["*-key.pem*", "*-key[ (]*", "*ca-key[!a-z]*", "*.key", "*.key.*", "*.key-*", "*.key~"];
 const KEY_COMMENT: &str = "Private keys";
 
 /// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept, and a name that they
@@ -34,7 +35,8 @@ pub(crate) fn cover_keys<'a>(
     names: impl IntoIterator<Item = &'a str>,
 ) -> io::Result<()> {
     let names = names.into_iter().map(|name| name.replace('\\', r"\\").replace('[', r"\["));
-    let lines = names.flat_map(|name| [format!("/{name}"), format!("/{name}.*")]);
+    let lines =
+        names.flat_map(|name| [format!("/{name}"), format!("/{name}.*"), format!("/{name}~")]);
     append_lines(dir, KEY_COMMENT, KEY_PATTERNS.map(str::to_owned).into_iter().chain(lines))
 }
 
