@@ -5,7 +5,11 @@
 use super::cluster_file::LoadedCluster;
 use crate::{
     cluster::ClusterName,
-    logic::{findings::FindingId, run_view::RunView, steps::OperationKind},
+    logic::{
+        findings::{FindingId, Key},
+        run_view::RunView,
+        steps::OperationKind,
+    },
     runtime::history::connections,
 };
 
@@ -15,6 +19,8 @@ pub enum Confirmation {
     /// A plan without a special danger.
     Plan,
     NewCa,
+    /// The members get a new CA, and keep accepting the old one.
+    SecondCa,
     Restore,
     EnableTls,
     /// Starting over ends a cluster that may have keys.
@@ -56,6 +62,9 @@ impl Confirmation {
         if view.tls_cost().is_some() {
             return Some(Self::EnableTls);
         }
+        if view.diagnoses().iter().any(|found| found.is(Key::CLIENTS_NEED_NEW_CA_OLD_CA_STAYS)) {
+            return Some(Self::SecondCa);
+        }
         if view.findings.iter().any(|finding| finding.id == FindingId::ClientsNeedNewCa) {
             return Some(Self::NewCa);
         }
@@ -75,6 +84,11 @@ impl Confirmation {
                 "Change the cluster's CA?",
                 "Clients will be locked out, unless they trust the new CA and have certificates \
                  from it.",
+                "change the CA",
+            ),
+            Self::SecondCa => (
+                "Change the cluster's CA?",
+                "Clients must trust the new CA. Their old certificates work until a later run.",
                 "change the CA",
             ),
             Self::Restore => (
@@ -157,7 +171,7 @@ impl Confirmation {
         };
         let advice = match self {
             Self::Plan => format!("to approve the plan, use {flag}"),
-            Self::NewCa => format!("give the clients the new CA, then use {flag}"),
+            Self::NewCa | Self::SecondCa => format!("give the clients the new CA, then use {flag}"),
             Self::Restore | Self::EnableTls | Self::EndCluster => format!("use --confirm {name}"),
             Self::Disposable => {
                 return format!(

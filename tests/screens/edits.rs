@@ -234,11 +234,12 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
 fn a_new_ca_and_the_move_to_tls_need_the_name_of_the_cluster() {
     let plans = [
         (Key::CLIENTS_NEED_NEW_CA, "Clients will be locked out"),
+        (Key::CLIENTS_NEED_NEW_CA_OLD_CA_STAYS, "Clients must trust the new CA"),
         (Key::TLS_OUTAGE, "Move the cluster to TLS?"),
     ];
     for (cost, warning) in plans {
         let mut model = model_at(NO_PACKAGES, 500);
-        model.run.state.findings.push(found(cost, None, values!()).finding());
+        model.run.apply(&Record::new(500, found(cost, None, values!())));
         key(&mut model, KeyCode::Right);
         assert!(enter(&mut model).is_empty() && model.page == PageId::Review, "Guided asks, too");
         key(&mut model, KeyCode::Esc);
