@@ -8,10 +8,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{Exit, cluster_file::LoadedCluster};
+use super::{Exit, cluster_file::LoadedCluster, lock_file};
 use crate::{
     cluster::{MemberName, Secret},
     event::words::capitalize,
+    logic::survey::endpoint::is_all_plain,
     pki::{client::Client, files, pem, root_user},
     runtime::{engine::vault::ReadFile, fetch::installed::Role, history::cluster_lock},
 };
@@ -21,7 +22,7 @@ pub(crate) const WARNING: &str = "Anyone with such a key can read and write the 
 
 /// The command cannot do without a key. The `details` are sentences, the last with the remedy.
 #[derive(Debug, thiserror::Error)]
-#[error("this computer lacks a key; the cluster is not affected.\n{}", details.join("\n"))]
+#[error("this computer lacks a key; the cluster's health was not checked.\n{}", details.join("\n"))]
 pub(crate) struct KeyError {
     details: Vec<String>,
     pub(super) exit: Exit,
@@ -29,7 +30,11 @@ pub(crate) struct KeyError {
 
 impl KeyError {
     pub(crate) fn new(keys: &[MissingKey], advice: impl IntoIterator<Item = String>) -> Self {
-        let exit = if keys.iter().all(|key| key.is_outdated) { Exit::Refused } else { Exit::Usage };
+        let exit = if keys.iter().all(|key| key.file == KeyFile::Outdated) {
+            Exit::Refused
+        } else {
+            Exit::Usage
+        };
         Self { details: keys.iter().map(MissingKey::sentence).chain(advice).collect(), exit }
     }
 }
@@ -49,8 +54,15 @@ struct LocalPair {
 pub(crate) struct MissingKey {
     pair: LocalPair,
     certificate_pem: Vec<u8>,
+    file: KeyFile,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum KeyFile {
+    Absent,
+    Empty,
     /// The file has another key.
-    is_outdated: bool,
+    Outdated,
 }
 
 impl MissingKey {
@@ -66,14 +78,16 @@ impl MissingKey {
 impl fmt::Display for MissingKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = file_name(&self.pair.key);
-        if self.is_outdated {
-            let certificate = file_name(&self.pair.certificate);
-            write!(
-                f,
-                "your key is older than the certificate, or another one: {key} does not fit {certificate}"
-            )
-        } else {
-            write!(f, "the key {key} is not on this computer")
+        match self.file {
+            KeyFile::Absent => write!(f, "the key {key} is not on this computer"),
+            KeyFile::Empty => write!(f, "the key file {key} is empty"),
+            KeyFile::Outdated => {
+                let certificate = file_name(&self.pair.certificate);
+                write!(
+                    f,
+                    "your key is older than the certificate, or another one: {key} does not fit {certificate}"
+                )
+            }
         }
     }
 }
@@ -92,17 +106,18 @@ pub(crate) fn missing(loaded: &LoadedCluster) -> Vec<MissingKey> {
 pub(crate) fn missing_with(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Vec<MissingKey> {
     let check = |pair: LocalPair| {
         let certificate_pem = read(&pair.certificate).ok()?;
-        let is_outdated = match read(&pair.key).map(Secret::new) {
+        let file = match read(&pair.key).map(Secret::new) {
+            Ok(key) if key.reveal().trim_ascii().is_empty() => KeyFile::Empty,
             Ok(key)
                 if !pem::is_key_of(&key, &certificate_pem) && pem::private_key(&key).is_ok() =>
             {
-                true
+                KeyFile::Outdated
             }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => false,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => KeyFile::Absent,
             _ => return None,
         };
         pem::certificates(&certificate_pem).ok()?;
-        Some(MissingKey { pair, certificate_pem, is_outdated })
+        Some(MissingKey { pair, certificate_pem, file })
     };
     local_pairs(loaded).into_iter().filter_map(check).collect()
 }
@@ -110,6 +125,7 @@ pub(crate) fn missing_with(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Vec<M
 /// Whether quorate can ask the members without the `missing` keys. Any member's key will do.
 pub(crate) fn can_connect(loaded: &LoadedCluster, missing: &[MissingKey]) -> bool {
     roles_without_key(loaded, missing).is_empty()
+        || is_all_plain(&lock_file::listing(loaded).members)
 }
 
 /// For work that needs every key, and contacts no node.

@@ -110,6 +110,13 @@ fn entry_of<'a>(member: &Member, list: &'a [KnownMember]) -> Option<&'a KnownMem
     list.iter().find(has_address).or_else(|| list.iter().find(has_name))
 }
 
+/// Whether the `listed` members are known to use TLS on no port.
+pub fn is_all_plain(listed: &[KnownMember]) -> bool {
+    let mut urls =
+        listed.iter().flat_map(|member| member.client_urls.iter().chain(&member.peer_urls));
+    !listed.is_empty() && urls.all(|url| url.starts_with("http:"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -287,7 +287,9 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
     if overview.assessment.is_in_tls_move() {
         let unfinished = (!config.is_mutating()).then_some(Reason::TlsMoveUnfinished);
         let refusal = overview.plan.refusal().or(unfinished);
-        return Some(refusal.map(|reason| overview.explain(config, reason)).into_iter().collect());
+        let refusal = refusal.map(|reason| overview.explain(config, reason));
+        let refusal = refusal.or_else(|| missing_keys::finding(config, &overview.surveys));
+        return Some(refusal.into_iter().collect());
     }
     let is_unconfirmed = |reason: &Reason| matches!(reason, Reason::ConfirmCluster(_));
     if config.is_mutating()

@@ -10,7 +10,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY},
-        survey::endpoint::{Endpoint, Port},
+        survey::endpoint::{Endpoint, Port, is_all_plain},
     },
     runtime::{
         engine::vault::Vault,
@@ -54,7 +54,9 @@ impl TlsIdentity {
         let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
         let listeners = vault.client_listeners();
         let has_root_user = vault.has_root_user();
-        if vault.lacks_certificates() {
+        if vault.lacks_certificates()
+            || vault.member_pair(member).is_none() && is_all_plain(&listed)
+        {
             return Ok(Self {
                 member: None,
                 client: None,
