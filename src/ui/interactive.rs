@@ -52,13 +52,15 @@ pub(crate) struct SharedLogin {
 }
 
 impl SharedLogin {
-    fn new(accept_new: bool) -> Self {
+    /// Takes over the passwords and the options of an `earlier` connector.
+    fn new(earlier: Option<&SshConnector>) -> Self {
         let relay = Arc::new(terminal::PrompterSlot::default());
         let prompter = Arc::clone(&relay) as Arc<_>;
-        Self {
-            connector: Arc::new(SshConnector::new(Login::default(), prompter, accept_new)),
-            relay,
-        }
+        let connector = match earlier {
+            Some(earlier) => earlier.with_prompter(prompter),
+            None => SshConnector::new(Login::default(), prompter, false),
+        };
+        Self { connector: Arc::new(connector), relay }
     }
 }
 
@@ -82,7 +84,7 @@ pub(crate) fn run_loop(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     first: &RunConfig,
-    accept_new: bool,
+    connector: Option<&SshConnector>,
     origin: Origin<'_>,
     mut preface: Vec<Entry>,
 ) -> Result<NextAction> {
@@ -94,7 +96,7 @@ pub(crate) fn run_loop(
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
-    let own_login = SharedLogin::new(accept_new);
+    let own_login = SharedLogin::new(connector);
     let login = origin.and_then(|(_, login)| login).unwrap_or(&own_login);
     let mut key_offer = KeyOffer::new(login, origin.map(|(page, _)| page));
     loop {
@@ -144,7 +146,7 @@ pub(crate) fn run_unattended(loaded: &LoadedCluster) -> Result<Exit> {
     let mut config =
         RunConfig { approved: true, keep_open: true, ..run_config(loaded, Intent::Up)? };
     let session = Session {
-        login: &SharedLogin::new(false),
+        login: &SharedLogin::new(None),
         back: None,
         edits: &PendingEdits::new(&loaded.file),
         opens_drill: false,

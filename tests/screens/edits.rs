@@ -8,6 +8,7 @@ use quorate::{
     event::{Finding, Severity},
     logic::{
         findings::{Key, found, values},
+        record::Record,
         spec::Spec,
         steps::Operation,
     },

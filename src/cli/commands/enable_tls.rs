@@ -38,5 +38,5 @@ pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Ex
     let connector = plain_connector(global, &loaded, false);
     let (loaded, config) =
         up::prepare(global, &args.target, loaded, request, &connector, args.confirm.is_some())?;
-    up::launch(global, &loaded, config, false, connector)
+    up::launch(global, &loaded, config, connector)
 }

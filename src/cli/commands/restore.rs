@@ -96,7 +96,7 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     let (loaded, config) =
         up::prepare(global, &args.target, loaded, request, &connector, args.confirm.is_some())?;
     let connector = connector.with_login(loaded.cluster.login.clone());
-    up::launch(global, &loaded, config, args.accept_new_host_keys, connector)
+    up::launch(global, &loaded, config, connector)
 }
 
 /// Every other command takes the cluster first.

@@ -140,7 +140,7 @@ pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Re
     let (loaded, mut config) =
         prepare(global, &args.target, loaded, request, &connector, is_approved)?;
     config.reviewed = args.plan.as_ref().map(|plan_id| Arc::new(reviewed_plan(&loaded, plan_id)));
-    launch(global, &loaded, config, args.accept_new_host_keys, connector)
+    launch(global, &loaded, config, connector)
 }
 
 /// Requires the cluster's name for machines that its file calls disposable. The screen asks itself.
@@ -205,18 +205,26 @@ pub(super) fn launch(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
     config: RunConfig,
-    accept_new: bool,
     connector: SshConnector,
 ) -> Result<Exit> {
     if config.approved || !global.wants_tui() {
         return run_plain(global, loaded, config, connector);
     }
     let mut terminal = terminal::Session::default();
-    Ok(match interactive::run_loop(&mut terminal, loaded, &config, accept_new, None, Vec::new())? {
-        interactive::NextAction::Exit(exit) => exit,
-        // There is no wizard to return to.
-        interactive::NextAction::Back { .. } => Exit::Stopped,
-    })
+    Ok(
+        match interactive::run_loop(
+            &mut terminal,
+            loaded,
+            &config,
+            Some(&connector),
+            None,
+            Vec::new(),
+        )? {
+            interactive::NextAction::Exit(exit) => exit,
+            // There is no wizard to return to.
+            interactive::NextAction::Back { .. } => Exit::Stopped,
+        },
+    )
 }
 
 pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {

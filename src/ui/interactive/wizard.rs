@@ -57,7 +57,7 @@ pub(crate) fn open(
             NextAction::Back { is_up } => model = reopen(model, is_up),
         }
     }
-    let login = SharedLogin::new(false);
+    let login = SharedLogin::new(None);
     let own_file = Arc::default();
     loop {
         // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
@@ -239,7 +239,7 @@ fn open_from_welcome(
             terminal,
             &loaded,
             &config,
-            false,
+            None,
             Some((OpenedFrom::Welcome, None)),
             Vec::new(),
         ),
@@ -263,7 +263,7 @@ fn open_imported(
     let loaded = find_file(path)?;
     let (config, origin) =
         (run_config(&loaded, Intent::Check)?, (OpenedFrom::Welcome, Some(login)));
-    run_loop(terminal, &loaded, &config, false, Some(origin), Vec::new())
+    run_loop(terminal, &loaded, &config, None, Some(origin), Vec::new())
 }
 
 fn run_new_cluster(
@@ -275,7 +275,7 @@ fn run_new_cluster(
     let loaded = find_file(path)?;
     let config = run_config(&loaded, Intent::Up)?;
     let (origin, answers) = ((OpenedFrom::Pages, Some(login)), screen::replay::wizard::entries(cx));
-    let next = run_loop(terminal, &loaded, &config, false, Some(origin), answers)?;
+    let next = run_loop(terminal, &loaded, &config, None, Some(origin), answers)?;
     if matches!(next, NextAction::Exit(_)) && path.with_file_name("ca-key.pem").exists() {
         terminal.release()?;
         writeln!(io::stderr(), "{}", gitignore::ADVICE)?;

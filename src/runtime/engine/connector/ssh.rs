@@ -170,15 +170,20 @@ impl SshConnector {
     /// Returns a connector that uses the cached credentials and never prompts.
     #[must_use]
     pub fn non_interactive(&self) -> Self {
-        let silent = PasswordCache::new(Arc::new(NoPrompter));
+        Self { accept_new_host_keys: false, ..self.with_prompter(Arc::new(NoPrompter)) }
+    }
+
+    /// Returns a connector that uses the cached credentials, and asks `prompter` for any others.
+    #[must_use]
+    pub fn with_prompter(&self, prompter: Arc<dyn Prompter>) -> Self {
+        let cache = PasswordCache::new(prompter);
         for (account, password) in self.prompter.passwords().iter() {
             if let Password::Verified(secret) = password {
-                silent.passwords().insert(account.clone(), Password::Verified(secret.clone()));
+                cache.passwords().insert(account.clone(), Password::Verified(secret.clone()));
             }
         }
         Self {
-            prompter: Arc::new(silent),
-            accept_new_host_keys: false,
+            prompter: Arc::new(cache),
             powered_off: self.powered_off.clone(),
             ..self.with_login(self.login.clone())
         }
