@@ -19,7 +19,7 @@ use crate::{
         findings::{Diagnosis, FindingId, Key, Tag, found, values},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{
-            Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status,
+            Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status,
             node_report::NodeReport,
         },
         steps::backup::status::BackupStatus,
@@ -117,6 +117,11 @@ pub(crate) fn query(
     let has_local_fault = !local_faults.is_empty();
     let members_ca = if has_local_fault { None } else { members_ca(loaded, &status, &ssh)? };
     warnings.splice(..0, local_faults);
+    let is_refused = status.health() == Health::Unknown
+        && status.obstacle() == Some(Obstacle::OtherCertificates);
+    if is_refused && !has_local_fault {
+        warnings.push(found(Key::OTHER_CERTIFICATES, None, values!()));
+    }
 
     let backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
@@ -145,7 +150,7 @@ pub(crate) fn query(
     }
     warnings.extend(client_network::finding(loaded));
     let applications =
-        if members_ca == Some(MembersCa::Unseen) { Vec::new() } else { applications };
+        if members_ca == Some(MembersCa::Unseen) || is_refused { Vec::new() } else { applications };
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
     let argument = loaded.argument();
     let warnings = warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect();
@@ -319,7 +324,12 @@ fn query_members(
             loaded.argument()
         )
     });
-    let notes = authentication.map(str::to_owned).into_iter().chain(plain);
+    let lacks_cause =
+        status.members.iter().any(|member| is_refused(member) && member.cause.is_none());
+    let next_step = (with_causes && lacks_cause)
+        .then(|| format!("To find out why a member is down: quorate check {}", loaded.argument()));
+
+    let notes = authentication.map(str::to_owned).into_iter().chain(plain).chain(next_step);
     let notes = status.tunnel_note().into_iter().chain(notes).collect();
     Ok((status, notes, warnings))
 }

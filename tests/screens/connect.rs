@@ -8,6 +8,7 @@ use quorate::{
     logic::{
         connect::{
             Client, ClientAccess, Connection,
+            client_status::{ClientStatus, Requirements},
             outcome::{
                 Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route,
             },
@@ -174,4 +175,26 @@ fn a_refusal_is_shown_in_full_and_connects_nothing() {
     }
     key(&mut model, KeyCode::Esc);
     assert_eq!(ui_text(&model).matches("its certificate expires").count(), 2);
+}
+
+#[test]
+fn an_application_that_needs_new_files_has_a_warning_until_it_gets_them() {
+    let mut model = page();
+    let mut outdated = connection(&model, Application::Patroni.into(), 200);
+    outdated.way_in.hosts.insert("old".to_owned());
+    let mut moving = connection(&model, Application::Etcdctl.into(), 200);
+    moving.way_in.keeps_issuer = true;
+    let required = Requirements { hosts: ["new".to_owned()].into(), ..Requirements::default() };
+    let standing = ClientStatus::new(&outdated, &required, "pg", 0);
+
+    update(&mut model, Msg::Done(JobResult::ApplicationsChecked(Some(vec![standing]))));
+    update(&mut model, Msg::Done(JobResult::ConnectionsListed(Ok(vec![outdated, moving]))));
+    let text = ui_text(&model);
+    assert!(text.contains("! out of date") && text.contains("from the old CA"), "{text}");
+
+    let client = submit(&mut model);
+    succeed(&mut model, &client);
+    key(&mut model, KeyCode::Esc);
+    let text = ui_text(&model);
+    assert!(!text.contains("! out of date") && text.contains("from the old CA"), "{text}");
 }

@@ -10,7 +10,7 @@ use crate::{
         client_status::{ClientStatus, Requirements},
         settings::CA_FILE,
     },
-    pki::{files, trust},
+    pki::{client::Client, files, trust},
     runtime::{engine::vault::ReadFile, history::connections},
 };
 
@@ -65,11 +65,19 @@ fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
     let ca = content(&tls.ca);
     let certificates = loaded.cluster.members.iter().map(|member| tls.cert_of(&member.name));
     let certificates: BTreeSet<_> = certificates.collect();
+
+    // A CA file that has not signed quorate's own certificate is a mistake, and not a new CA.
+    let clients_ca = content(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca));
+    let [operator, _] = Client::Operator.pair(&loaded.cluster);
+    let own = if loaded.etcd.client_ca.is_some() { Some(&operator) } else { certificates.first() };
+    let own = own.and_then(|path| read(path).ok());
+    let is_mistake = own.is_some_and(|own| trust::signers(&clients_ca, &own).is_empty());
+
     Requirements {
         hosts: addresses(&hosts::for_clients(loaded)),
         own_hosts: loaded.cluster.members.iter().map(|member| member.address.client()).collect(),
         metrics_hosts: addresses(&hosts::for_metrics(loaded).unwrap_or_default()),
         member_cas: certificates.iter().flat_map(|p| trust::signers(&ca, &content(p))).collect(),
-        client_cas: trust::cas(&content(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca))),
+        client_cas: if is_mistake { BTreeSet::new() } else { trust::cas(&clients_ca) },
     }
 }

@@ -20,11 +20,10 @@ impl MembersCa {
         matches!(self, Self::Current | Self::Both)
     }
 
-    /// An application that is on its way to the new CA comes first, and its remedy names `up` too.
+    /// An application that is on its way to the new CA comes first: it may still need the old one.
     pub fn findings(self, applications: &[ClientStatus]) -> Vec<Diagnosis> {
         let is_moving = |application: &ClientStatus| {
-            application.problem == Some(Problem::Moving)
-                || application.needs_new_ca() && self == Self::Old
+            application.problem == Some(Problem::Moving) || application.needs_new_ca()
         };
         let key = match self {
             // The folder knows nothing about the applications' present files.

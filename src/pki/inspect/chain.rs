@@ -90,8 +90,8 @@ impl Bundle {
                      ({known})"
                 ),
                 format!(
-                    "Add the intermediate certificate of {issuer} to the end of the certificate \
-                     file."
+                    "Restore the CA file if it was replaced. If {issuer} is an intermediate CA, add \
+                     its certificate to the end of the certificate file."
                 ),
             )
         }

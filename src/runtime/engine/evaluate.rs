@@ -529,6 +529,11 @@ fn add_client_findings(
     // Verification reports the members that have refused the local certificate.
     let was_refused = found.iter().any(|finding| finding.id() == FindingId::OldCa);
     found.retain(|finding| finding.id() != FindingId::OldCa);
+    // A wrong CA file on this computer only looks like a move to a new CA.
+    if state.findings.iter().any(|finding| finding.id == FindingId::CertificateChain) {
+        return;
+    }
+
     let next_steps = members_ca.findings(config.vault.applications()).into_iter();
     found.extend(next_steps.filter(|finding| match members_ca {
         MembersCa::Unseen => false,

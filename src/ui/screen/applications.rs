@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use super::{Context, Effect, Job, PageId};
-use crate::logic::{connect::client_status::ClientStatus, findings::Diagnosis};
+use crate::logic::{
+    connect::{Client, client_status::ClientStatus},
+    findings::Diagnosis,
+};
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change
 /// their files at any time.
@@ -33,15 +36,25 @@ pub(crate) fn on_checked(cx: &mut Context, standings: Option<Vec<ClientStatus>>)
     cx.applications.standings = standings;
 }
 
+/// The last check does not hold for a client that has got new files since.
+pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
+    if let Some(standings) = &mut cx.applications.standings {
+        standings.retain(|known| known.client != *client);
+    }
+}
+
 pub(crate) fn standings(cx: &Context) -> &[ClientStatus] {
     cx.applications.standings.as_deref().unwrap_or_default()
 }
 
 /// Whether the members use the CAs that the cluster file names. A poll connects with those CAs, so
-/// an answer from any member proves it. Before the first poll, a successful run does.
+/// an answer proves it, unless it took the node's own files. Before the first poll, a successful run does.
 pub(crate) fn has_file_cas(cx: &Context) -> bool {
     match &cx.run.status {
-        Some((_, status)) => status.members.iter().any(|member| member.response.is_ok()),
+        Some((_, status)) => {
+            let answers = status.members.iter().filter(|member| member.response.is_ok());
+            answers.count() > status.with_other_ca().len()
+        }
         None => cx.succeeded(),
     }
 }

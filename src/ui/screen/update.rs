@@ -207,7 +207,12 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         }
         JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
         JobResult::ApplicationsChecked(standings) => applications::on_checked(cx, standings),
-        JobResult::Connected(result) => pages.connect.on_connected(cx, result),
+        JobResult::Connected(result) => {
+            if let Ok(outcome) = &result {
+                applications::on_connected(cx, &outcome.connection.client);
+            }
+            pages.connect.on_connected(cx, result);
+        }
         JobResult::ArtifactSaved { artifact: Artifact::Certificates, result } => {
             return pages::cluster::on_renewed(cx, result);
         }

@@ -12,7 +12,7 @@ use crate::{
     },
     pki::inspect::SOON,
     ui::screen::{
-        Context,
+        Context, applications,
         input::mouse::Target,
         widgets::{
             cluster_overview,
@@ -81,10 +81,21 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
     let Some(connection) = page.connection(client) else {
         return vec![theme.muted(profile::summary(client.kind))];
     };
+    if connection.has_certificate()
+        && (connection.way_in.keeps_issuer || connection.expires_unix.is_none())
+    {
+        return vec![theme.warning(), " its certificate is from the old CA".into()];
+    }
+    let mut standings = applications::standings(cx).iter();
+    if let Some(known) = standings.find(|known| known.client == *client && known.problem.is_some())
+    {
+        return vec![
+            theme.warning(),
+            format!(" {}", known.label(applications::has_file_cas(cx))).into(),
+        ];
+    }
+
     let Some(end_unix) = connection.expires_unix else {
-        if connection.has_certificate() {
-            return vec![theme.warning(), " its certificate is from the old CA".into()];
-        }
         return vec![theme.ok(), " it needs no certificate".into()];
     };
     let expiry = Expiry { end_unix, now_unix: cx.timestamp().as_second() };
