@@ -152,12 +152,20 @@ impl RunView {
     pub fn apply(&mut self, record: &Record) {
         let ms = record.ms;
         let event = &record.event;
-        if matches!(event, RunEvent::RunStarted(_)) {
+        if let RunEvent::RunStarted(started) = event {
             let legacy = record.detail.is_none().then(legacy::Decoder::default);
             let earlier = self.last_seen_cluster();
-            *self =
-                Self { state: std::mem::take(&mut self.state), legacy, earlier, ..Self::default() };
+            *self = Self {
+                state: std::mem::take(&mut self.state),
+                history: std::mem::take(&mut self.history),
+                legacy,
+                earlier,
+                ..Self::default()
+            };
+            self.history.begin_run(started);
         }
+
+        let had_verdict = self.ended.is_some();
         self.wizard = None;
         self.state.apply(ms, event);
         let decoded = if record.detail.is_none()
@@ -172,8 +180,21 @@ impl RunView {
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
         }
+        self.extend_history(ms, had_verdict);
+    }
+
+    fn extend_history(&mut self, ms: u64, had_verdict: bool) {
+        // Halfway through preflight, a cluster with a stopped member looks like one that is starting.
+        let is_preflight = !self.ready && !self.went && self.ended.is_none();
+        if is_preflight && self.tracker.is_undecided() {
+            return;
+        }
+
         if self.tracker.take_dirty() {
             self.history.observe(ms, self.cluster(None));
+        }
+        if !had_verdict && self.ended.is_some() && matches!(self.read_by, Some((_, true))) {
+            self.history.add_test_write(ms);
         }
     }
 

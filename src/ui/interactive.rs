@@ -31,7 +31,10 @@ use crate::{
     },
     cluster::Login,
     event::Intent,
-    logic::{record::Entry, run_view::cluster::ClusterState},
+    logic::{
+        record::Entry,
+        run_view::{cluster::ClusterState, history::History},
+    },
     pki::{Authority, describe::issuer},
     runtime::{
         engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
@@ -76,6 +79,7 @@ struct Session<'a> {
     opens_drill: bool,
     is_unattended: bool,
     last_seen: Option<&'a ClusterState>,
+    history: &'a History,
 }
 
 /// Shows one run after another until the user leaves. Each reads the files again. They share a log,
@@ -96,6 +100,7 @@ pub(crate) fn run_loop(
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
+    let mut history = History::default();
     let own_login = SharedLogin::new(connector);
     let login = origin.and_then(|(_, login)| login).unwrap_or(&own_login);
     let mut key_offer = KeyOffer::new(login, origin.map(|(page, _)| page));
@@ -119,10 +124,12 @@ pub(crate) fn run_loop(
             opens_drill: next.opens_drill,
             is_unattended: false,
             last_seen: last_seen.as_ref(),
+            history: &history,
         };
         let preface = std::mem::take(&mut preface);
         let outcome = run_once(terminal, &loaded, config.clone(), session, &mut log, preface)?;
         last_seen.clone_from(&outcome.cluster);
+        history.clone_from(&outcome.history);
         if let ControlFlow::Break(action) = next.decide(outcome) {
             return Ok(action);
         }
@@ -152,6 +159,7 @@ pub(crate) fn run_unattended(loaded: &LoadedCluster) -> Result<Exit> {
         opens_drill: false,
         is_unattended: true,
         last_seen: None,
+        history: &History::default(),
     };
     session.edits.add_certificates(loaded, &mut config)?;
 
@@ -182,7 +190,7 @@ fn run_once(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    Session { login, back, edits, opens_drill, is_unattended, last_seen }: Session<'_>,
+    Session { login, back, edits, opens_drill, is_unattended, last_seen, history }: Session<'_>,
     shared_log: &mut Option<RunLog>,
     preface: Vec<Entry>,
 ) -> Result<terminal::Outcome> {
@@ -245,6 +253,7 @@ fn run_once(
         ..Context::default()
     });
     model.run.earlier = last_seen.cloned();
+    model.run.history.clone_from(history);
     let backend = terminal::RunBackend {
         events,
         commands: run.commands(),

@@ -41,7 +41,11 @@ pub use self::{
 use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
     event::Ended,
-    logic::{record::Record, run_view::cluster::ClusterState, steps::Request},
+    logic::{
+        record::Record,
+        run_view::{cluster::ClusterState, history::History},
+        steps::Request,
+    },
     ui::screen::{
         Appearance, Exit, JobResult, Model, Msg, RunCommand, view, widgets::exit_summary,
     },
@@ -67,6 +71,8 @@ pub struct Outcome {
     pub request: Arc<Request>,
     /// The cluster as it was last seen.
     pub cluster: Option<ClusterState>,
+    /// What has happened so far, for the next run to continue.
+    pub history: History,
 }
 
 /// Shows a run until the user leaves. The session prints a summary at its end.
@@ -104,6 +110,7 @@ pub fn run_screen_with(
         exit,
         ended: model.run.ended,
         cluster: model.run.last_seen_cluster(),
+        history: model.cx.run.history,
         request: model.cx.request,
     })
 }

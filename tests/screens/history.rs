@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 
 use quorate::{
+    event::{Intent, RunEvent},
     logic::{
         record::Record,
         run_view::{
@@ -10,7 +11,10 @@ use quorate::{
             history::{MAX_MOMENTS, Transition},
         },
     },
-    ui::export::frames::{RenderOptions, render_frames},
+    ui::{
+        export::frames::{RenderOptions, render_frames},
+        screen::{Model, Overlay},
+    },
 };
 use ratatui::buffer::Cell;
 
@@ -97,5 +101,57 @@ fn an_export_offers_no_menu_and_no_key() {
             assert_eq!(offer, None, "{:?}", frame.buffer);
             Ok::<(), Infallible>(())
         });
+    }
+}
+
+/// When the demo's second run, a repair, begins.
+const REPAIR_MS: u64 = 28_889;
+
+fn demo_records() -> impl Iterator<Item = Record> {
+    DEMO.lines().map(|line| serde_json::from_str(line).expect("a record"))
+}
+
+/// The lines of *What happened*, with their times.
+fn events(mut model: Model) -> Vec<String> {
+    model.overlay = Some(Overlay::Vitals);
+    let screen = draw(&model, 100, 150).backend().to_string();
+    let rows = screen.lines().skip_while(|row| !row.contains("What happened"));
+    rows.filter(|row| row.contains(" 08:")).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_drill_and_a_repair_only_append_to_what_happened() {
+    let verdict = demo_records().find(|record| matches!(record.event, RunEvent::Judged { .. }));
+    let [setup, drill, repair] = [verdict.expect("a verdict").ms, REPAIR_MS - 1, u64::MAX]
+        .map(|ms| events(replayed(DEMO, ms)));
+
+    assert!(setup.concat().contains("writes work"), "{setup:#?}");
+    assert!(drill.starts_with(&setup) && repair.starts_with(&drill), "{drill:#?}\n{repair:#?}");
+    assert_eq!(repair.concat().matches("writes work").count(), 2, "{repair:#?}");
+    assert!(!repair.concat().contains("the cluster is starting"), "{repair:#?}");
+}
+
+#[test]
+fn a_live_run_with_its_own_clock_has_the_history_of_the_replay() {
+    let mut live = Model::default();
+    live.run.history = replayed(DEMO, REPAIR_MS - 1).cx.run.history;
+    for mut record in demo_records().filter(|record| record.ms >= REPAIR_MS) {
+        record.ms -= 28_000;
+        if let RunEvent::RunStarted(started) = &mut record.event {
+            started.at = "2026-12-26T08:38:45Z".to_owned();
+        }
+        live.run.apply(&record);
+    }
+    assert_eq!(events(live), events(replayed(DEMO, u64::MAX)));
+}
+
+#[test]
+fn only_a_reset_begins_a_new_history() {
+    for intent in [Intent::Up, Intent::Check, Intent::Reset] {
+        let mut run = model_at(DRILL, u64::MAX).cx.run;
+        let mut started = run.started.clone().expect("a run");
+        started.intent = intent;
+        run.apply(&Record::new(run.ms, RunEvent::RunStarted(started)));
+        assert_eq!(run.history.moments().is_empty(), intent == Intent::Reset);
     }
 }

@@ -1,9 +1,12 @@
-//! How the cluster's state has changed during a run. A log has every change, so a replay has the
-//! same history as the live screen.
+//! How the cluster's state has changed during the runs of one visit. A log has every change, so a
+//! replay has the same history as the live screen.
 
 use std::collections::{BTreeMap, VecDeque};
 
+use jiff::{SignedDuration, Timestamp};
+
 use super::cluster::{ClusterHealth, ClusterState, MemberState};
+use crate::event::{Intent, RunStarted};
 
 /// The length of the history. Beyond it, the oldest moment is dropped.
 pub const MAX_MOMENTS: usize = 100;
@@ -12,6 +15,14 @@ pub const MAX_MOMENTS: usize = 100;
 pub struct History {
     /// Oldest first.
     moments: VecDeque<Moment>,
+    /// When a run has proved that writes work, oldest first.
+    test_writes_ms: Vec<u64>,
+    /// The start of the first run. All times in the history count from here.
+    origin: Option<Timestamp>,
+    offset_ms: u64,
+    /// A later run has begun, and does not know the cluster's health yet.
+    is_resuming: bool,
+    is_of_reset: bool,
 }
 
 /// The cluster from `ms` on, until the next moment.
@@ -33,8 +44,57 @@ pub enum Transition<'a> {
 }
 
 impl History {
+    /// Continues the history in the next run. A reset begins a new one, and so does the run after it.
+    pub(super) fn begin_run(&mut self, started: &RunStarted) {
+        let is_of_reset = started.intent == Intent::Reset;
+        let at = started.at.parse::<Timestamp>().ok();
+        match (self.origin, at) {
+            (Some(origin), Some(at)) if !is_of_reset && !self.is_of_reset => {
+                self.offset_ms =
+                    (at.as_millisecond() - origin.as_millisecond()).max(0).unsigned_abs();
+                self.is_resuming = !self.moments.is_empty();
+            }
+            _ => *self = Self { origin: at, is_of_reset, ..Self::default() },
+        }
+    }
+
+    /// How far the history's clock is ahead of the current run's. Each live run counts from zero,
+    /// while the runs in a log share one clock.
+    pub fn offset_ms(&self) -> u64 {
+        self.offset_ms
+    }
+
+    /// The date and time of `ms` on the history's clock.
+    pub fn timestamp(&self, ms: u64) -> Option<Timestamp> {
+        self.origin?.checked_add(SignedDuration::from_millis(ms.try_into().ok()?)).ok()
+    }
+
+    /// The time for a new entry. A run's start is known only to the second, which must not put the
+    /// entry before an older one.
+    fn next_ms(&self, run_ms: u64) -> u64 {
+        let ms = run_ms.saturating_add(self.offset_ms);
+        self.moments.back().map_or(ms, |last| last.ms.max(ms))
+    }
+
+    pub(super) fn add_test_write(&mut self, run_ms: u64) {
+        if self.test_writes_ms.len() == MAX_MOMENTS {
+            self.test_writes_ms.remove(0);
+        }
+        self.test_writes_ms.push(self.next_ms(run_ms));
+    }
+
+    pub fn test_writes_ms(&self) -> &[u64] {
+        &self.test_writes_ms
+    }
+
     /// Adds a moment if the cluster has changed. The history begins once a member has run.
-    pub(super) fn observe(&mut self, ms: u64, cluster: ClusterState) {
+    pub(super) fn observe(&mut self, run_ms: u64, cluster: ClusterState) {
+        self.is_resuming &= cluster.health == ClusterHealth::Unknown;
+        if self.is_resuming {
+            return;
+        }
+
+        let ms = self.next_ms(run_ms);
         let leader = cluster.leader().and_then(|index| cluster.members.get(index));
         let leader = leader.map(|member| member.name.clone());
         let members: Vec<_> = cluster.members.into_iter().map(|m| (m.name, m.state)).collect();

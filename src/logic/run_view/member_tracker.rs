@@ -231,6 +231,10 @@ impl MemberTracker {
         self.age == Age::Unformed
     }
 
+    pub(super) fn is_undecided(&self) -> bool {
+        self.age == Age::Undecided
+    }
+
     fn has_existed(&self) -> bool {
         self.age == Age::Established
     }

@@ -1,4 +1,5 @@
 use super::*;
+use crate::logic::run_view::history::History;
 
 const RESTART: Operation = Operation::Restart { before_ms: 7 };
 const WELL: Option<Ended> = Some(Ended::Well);
@@ -18,8 +19,13 @@ fn play(approved: bool, turns: &[Turn]) -> (NextRun, ControlFlow<NextAction>) {
     let mut flow = ControlFlow::Continue(());
     for &(exit, ended) in turns {
         assert!(flow.is_continue(), "{turns:?} ended early");
-        flow =
-            next.decide(Outcome { exit, ended, cluster: None, request: Arc::new(RESTART.into()) });
+        flow = next.decide(Outcome {
+            exit,
+            ended,
+            cluster: None,
+            history: History::default(),
+            request: Arc::new(RESTART.into()),
+        });
     }
     (next, flow)
 }

@@ -275,7 +275,7 @@ fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
     })
 }
 
-/// Whether this run has started the cluster for the first time, so that no backup can be missing.
+/// Whether the cluster has first started during this visit, so that no backup can be missing.
 fn is_new_cluster(cx: &Context) -> bool {
     cx.run.history.moments().iter().any(|moment| moment.health == ClusterHealth::Forming)
 }

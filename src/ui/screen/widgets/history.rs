@@ -64,11 +64,16 @@ pub(crate) fn draw_lanes(cx: &Context, theme: &Theme, from_ms: u64, area: Rect, 
     let mut writer = Panel::new("Timeline").summary(legend.concat()).draw(theme, area, buf);
     let moments = cx.run.history.moments();
     let members = cx.cluster().members;
-    let from_ms = moments.front().map_or(cx.run.ms, |first| first.ms.max(from_ms)).min(cx.run.ms);
+    let offset_ms = cx.run.history.offset_ms();
+    let first_ms = moments.front().map_or(cx.run.ms, |first| first.ms.saturating_sub(offset_ms));
+    let from_ms = from_ms.max(first_ms).min(cx.run.ms);
     let longest = members.iter().map(|member| text::width(&member.name)).max().unwrap_or(0);
     let name_width = longest.min(writer.width() / 3);
     let columns = writer.width().saturating_sub(name_width + 2) as u64;
-    let time = |cell: u64| from_ms + (cx.run.ms - from_ms).saturating_mul(cell) / columns.max(1);
+    let time = |cell: u64| {
+        let run_ms = from_ms + (cx.run.ms - from_ms).saturating_mul(cell) / columns.max(1);
+        run_ms.saturating_add(offset_ms)
+    };
     let covered = |cell| {
         let first = moments.partition_point(|moment| moment.ms <= time(cell)).saturating_sub(1);
         moments.range(first..).take_while(move |moment| moment.ms <= time(cell + 1))

@@ -56,6 +56,7 @@ fn is_verdict_current(cx: &Context) -> bool {
 
 fn has_drill_stopped_a_member(cx: &Context) -> bool {
     let Some(began_ms) = cx.run.drill_began_ms else { return false };
+    let began_ms = began_ms.saturating_add(cx.run.history.offset_ms());
     let mut moments = cx.run.history.moments().iter();
     moments.any(|moment| moment.ms >= began_ms && moment.health != ClusterHealth::Healthy)
 }

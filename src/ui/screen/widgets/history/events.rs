@@ -3,6 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
+    base::units::TimeStyle,
     event::words::number,
     logic::run_view::{
         cluster::{ClusterHealth, MemberState},
@@ -43,13 +44,14 @@ enum Event<'a> {
 /// All events, the oldest first. Narrow lines leave out the times.
 pub(crate) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let mut events = events(&cx.run.history);
-    if let (Some(ms), Some((_, true))) = (cx.run.judged_ms, &cx.run.read_by) {
+    for &ms in cx.run.history.test_writes_ms() {
         events
             .insert(events.partition_point(|(earlier, _)| *earlier <= ms), (ms, Event::TestWrite));
     }
 
-    let line = |(ms, event): (u64, Event<'_>)| match cx.clock(ms) {
+    let line = |(ms, event): (u64, Event<'_>)| match cx.run.history.timestamp(ms) {
         Some(time) if width >= TIME_WIDTH + MIN_EVENT_WIDTH => {
+            let time = cx.local_time(time, TimeStyle::Second);
             theme.labeled(&time, TIME_WIDTH, event.describe(cx, theme, width - TIME_WIDTH))
         }
         _ => event.describe(cx, theme, width),
@@ -57,7 +59,7 @@ pub(crate) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
     events.into_iter().map(line).collect()
 }
 
-/// Each event, after its time in milliseconds since the run began.
+/// Each event, after its time on the history's clock.
 fn events(history: &History) -> Vec<(u64, Event<'_>)> {
     let opening = Opening::of(history);
     let opening_ms = opening.map(|opening| opening.ms);
