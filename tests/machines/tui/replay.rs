@@ -64,7 +64,9 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
 /// details, to which polls add the quota and the last backup, and the key for etcd's journal.
 fn unlogged_areas(live: &[String]) -> Vec<Rect> {
     let details = panel(live, "Details").map(|area| area.inner(Margin::new(1, 1)));
-    let journal_key = panel(live, "What happened").and_then(|area| area.rows().next_back());
+    let journal_key = panel(live, "What happened")
+        .or_else(|| panel(live, "Details"))
+        .and_then(|area| area.rows().next_back());
     let responses = panel(live, "Members").and_then(|area| {
         let (before, _) = live.iter().find_map(|row| row.split_once("RESPONSE"))?;
         let x = u16::try_from(before.chars().count()).ok()?;

@@ -130,3 +130,25 @@ fn a_dialog_leaves_the_frames_beside_it() {
         assert_eq!(edges(&scene), before);
     }
 }
+
+#[test]
+fn a_small_window_shows_what_happened_or_at_least_the_key_for_the_journal() {
+    for members in [1, 3, 5, 7] {
+        let screen = text(&frame(&mut watched(members).model, (80, 24)));
+        assert!(screen.contains("l shows etcd's own log"), "{screen}");
+        assert_eq!(screen.contains("│ writes work"), members <= 3, "{screen}");
+    }
+
+    let mut scene = watched(3);
+    scene.poll("++x");
+    super::assert_shows(&scene.model, &["╭ What happened", "the cluster is degraded"], &[]);
+}
+
+#[test]
+fn followers_have_their_role_at_every_width() {
+    let mut scene = watched(3);
+    for width in 60..=90 {
+        let screen = text(&frame(&mut scene.model, (width, 24)));
+        assert_eq!(screen.matches("follower").count(), 2, "{screen}");
+    }
+}

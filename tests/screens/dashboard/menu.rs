@@ -144,3 +144,14 @@ fn the_repair_takes_a_selection_that_the_user_has_not_moved() {
     assert_eq!(entries(&scene)[0], "Repair");
     assert_shows(&scene.model, &["▸ Repair"], &[]);
 }
+
+#[test]
+fn a_degraded_lab_keeps_the_report_and_the_replay_under_more() {
+    let mut scene = Scene::new(3, SHORT);
+    scene.poll("++x");
+    assert_shows(&scene.model, &["More"], &["Report", "Replay"]);
+
+    crate::select_entry(&mut scene.model, "Report");
+    crate::select_entry(&mut scene.model, "Replay");
+    assert!(matches!(press(&mut scene, KeyCode::Enter)[..], [Effect::OpenReplay(_)]));
+}

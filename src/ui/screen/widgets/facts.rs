@@ -118,9 +118,20 @@ pub(crate) fn panel_rows(cx: &Context, theme: &Theme) -> u16 {
     cells(rows.max(USUAL_ROWS)) + FRAME_ROWS
 }
 
-/// Draws as many facts as fit, and below them what was verified.
-pub(crate) fn draw_panel(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let panel = Panel::new("Details").summary(proofs::age_note(cx).unwrap_or_default());
+pub(crate) fn need_attention(cx: &Context, theme: &Theme) -> bool {
+    all(cx, theme, 0).iter().any(|fact| fact.importance == Importance::NeedsAttention)
+}
+
+/// Draws as many facts as fit, and below them what was verified. `hint` goes into the lower edge.
+pub(crate) fn draw_panel(
+    cx: &Context,
+    theme: &Theme,
+    hint: Option<&str>,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let notes: Vec<_> = proofs::age_note(cx).into_iter().chain(hint.map(str::to_owned)).collect();
+    let panel = Panel::new("Details").summary(notes.join(" · "));
     let mut writer = panel.draw(theme, area, buf);
     let width = writer.width();
     let mut facts = all(cx, theme, width);

@@ -29,9 +29,13 @@ enum Mark {
     Down,
 }
 
+pub(crate) fn journal_hint(cx: &Context) -> Option<&'static str> {
+    journal::is_available(cx).then_some("l shows etcd's own log")
+}
+
 /// Draws the latest events, the newest last.
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let summary = if journal::is_available(cx) { "l shows etcd's own log" } else { "" };
+    let summary = journal_hint(cx).unwrap_or_default();
     let mut writer = Panel::new("What happened").summary(summary).draw(theme, area, buf);
     if writer.rows_left() == 0 {
         return;

@@ -119,9 +119,11 @@ impl ClusterAction {
         sentence.to_owned()
     }
 
-    /// Whether the action is for teaching and presenting, and so not in an operator's first row.
+    /// Whether the action is for teaching and presenting, and so not in the first row for an
+    /// operator, or during a fault.
     pub(super) fn is_behind_more(self, cx: &Context) -> bool {
-        !cx.is_lab() && matches!(self, Self::Report | Self::Drill | Self::Replay)
+        (!cx.is_lab() || live::if_unhealthy(cx).is_some())
+            && matches!(self, Self::Report | Self::Drill | Self::Replay)
     }
 
     /// The key hint for Enter while this action is selected.
@@ -203,6 +205,8 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         conditional.extend(advised.extract_if(.., |action| *action == Action::Fix(FixKind::Up)));
     }
 
+    // The report and the replay could give the cause away.
+    let has_archive = can.archive && cx.is_lab() && !cx.live.hides_cause();
     let tutorial = offered([(cx.live.tutorial().is_some(), Action::Exercises)]);
     let by_hand = offered([(can.shell, Action::Shell), (help::next(cx).is_some(), Action::Help)]);
     let others = offered([
@@ -211,6 +215,8 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (can.rerun, Action::Change),
         (can.backups && !needs_backup, Action::Backups),
         (live::has_polls(cx), Action::Vitals),
+        (has_archive, Action::Report),
+        (has_archive, Action::Replay),
         (true, Action::Leave),
     ]);
     [tutorial, advised, by_hand, conditional, others].concat()

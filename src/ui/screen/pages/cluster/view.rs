@@ -47,6 +47,7 @@ const MIN_PICTURE_ROWS: u16 = 6;
 const MAX_PICTURE_ROWS: u16 = 17;
 /// Room for the three events of a setup.
 const MIN_HISTORY_ROWS: u16 = 3 + FRAME_ROWS;
+const MIN_HISTORY_WIDTH: u16 = 26 + FRAME_COLUMNS;
 const MIN_WIDTH_FOR_CHARTS: u16 = 150;
 const MIN_CHART_ROWS: u16 = 10;
 const MAX_WARNING_ROWS: usize = 12;
@@ -84,8 +85,7 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf:
     if rest.height > problem_rows + FRAME_ROWS {
         let (problem, rest) = split_top(rest, problem_rows);
         dashboard.problem(problem);
-        let rest = dashboard.details_and_picture(rest);
-        dashboard.history_and_charts(rest);
+        dashboard.lower_panels(rest);
     } else if problem_rows > 0 {
         dashboard.problem(rest);
     }
@@ -102,25 +102,45 @@ impl Dashboard<'_> {
         menu::draw_folded(self.cx, self.theme, &titles, fold, selected, area, self.buf)
     }
 
-    /// Draws the two panels side by side, and returns the area below them.
-    fn details_and_picture(&mut self, area: Rect) -> Rect {
+    /// Draws the details and the picture side by side, and the history below them.
+    fn lower_panels(&mut self, area: Rect) {
         let whole = facts::panel_rows(self.cx, self.theme);
         // An unhealthy cluster has no ticks, and its history tells more.
         let least =
             if live::if_unhealthy(self.cx).is_some() { MIN_PICTURE_ROWS + 1 } else { whole - 1 };
         let spare = area.height.saturating_sub(MIN_HISTORY_ROWS);
-        let rows = if spare < least {
-            area.height
-        } else {
-            (area.height / 2).min(MAX_PICTURE_ROWS).max(whole).min(spare)
-        };
-        let (row, rest) = split_top(area, rows);
+        if spare < least {
+            return self.single_row(area);
+        }
 
-        let has_picture = row.width >= MIN_WIDTH_FOR_PICTURE && row.height >= MIN_PICTURE_ROWS;
-        let (details, picture) = split_right(row, if has_picture { side_width(row) } else { 0 });
-        facts::draw_panel(self.cx, self.theme, details, self.buf);
+        let (row, rest) =
+            split_top(area, (area.height / 2).min(MAX_PICTURE_ROWS).max(whole).min(spare));
+        let (details, picture) = split_right(row, picture_width(row));
+        facts::draw_panel(self.cx, self.theme, None, details, self.buf);
         cluster_panel::draw(self.cx, self.theme, picture, self.buf);
-        rest
+        self.history_and_charts(rest);
+    }
+
+    /// Without rows of its own, the history goes below the picture. During a fault, it replaces
+    /// details that show nothing wrong.
+    fn single_row(&mut self, area: Rect) {
+        let Self { cx, theme, .. } = *self;
+        let width = picture_width(area);
+        if width > 0 && area.height > MIN_PICTURE_ROWS + MIN_HISTORY_ROWS {
+            let (details, side) = split_right(area, width.max(MIN_HISTORY_WIDTH));
+            let (picture, events) = split_top(side, (side.height / 2).max(MIN_PICTURE_ROWS + 1));
+            facts::draw_panel(cx, theme, None, details, self.buf);
+            cluster_panel::draw(cx, theme, picture, self.buf);
+            return history::draw(cx, theme, events, self.buf);
+        }
+
+        let (left, picture) = split_right(area, width);
+        if live::if_unhealthy(cx).is_some() && !facts::need_attention(cx, theme) {
+            history::draw(cx, theme, left, self.buf);
+        } else {
+            facts::draw_panel(cx, theme, history::journal_hint(cx), left, self.buf);
+        }
+        cluster_panel::draw(cx, theme, picture, self.buf);
     }
 
     fn history_and_charts(&mut self, mut area: Rect) {
@@ -197,6 +217,12 @@ impl Dashboard<'_> {
     fn chart_span(&self, area: Rect) -> String {
         format!("last {} min", charts::minutes(self.cx, Panel::inner(area).width.into()))
     }
+}
+
+/// Zero if the picture does not fit.
+fn picture_width(row: Rect) -> u16 {
+    let fits = row.width >= MIN_WIDTH_FOR_PICTURE && row.height >= MIN_PICTURE_ROWS;
+    if fits { side_width(row) } else { 0 }
 }
 
 /// The width of the right column. The details get their room first.

@@ -19,7 +19,7 @@ use crate::{
 const TIME_WIDTH: usize = 10;
 /// The width of the longest event that cannot be shortened.
 const MIN_EVENT_WIDTH: usize = 26;
-/// The longest words that have to fit after a name.
+/// The least room for the words after a name.
 const VERB_WIDTH: usize = " is a learner".len();
 
 /// The first moment with all members up, if no fault came before it. One line replaces the steps
@@ -115,16 +115,17 @@ impl Opening {
 
 impl Event<'_> {
     fn describe(self, cx: &Context, theme: &Theme, width: usize) -> Line<'static> {
-        let fit = |name: &str| names::of_node(cx, name, width.saturating_sub(VERB_WIDTH));
         match self {
             Self::Opening(opening) => opening.describe().into(),
             Self::Member(name, state) => {
                 let (_, style) = picture::state_look(state, theme);
-                vec![Span::styled(fit(name), style), " ".into(), describe_state(state).into()]
-                    .into()
+                let words = describe_state(state);
+                let name =
+                    names::of_node(cx, name, width.saturating_sub(VERB_WIDTH.max(words.len() + 1)));
+                vec![Span::styled(name, style), " ".into(), words.into()].into()
             }
             Self::Leader { name, term, is_new } => {
-                let name = fit(name);
+                let name = names::of_node(cx, name, width.saturating_sub(VERB_WIDTH));
                 let verb = if is_new { "was elected leader" } else { "is the leader" };
                 let term = term.map(|term| format!(", in term {term}")).unwrap_or_default();
                 let words = format!(" {verb}{term}");

@@ -42,8 +42,6 @@ enum Column {
     /// The client URLs without their scheme.
     ClientAddresses,
     Role,
-    /// Names only the leader.
-    Leader,
     Version,
     Database,
     Revision,
@@ -68,15 +66,14 @@ fn layouts(cx: &Context) -> impl Iterator<Item = Vec<Column>> {
         }
     }
 
-    let narrow = [(C::PeerUrls, C::Role), (C::PeerUrls, C::Leader), (C::PeerAddresses, C::Role)];
+    let narrow = [C::PeerUrls, C::PeerAddresses];
     let short_names = |widths: std::ops::Range<usize>| widths.rev().map(C::Name);
     wide.into_iter()
-        .chain(narrow.map(|(peer, role)| vec![C::Id, C::Status, name, peer, role]))
+        .chain(narrow.map(|peer| vec![C::Id, C::Status, name, peer, C::Role]))
         .chain(
-            short_names(12..64)
-                .map(|name| vec![C::Id, C::Status, name, C::PeerAddresses, C::Leader]),
+            short_names(12..64).map(|name| vec![C::Id, C::Status, name, C::PeerAddresses, C::Role]),
         )
-        .chain(short_names(4..64).map(|name| vec![C::Id, C::Status, name, C::Leader]))
+        .chain(short_names(4..64).map(|name| vec![C::Id, C::Status, name, C::Role]))
 }
 
 /// The rows of a panel that shows every member.
@@ -228,7 +225,7 @@ impl Column {
             Self::Name(_) => "NAME",
             Self::PeerUrls | Self::PeerAddresses => "PEER ADDRS",
             Self::ClientUrls | Self::ClientAddresses => "CLIENT ADDRS",
-            Self::Role | Self::Leader => "ROLE",
+            Self::Role => "ROLE",
             Self::Version => "ETCD",
             Self::Database => "DB SIZE",
             Self::Revision => "REVISION",
@@ -259,10 +256,10 @@ impl Column {
             Self::PeerAddresses => entry.and_then(|entry| urls(&entry.peer_urls, false, theme)),
             Self::ClientUrls => entry.and_then(|entry| urls(&entry.client_urls, true, theme)),
             Self::ClientAddresses => entry.and_then(|entry| urls(&entry.client_urls, false, theme)),
-            Self::Role | Self::Leader => Some(match member.role {
+            Self::Role => Some(match member.role {
                 Some(Role::Leader) => Span::styled("leader", theme.leader).into(),
-                Some(Role::Follower) if self == Self::Role => theme.muted("follower").into(),
-                _ => Line::default(),
+                Some(Role::Follower) => theme.muted("follower").into(),
+                None => Line::default(),
             }),
             Self::Version => {
                 let surveyed = || cx.run.versions.get(&member.name).copied().filter(|_| answers);
