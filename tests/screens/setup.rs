@@ -241,3 +241,52 @@ fn an_older_log_shows_its_commands_and_nothing_red_or_yellow() {
     }
     assert!(!shown.contains("patiently"));
 }
+
+#[test]
+fn x_opens_at_the_running_task_and_scrolls_back_from_there() {
+    let mut model = installing(3);
+    key(&mut model, KeyCode::Char('x'));
+    let opened = ui_text(&model);
+    assert!(opened.contains("install.packages") && !opened.contains("certificates.ca"), "{opened}");
+
+    for _ in 0..3 {
+        key(&mut model, KeyCode::PageUp);
+    }
+    assert!(ui_text(&model).contains("certificates.directory"), "{}", ui_text(&model));
+}
+
+#[test]
+fn a_task_that_nobody_types_shows_no_command() {
+    for (task, has_command) in
+        [("start.started", true), ("start.ready", false), ("start.joined", false)]
+    {
+        let mut model = before_install(1);
+        let mut node = Node { model: &mut model, number: 1 };
+        let plan = json!({"id": task, "title": "A", "holds": "", "change": "systemctl start etcd"});
+        node.send(json!({"is": "step_started", "step": "start"}));
+        node.send(json!({"is": "planned", "step": "start", "tasks": [plan]}));
+        node.send(json!({"is": "task_started", "task": task}));
+        assert_eq!(ui_text(&model).contains("$ systemctl"), has_command, "{task}");
+    }
+}
+
+#[test]
+fn a_finished_task_keeps_its_place_when_a_new_plan_drops_it() {
+    let mut model = installing(1);
+    let plans = [INSTALL[0], INSTALL[2], INSTALL[3]]
+        .map(|(id, title)| json!({"id": id, "title": title, "holds": "", "change": ""}));
+    Node { model: &mut model, number: 1 }
+        .send(json!({"is": "planned", "step": "install", "tasks": plans}));
+
+    let screen = text(&frame(&mut model, DESIGNED_SIZE));
+    assert!(INSTALL.map(|(_, title)| screen.find(title).expect(title)).is_sorted(), "{screen}");
+}
+
+#[test]
+fn the_nodes_panel_names_a_step_only_if_it_lists_no_other() {
+    for (size, lists_all) in [(DESIGNED_SIZE, false), ((200, 60), true)] {
+        let screen = text(&frame(&mut installing(5), size));
+        assert_eq!(screen.contains("Copy ca.pem"), lists_all, "{screen}");
+        assert_eq!(screen.contains("icc-etcd-3 · Install"), !lists_all, "{screen}");
+    }
+}

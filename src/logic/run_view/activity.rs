@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::{
     cluster::MemberName,
     event::{RunEvent, Step, TaskId, TaskPlan},
-    logic::script::excerpt::main_command,
+    logic::script::{excerpt::main_command, task_name},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,6 +14,8 @@ pub struct Activities {
     /// By the name of the task.
     commands: BTreeMap<(MemberName, Step), BTreeMap<String, String>>,
     settings: BTreeMap<MemberName, usize>,
+    /// Each node's tasks, in the order in which they first ended.
+    order: BTreeMap<MemberName, Vec<TaskId>>,
 }
 
 /// The task that a node has started last.
@@ -38,9 +40,19 @@ impl Activities {
 
     /// What a user would type instead of running the task's script.
     pub fn command(&self, node: &MemberName, task: &TaskPlan) -> Option<String> {
+        // Nobody types anything to wait for a quorum, or for quorate's own note of the join.
+        if matches!(task.id.name.as_str(), task_name::READY | task_name::JOINED) {
+            return None;
+        }
+
         let of_step = self.commands.get(&(node.clone(), task.id.step));
         let logged = of_step.and_then(|commands| commands.get(&task.id.name));
         logged.cloned().or_else(|| main_command(&task.change))
+    }
+
+    /// The place of `task` among those that have ended on the node.
+    pub fn position(&self, node: &MemberName, task: &TaskId) -> Option<usize> {
+        self.order.get(node)?.iter().position(|known| known == task)
     }
 
     /// How many of etcd's settings the run writes on the node. `None` in older logs.
@@ -62,6 +74,12 @@ impl Activities {
 
     pub(super) fn apply(&mut self, event: &RunEvent) {
         match event {
+            RunEvent::TaskEnded { node, task, .. } => {
+                let order = self.order.entry(node.clone()).or_default();
+                if !order.contains(task) {
+                    order.push(task.clone());
+                }
+            }
             RunEvent::TaskStarted { node, task } => {
                 let activity = Activity { task: task.clone(), output_lines: 0, upload: None };
                 self.current.insert(node.clone(), activity);

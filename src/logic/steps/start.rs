@@ -184,7 +184,6 @@ pub(crate) fn mark_joined(step: Step, member: &Member) -> Task {
     let change = env_file::mark_joined(member);
     let title = "Keep etcd from starting without its data";
     Task::new(step, task_name::JOINED, title, Script::new(probe), Script::new(change))
-        .with_caption("nano /etc/default/etcd")
 }
 
 #[cfg(test)]

@@ -42,16 +42,19 @@ pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, 
     let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
     let name = names::of_node(cx, node.plan.name.as_str(), width);
     let shown_step = cx.run.just_finished().or(node.step);
-    // While an existing cluster changes, the list of changes shows the current step instead.
-    let step =
-        shown_step.filter(|_| cx.run.changes.is_empty()).map(Step::title).unwrap_or_default();
-    let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
     let is_of_step = |task: &TaskState| Some(task.plan.id.step) == shown_step;
     let has_history = above == Above::Nothing
         || rows >= MIN_ROWS_FOR_HISTORY
         || !node.tasks.iter().any(is_of_step);
     let is_listed = |task: &&TaskState| has_history || is_of_step(task);
+
+    // While an existing cluster changes, the list of changes shows the current step instead.
+    let is_one_step =
+        cx.run.changes.is_empty() && node.tasks.iter().filter(is_listed).all(is_of_step);
+    let step = node.step.filter(|_| is_one_step).map(Step::title).unwrap_or_default();
+    let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
+
     let current = current_task(cx, node).filter(is_listed);
     let is_current = |task: &TaskState| current.is_some_and(|current| std::ptr::eq(task, current));
     // A change repeats steps, so `node.tasks` is not in chronological order. The current task is
@@ -59,6 +62,8 @@ pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, 
     let others = node.tasks.iter().filter(is_listed).filter(|task| !is_current(task));
     let (mut finished, pending): (Vec<_>, Vec<_>) = others.partition(|task| task.outcome.is_some());
     finished.retain(|task| cx.run.changes.is_empty() || is_changed(task));
+    // A new plan for a step moves the tasks that it no longer has to the front.
+    finished.sort_by_key(|task| cx.run.activities.position(&node.plan.name, &task.plan.id));
 
     let title = |task: &TaskState| task_lines(task, has_history, theme, width);
     let mut lines = Vec::new();

@@ -3,43 +3,63 @@
 use ratatui::text::{Line, Span};
 
 use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
-use crate::{event::state::TaskState, ui::screen::Model};
+use crate::{
+    event::state::TaskState,
+    ui::screen::{Model, PageId},
+};
 
 /// The tasks of the selected node, in order: the check, and the commands that run if it fails.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = model.selected() else { return };
     let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let available = writer.width().saturating_sub(4);
     // Step by step, only the commands of the current step matter.
     let step = model.current_page().commands_step(model);
     let is_shown = |task: &&TaskState| {
         step.is_none_or(|step| model.run.is_planned(&node.plan.name, step, task))
     };
-    model.scroll.draw(&mut writer, |writer| {
-        for task in node.tasks.iter().filter(is_shown) {
-            let title = format!("{}  {}", task.plan.id, task.plan.title);
-            writer.line(Line::from(Span::styled(title, theme.strong)));
-            for (label, script) in
-                [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
-            {
-                writer.line(theme.muted(format!("  {label}")));
-                for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
-                    writer.line(Line::raw(format!("    {line}")));
-                }
-            }
+    let tasks: Vec<_> = node.tasks.iter().filter(is_shown).collect();
 
-            // A check that fails before its task has run is no fault.
-            let symbol = if task.outcome.is_some() { theme.warning() } else { theme.muted("·") };
-            for message in task.says.iter().filter(|_| !task.holds) {
-                let line =
-                    Line::from(vec!["  ".into(), symbol.clone(), format!(" {message}").into()]);
-                writer.line(line);
-            }
-        }
-    });
-    if !node.tasks.iter().any(|task| is_shown(&task)) {
+    if model.page == PageId::Run
+        && let Some(current) = model.run.activities.of(&node.plan.name)
+    {
+        let earlier = tasks.iter().copied().take_while(|task| task.plan.id != current.task);
+        let width = writer.width();
+        model
+            .scroll
+            .open_at(|| writer.measure(width, |writer| write_tasks(earlier, theme, writer)));
+    }
+
+    model.scroll.draw(&mut writer, |writer| write_tasks(tasks.iter().copied(), theme, writer));
+    if tasks.is_empty() {
         writer.line("No commands yet.");
     }
     writer.overflow_hint(theme.more("PgDn"));
+}
+
+fn write_tasks<'a>(
+    tasks: impl Iterator<Item = &'a TaskState>,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let available = writer.width().saturating_sub(4);
+    for task in tasks {
+        let title = format!("{}  {}", task.plan.id, task.plan.title);
+        writer.line(Line::from(Span::styled(title, theme.strong)));
+        for (label, script) in
+            [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
+        {
+            writer.line(theme.muted(format!("  {label}")));
+            for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
+                writer.line(Line::raw(format!("    {line}")));
+            }
+        }
+
+        // A check that fails before its task has run is no fault.
+        let symbol = if task.outcome.is_some() { theme.warning() } else { theme.muted("·") };
+        for message in task.says.iter().filter(|_| !task.holds) {
+            let line = Line::from(vec!["  ".into(), symbol.clone(), format!(" {message}").into()]);
+            writer.line(line);
+        }
+    }
 }

@@ -8,7 +8,7 @@ use super::row_writer::RowWriter;
 #[derive(Debug, Default)]
 pub struct Scroll {
     /// Rows from the start, or from the end for a log.
-    offset: usize,
+    offset: Cell<usize>,
     /// The largest useful offset. Only drawing knows it, because lines wrap to the window's width.
     limit: Cell<Option<usize>>,
 }
@@ -16,17 +16,24 @@ pub struct Scroll {
 impl Scroll {
     /// Scrolls away from the initial position: down, or up in a log, which opens at its end.
     pub(crate) fn scroll_away(&mut self, rows: usize) {
-        self.offset = self.offset().saturating_add(rows);
-        self.offset = self.offset();
+        *self.offset.get_mut() = self.offset().saturating_add(rows);
+        *self.offset.get_mut() = self.offset();
     }
 
     /// Scrolls back toward the initial position.
     pub(crate) fn scroll_back(&mut self, rows: usize) {
-        self.offset = self.offset().saturating_sub(rows);
+        *self.offset.get_mut() = self.offset().saturating_sub(rows);
     }
 
     pub(crate) fn is_scrolled(&self) -> bool {
         self.offset() > 0
+    }
+
+    /// Scrolls down to `row`, unless the overlay has been drawn before.
+    pub(crate) fn open_at(&self, row: impl FnOnce() -> usize) {
+        if self.limit.get().is_none() {
+            self.offset.set(self.offset().saturating_add(row()));
+        }
     }
 
     /// Writes the rows of `content` that are in view.
@@ -45,6 +52,7 @@ impl Scroll {
     }
 
     fn offset(&self) -> usize {
-        self.limit.get().map_or(self.offset, |limit| self.offset.min(limit))
+        let offset = self.offset.get();
+        self.limit.get().map_or(offset, |limit| offset.min(limit))
     }
 }
