@@ -4,8 +4,9 @@ use std::{net::IpAddr, time::Duration};
 
 use crossterm::event::KeyCode;
 use quorate::{
+    cluster::Address,
     runtime::ssh::{
-        connect::RootAccess,
+        connect::{AuthMethod, RootAccess},
         host_keys::EntryLocation,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
         ssh_config::UserSource,
@@ -241,4 +242,23 @@ fn a_refused_name_is_answered_with_another_one() {
     (0..2).for_each(|_| key(&mut model, KeyCode::Down));
     snapshot("access-reason", model);
     snapshot("nodes-login", pasted("debian@198.18.30.32\ndebian@198.18.30.33"));
+}
+
+#[test]
+fn a_login_that_began_before_the_page_and_waited_at_a_prompt_has_no_time() {
+    let mut model = password();
+    model.answers.access.attempted.clear();
+    let login = LoginResult::LoggedIn {
+        user: "ops".to_owned(),
+        auth_method: AuthMethod::Password,
+        root: RootAccess::Sudo,
+        took_ms: Some(27_500),
+        facts: None,
+        caller: None,
+    };
+    tried(&mut model, 33, login);
+
+    let stored =
+        &model.answers.nodes.logins[&"198.18.30.33".parse::<Address>().expect("an address")];
+    assert!(matches!(stored, LoginResult::LoggedIn { took_ms: None, .. }));
 }

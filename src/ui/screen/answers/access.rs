@@ -51,6 +51,8 @@ pub struct State {
     pub focus_moved: bool,
     /// Machines tried since the page opened.
     pub attempted: BTreeSet<Address>,
+    /// A login has asked the user something. Any other login may have waited for the same answer.
+    pub has_prompted: bool,
 }
 
 impl Default for State {
@@ -65,6 +67,7 @@ impl Default for State {
             focus: Focus::default(),
             focus_moved: false,
             attempted: BTreeSet::new(),
+            has_prompted: false,
         }
     }
 }

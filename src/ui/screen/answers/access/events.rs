@@ -23,7 +23,7 @@ pub(crate) fn on_login_result(
     mut login: LoginResult,
 ) -> Vec<Effect> {
     if let LoginResult::LoggedIn { took_ms, .. } = &mut login
-        && cx.answers.access.attempted.contains(&address)
+        && (cx.answers.access.has_prompted || cx.answers.access.attempted.contains(&address))
     {
         *took_ms = None;
     }
@@ -69,6 +69,7 @@ pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec
 
 /// Handles a prompt; a login thread is waiting for the answer.
 pub(crate) fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect> {
+    cx.answers.access.has_prompted = true;
     if login::is_stale(cx, &prompt) {
         return vec![Effect::Reply { id, reply: Reply::No }];
     }
