@@ -53,7 +53,8 @@ impl Node<'_> {
         event["node"] = format!("icc-etcd-{}", self.number).into();
         let detail = (event["is"] == "planned")
             .then(|| json!({"is": "tasks", "commands": {"packages": COMMAND}, "settings": 17}));
-        let line = json!({"ms": 9000, "event": event, "detail": detail}).to_string();
+        let ms = self.model.run.ms.max(9000) + 1;
+        let line = json!({"ms": ms, "event": event, "detail": detail}).to_string();
         update(self.model, Msg::Run(serde_json::from_str(&line).expect("a record")));
     }
 

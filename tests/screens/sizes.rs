@@ -7,7 +7,7 @@ use quorate::{
     event::RunEvent,
     logic::{record::Record, spec::Spec},
     ui::screen::{
-        Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary,
+        Context, Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary,
     },
 };
 
@@ -124,8 +124,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
 }
 
 fn missing_key() -> Model {
-    let mut model =
-        Model::from(quorate::ui::screen::Context { page: PageId::Keys, ..Default::default() });
+    let mut model = Model::from(Context { page: PageId::Keys, ..Context::default() });
     model.pages.keys.missing =
         vec!["The key kubernetes-key.pem is not on this computer.".to_owned()];
     model
