@@ -191,7 +191,12 @@ impl RunView {
         }
 
         if self.tracker.take_dirty() {
-            self.history.observe(ms, self.cluster(None));
+            // A running cluster can seem to be forming, while its members are found one by one.
+            let cluster = self.cluster(None);
+            let is_setup = self.has_intent(Intent::Up) && !self.was_running;
+            if is_setup || cluster.health != ClusterHealth::Forming {
+                self.history.observe(ms, cluster);
+            }
         }
         if !had_verdict && self.ended.is_some() && matches!(self.read_by, Some((_, true))) {
             self.history.add_test_write(ms);

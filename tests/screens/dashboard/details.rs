@@ -120,6 +120,13 @@ fn no_backup_is_a_warning_only_after_the_setup() {
     }
 }
 
+#[test]
+fn a_check_claims_no_start_and_no_election() {
+    let screen = draw(&crate::model_at(crate::AGREES, u64::MAX), 120, 40).backend().to_string();
+    assert!(screen.contains("  all five members are up"), "{screen}");
+    assert!(screen.contains("icc-etcd-1 is the leader"), "{screen}");
+}
+
 const TICKS: [&str; 4] =
     ["✓ all members agree", "✓ their data is equal", "✓ all 6 connections", "✓ a value"];
 
