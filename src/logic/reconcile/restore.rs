@@ -64,6 +64,7 @@ pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> 
     let restores = restores(assessment, change);
     let costs = [
         (restores && assessment.v2_api.is_on(), Key::V2_KEYS_LOST),
+        (can_bump && restores, Key::REVISION_JUMPS),
         (!can_bump, Key::RESTART_CLIENTS),
         (can_bump && !restores, Key::RESTART_CLIENTS_V2),
     ];
