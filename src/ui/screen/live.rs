@@ -14,6 +14,7 @@ pub use crate::logic::status::{Health, MemberStatus, Status};
 use crate::{
     cluster::MemberName,
     event::{
+        Intent,
         observation::{MemberSeen, NodeSeen},
         state::NodeState,
     },
@@ -121,6 +122,19 @@ fn is_visible(cx: &Context) -> bool {
     // While a guided change waits, the run does not survey the members.
     let is_paused = cx.running() && cx.run.guidance.pause().is_some() && cx.page != PageId::Review;
     has_source && (is_paused || is_open && cx.run.ended.is_some() && cluster_exists(cx))
+}
+
+/// Whether a check has found the cluster unhealthy, and the first poll is still under way. That poll
+/// decides which menu the Cluster page has, so the page offers none until then.
+pub(crate) fn awaits_first_poll(cx: &Context) -> bool {
+    use ClusterHealth::{Degraded, NoQuorum, NoWrites};
+
+    cx.run.has_intent(Intent::Check)
+        && cx.run.status.is_none()
+        && !cx.live.is_recorded
+        && is_visible(cx)
+        && super::health::shows_failure(cx)
+        && matches!(cx.cluster().health, Degraded | NoQuorum | NoWrites)
 }
 
 fn is_drilling(cx: &Context) -> bool {

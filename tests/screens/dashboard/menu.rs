@@ -2,6 +2,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    event::{Ended, Intent},
     logic::spec::Application,
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
@@ -70,6 +71,25 @@ fn repair_is_selected_only_after_the_menu_has_shown_no_selection() {
     scene.poll("+++");
     assert!(press(&mut scene, KeyCode::Enter).is_empty());
     assert_eq!(scene.model.page, PageId::Cluster);
+}
+
+#[test]
+fn a_failed_check_shows_no_menu_that_its_first_poll_would_replace() {
+    let mut scene = for_patroni();
+    let status = scene.status("++x");
+    let run = &mut scene.model.run;
+    run.state.started.as_mut().expect("a run").intent = Intent::Check;
+    run.state.ended = Some(Ended::Incomplete);
+    run.was_running = true;
+    run.apply_poll_during_run(0, &status);
+
+    assert_shows(&scene.model, &["Asking the members"], &["Try again", "Leave"]);
+    for key in [KeyCode::Down, KeyCode::Enter] {
+        assert!(press(&mut scene, key).is_empty());
+    }
+
+    scene.finish(JobResult::Refreshed(Box::new(status)));
+    assert_shows(&scene.model, &["Shell"], &["Asking the members"]);
 }
 
 /// A guided change polls while it waits, and its menu has no *Connect* yet.

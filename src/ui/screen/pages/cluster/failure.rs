@@ -14,6 +14,7 @@ use crate::{
         ReplaySource, RunCommand,
         fixes::{self, FixOffer},
         input::{key_hints::KeyHint, keymap::Command},
+        live,
         problems::{Problem, problems},
         widgets::menu,
     },
@@ -62,6 +63,10 @@ impl FailurePanel {
 
     /// The available choices, in display order.
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
+        if live::awaits_first_poll(cx) {
+            return Vec::new();
+        }
+
         let is_up_run = cx.run.has_intent(Intent::Up);
         let action = |offer: &FixOffer| FailureAction::Fix(offer.fix.kind());
         let (first, later): (Vec<_>, Vec<_>) =

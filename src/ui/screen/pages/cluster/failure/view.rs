@@ -48,6 +48,10 @@ pub(crate) fn headline_lines(
 }
 
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    if live::awaits_first_poll(cx) {
+        return writer.paragraph("Asking the members for their current state.");
+    }
+
     let problem = page.problem(cx);
     let actions = if theme.has_keys { page.actions(cx) } else { Vec::new() };
 
