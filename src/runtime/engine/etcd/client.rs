@@ -368,8 +368,7 @@ impl EtcdClient<'_> {
                     || self.needs_old_certificate(&error)
                     || error.is_permission_denied() =>
             {
-                let mut responses = self.etcdctl(&[question])?;
-                responses.pop().unwrap_or_else(|| Err(no_json_error())).and_then(decode)
+                decode_next(&mut self.etcdctl(&[question])?.into_iter())
             }
             other => other,
         }
@@ -430,10 +429,7 @@ impl EtcdClient<'_> {
         drop(connection);
         let list = match list {
             // A learner serves the member list only on its peer port.
-            Err(error) if error.mentions("learner") => {
-                let members = self.open(Port::Peer)?.call(&get("/members"))?;
-                MemberListResponse { members: Some(members) }
-            }
+            Err(error) if error.mentions("learner") => self.list_on_peer_port()?,
             list => list?,
         };
         let seen = observe_member(member, &status, list, read.as_ref())?;
@@ -448,13 +444,31 @@ impl EtcdClient<'_> {
         })
     }
 
+    fn list_on_peer_port(&mut self) -> Result<MemberListResponse, RequestError> {
+        let members = self.open(Port::Peer)?.call(&get("/members"))?;
+        Ok(MemberListResponse { members: Some(members) })
+    }
+
     fn query_etcdctl(&mut self) -> Result<MemberDetails, RequestError> {
         let (started_at, member) = (Instant::now(), self.member);
-        let questions = [&Query::Status, &Query::Read, &Query::Members];
-        let mut responses = self.etcdctl(&questions)?.into_iter();
-        let mut next = || responses.next().unwrap_or_else(|| Err(no_json_error()));
-        let (status, read, list) = (decode(next()?)?, next().and_then(decode), decode(next()?)?);
-        let seen = observe_member(member, &status, list, Some(&read))?;
+        let status: StatusResponse =
+            decode_next(&mut self.etcdctl(&[&Query::Status])?.into_iter())?;
+
+        // Without a quorum, the read only times out. Since etcd 3.5, so does `etcdctl member list`.
+        let seen = if status.leader().is_none()
+            && let Ok(list) = self.list_on_peer_port()
+        {
+            observe_member(member, &status, list, None)?
+        } else {
+            let mut responses = self.etcdctl(&[&Query::Read, &Query::Members])?.into_iter();
+            let read = decode_next(&mut responses);
+            let mut list = decode_next(&mut responses);
+            if has_timed_out(&list) {
+                list = self.list_on_peer_port().or(list);
+            }
+            observe_member(member, &status, list?, Some(&read))?
+        };
+
         let seen = MemberSeen { took_us: elapsed_micros(started_at), ..seen };
         Ok(MemberDetails {
             observation: seen,
@@ -538,6 +552,12 @@ fn parse_etcdctl_output(output: &ScriptOutput) -> Result<Value, RequestError> {
         .map_err(|_| no_json_error())?;
     // `etcdctl endpoint status` prints one entry per endpoint.
     Ok(value.pointer("/0/Status").cloned().unwrap_or(value))
+}
+
+fn decode_next<T: DeserializeOwned>(
+    responses: &mut impl Iterator<Item = Result<Value, RequestError>>,
+) -> Result<T, RequestError> {
+    decode(responses.next().ok_or_else(no_json_error)??)
 }
 
 fn no_json_error() -> RequestError {
