@@ -64,9 +64,7 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
 /// details, to which polls add the quota and the last backup, and the key for etcd's journal.
 fn unlogged_areas(live: &[String]) -> Vec<Rect> {
     let details = panel(live, "Details").map(|area| area.inner(Margin::new(1, 1)));
-    let journal_key = panel(live, "What happened")
-        .or_else(|| panel(live, "Details"))
-        .and_then(|area| area.rows().next_back());
+    let journal_key = panel(live, "What happened").and_then(|area| area.rows().next_back());
     let responses = panel(live, "Members").and_then(|area| {
         let (before, _) = live.iter().find_map(|row| row.split_once("RESPONSE"))?;
         let x = u16::try_from(before.chars().count()).ok()?;
@@ -146,8 +144,8 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
             LOGGED_FACTS.map(|label| fact(&exported, label)),
             LOGGED_FACTS.map(|label| fact(&seen, label))
         );
-        let has_history = |row: &String| row.contains(" was elected leader");
-        assert_eq!(exported.iter().any(has_history), rows > 24, "{}", exported.join("\n"));
+        let has_history = |row: &String| row.contains(" three members started");
+        assert!(exported.iter().any(has_history), "{}", exported.join("\n"));
         let live_page = outside(unlogged, live_page);
 
         let mut replay = open(&["replay", "last"], state.path(), replay_size);

@@ -249,6 +249,16 @@ impl Lab {
             live.content[index].reset();
             exported.content[index].reset();
         }
+
+        // Nor does it have etcd's journal, so the panel's edge is drawn in place of that key.
+        let hint = " l shows etcd's own log ";
+        let edge: String =
+            live.content[20 * 80..21 * 80].iter().map(ratatui::buffer::Cell::symbol).collect();
+        if let Some((before, _)) = edge.split_once(hint) {
+            let start = 20 * 80 + before.chars().count();
+            let line = live.content[start - 1].clone();
+            live.content[start..start + hint.len()].fill(line);
+        }
         assert_eq!(live, exported);
     }
 }
