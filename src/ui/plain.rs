@@ -40,11 +40,19 @@ pub struct Reporter<W> {
     options: OutputOptions,
     state: RunView,
     width: usize,
+    has_full_summary: bool,
 }
 
 impl<W: Write> Reporter<W> {
     pub fn new(out: W, options: OutputOptions) -> Self {
-        Self { out, options, state: RunView::default(), width: usize::MAX }
+        let has_full_summary = options.verbosity == Verbosity::Verbose;
+        Self { out, options, state: RunView::default(), width: usize::MAX, has_full_summary }
+    }
+
+    /// Ends even a healthy check on the member table.
+    #[must_use]
+    pub fn with_full_summary(self) -> Self {
+        Self { has_full_summary: true, ..self }
     }
 
     /// Wraps the findings for a terminal with this many columns.
@@ -111,8 +119,7 @@ impl<W: Write> Reporter<W> {
     pub fn finish(&mut self, ended: Ended, table: &str) -> io::Result<()> {
         if !self.options.json {
             let paint = lines::Paint(self.options.color);
-            let verbose = self.options.verbosity == Verbosity::Verbose;
-            let summary = summary::summary(&self.state, ended, table, paint, verbose);
+            let summary = summary::summary(&self.state, ended, table, paint, self.has_full_summary);
             write!(self.out, "{}", wrap::wrap(&summary, self.width))?;
         }
         self.out.flush()

@@ -155,7 +155,7 @@ fn play_plain(
     shown: Option<&[Chapter]>,
     follow: bool,
 ) -> Result<Exit> {
-    let mut reporter = Reporter::new(io::stdout(), global.output_options());
+    let mut reporter = Reporter::new(io::stdout(), global.output_options()).with_full_summary();
     let mut events = log.events(0);
     let (mut start_ms, mut has_summary) = (0, true);
     loop {
