@@ -143,6 +143,7 @@ fn parse_fixture(line: &str) -> Option<Fixture> {
         "trixie" => Some(fixture.on(Release::Trixie)),
         "bullseye" => Some(fixture.on(Release::Bullseye)),
         "alone" => Some(fixture.alone()),
+        "long" => Some(fixture.long()),
         "gate" => Some(fixture.gate()),
         _ => Some(fixture.machines(option.strip_prefix("machines=")?.parse().ok()?)),
     })
