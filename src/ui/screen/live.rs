@@ -102,12 +102,13 @@ impl State {
 
 /// Whether the members are polled, or were when the run was recorded.
 pub(crate) fn has_polls(cx: &Context) -> bool {
-    cx.capabilities.refresh || cx.live.is_recorded
+    cx.capabilities.refresh || (cx.live.is_recorded && cx.run.status.is_some())
 }
 
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
-    let has_source = has_polls(cx) && !cx.live.is_set_aside_for_exam();
+    let has_source =
+        (cx.capabilities.refresh || cx.live.is_recorded) && !cx.live.is_set_aside_for_exam();
     let pages = [
         PageId::Cluster,
         PageId::Changes,
