@@ -149,6 +149,13 @@ fn subprocess_decide_and_replay() {
             results += &decisions(&[check.as_slice(), &end].concat());
         }
     }
+
+    // These nodes are down. Only without that evidence does a finding explain the silence.
+    check.truncate(1);
+    check.push(Record::new(1, found(Key::NO_ANSWER_OTHER_ADDRESS, None, values!(nodes = "n1"))));
+    check.push(Record::new(1, RunEvent::RunEnded { ended: Ended::Incomplete }));
+    results += &decisions(&check);
+
     let logs: Vec<Vec<Record>> =
         serde_json::from_slice(&fs::read(folder.join("logs")).unwrap()).unwrap();
     for log in logs {

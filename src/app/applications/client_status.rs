@@ -69,9 +69,9 @@ fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
     // A CA file that has not signed quorate's own certificate is a mistake, and not a new CA.
     let clients_ca = content(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca));
     let [operator, _] = Client::Operator.pair(&loaded.cluster);
-    let own = if loaded.etcd.client_ca.is_some() { Some(&operator) } else { certificates.first() };
-    let own = own.and_then(|path| read(path).ok());
-    let is_mistake = own.is_some_and(|own| trust::signers(&clients_ca, &own).is_empty());
+    let path = if loaded.etcd.client_ca.is_some() { Some(&operator) } else { certificates.first() };
+    let certificate = path.and_then(|path| read(path).ok());
+    let is_mistake = certificate.is_some_and(|pem| trust::signers(&clients_ca, &pem).is_empty());
 
     Requirements {
         hosts: addresses(&hosts::for_clients(loaded)),

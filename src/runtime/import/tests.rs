@@ -253,7 +253,7 @@ fn saving_writes_no_key_unasked_and_replaces_no_file() {
     let entries = fs::read_dir(dir.path().join("prod")).unwrap();
     let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
     names.sort();
-    assert_eq!(names, ["ca.pem", "cluster.lock", "cluster.toml", "kubernetes.pem"]);
+    assert_eq!(names, [".gitignore", "ca.pem", "cluster.lock", "cluster.toml", "kubernetes.pem"]);
     let lock = cluster_lock::read(&file).unwrap().unwrap();
     assert_eq!((lock.cluster, lock.members.len()), (ClusterId(7), 3));
     for name in ["ca.pem", "cluster.toml"] {
