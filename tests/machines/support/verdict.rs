@@ -130,7 +130,8 @@ impl Observer<'_> {
             .wait_until("a verdict", 9, |screen| STATES.iter().any(|any| has_badge(screen, any)));
 
         let deadline = Instant::now() + Duration::from_secs(40);
-        while !has_badge(&session.text(), state) && Instant::now() < deadline {
+        let is_ready = |text: &str| has_badge(text, state) && !text.contains("Asking the members");
+        while !is_ready(&session.text()) && Instant::now() < deadline {
             session.read(Duration::from_millis(50));
         }
         session.text()

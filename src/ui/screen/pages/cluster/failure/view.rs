@@ -49,7 +49,7 @@ pub(crate) fn headline_lines(
 
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if live::awaits_first_poll(cx) {
-        return writer.paragraph("Asking the members for their current state.");
+        return writer.line("   Asking the members for their current state.");
     }
 
     let problem = page.problem(cx);
