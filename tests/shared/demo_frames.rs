@@ -4,12 +4,12 @@ use quorate::runtime::history::narration::Narration;
 
 /// Each chapter's title, and texts of which each of its frames has at least one.
 const EVIDENCE: &[(&str, &[&str])] = &[
-    ("quorate", &["None was lost"]),
+    ("quorate", &["╭ Install"]),
     ("Which machines?", &["HOST KEY"]),
     ("What is it for?", &["Used for"]),
     ("The plan", &["in six steps"]),
     ("A step by hand", &["root@icc-etcd-1:~#"]),
-    ("Install", &["▸ Certificates", "▸ Install"]),
+    ("Install", &["Installing etcd.", "etcd is installed."]),
     ("Start", &["▸ Start", "✓ Start"]),
     ("The member table", &["PEER ADDRS"]),
     ("Predict", &["PREDICT"]),
