@@ -6,6 +6,7 @@ use super::cluster_file::LoadedCluster;
 use crate::{
     cluster::ClusterName,
     logic::{
+        connect::Client,
         findings::{FindingId, Key},
         run_view::RunView,
         steps::OperationKind,
@@ -189,10 +190,15 @@ impl Confirmation {
 
 /// The sentence that comes before [`Confirmation::Reset`], if applications are connected.
 pub(crate) fn reset_warning(loaded: &LoadedCluster) -> Option<String> {
-    let names: Vec<_> = match connections::read(&loaded.file) {
-        Ok(connected) => connected.iter().map(|known| known.client.to_string()).collect(),
-        Err(error) => return Some(format!("The connected applications are unknown: {error}")),
-    };
+    match connections::read(&loaded.file) {
+        Ok(connected) => reset_warning_for(connected.iter().map(|known| &known.client)),
+        Err(error) => Some(format!("The connected applications are unknown: {error}")),
+    }
+}
+
+/// Like [`reset_warning`], for applications that are already known.
+pub(crate) fn reset_warning_for<'a>(clients: impl Iterator<Item = &'a Client>) -> Option<String> {
+    let names: Vec<_> = clients.map(ToString::to_string).collect();
     if names.is_empty() {
         return None;
     }

@@ -15,7 +15,7 @@ use super::{
     theme::Theme,
 };
 use crate::{
-    app::confirmation::{Confirmation, Question, instruction},
+    app::confirmation::{Confirmation, Question, instruction, reset_warning_for},
     cluster::MemberName,
     event::{Remedy, words::list},
     logic::steps::install::peer_copy,
@@ -23,7 +23,9 @@ use crate::{
         host_keys::fingerprint_command,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     },
-    ui::screen::{Dialog, DialogKind, Model, fixes, input::mouse::Target, operations, other_ca},
+    ui::screen::{
+        Dialog, DialogKind, Model, applications, fixes, input::mouse::Target, operations, other_ca,
+    },
 };
 
 const MAX_WIDTH: u16 = 60;
@@ -149,15 +151,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
         ),
-        Dialog::Input { kind: DialogKind::UndoAll, name, .. } => (
-            "Undo everything?",
-            vec![
-                "This stops etcd on all machines, and renames its data, settings and certificates. \
-                 The packages stay. You then return to the review."
-                    .to_owned(),
-                instruction(name),
-            ],
-        ),
+        Dialog::Input { kind: DialogKind::UndoAll, name, .. } => reset_text(model, name),
         Dialog::Input { kind: DialogKind::Confirm(asked), name, .. } => confirmation_text(model, *asked, name),
         Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
             "Start the lab over?",
@@ -172,6 +166,17 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
+}
+
+fn reset_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
+    let effect = "This stops etcd on all machines, and renames its data, settings and certificates. \
+                  The packages stay. You then return to the review.";
+    let clients = applications::standings(model).iter().map(|known| &known.client);
+
+    let mut paragraphs = vec![effect.to_owned()];
+    paragraphs.extend(reset_warning_for(clients));
+    paragraphs.push(instruction(name));
+    ("Undo everything?", paragraphs)
 }
 
 fn install_text(packages: &str, replaces_sample: bool) -> (&'static str, Vec<String>) {
