@@ -111,6 +111,7 @@ pub(crate) fn query(
         reports.iter().filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node));
     warnings.extend(disks);
     notes.extend(unseen_disks(loaded, &status, &reports));
+    notes.extend(status.unconfirmed_outage_note());
 
     // A member also refuses a faulty certificate, which is no sign of a move to a new CA.
     let local_faults = local_faults(loaded, &status)?;

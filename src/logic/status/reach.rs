@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{MemberStatus, NoAnswer, NoAnswerKind, Status};
+use super::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status};
 use crate::{cluster::quorum, event::words::list};
 
 /// The way by which a member was asked.
@@ -50,6 +50,18 @@ impl Status {
         Some(format!(
             "Port 2379{of} cannot be reached from this computer, so quorate asked over SSH. {cause}"
         ))
+    }
+
+    /// A caveat for an outage whose only evidence is refused connections.
+    pub(crate) fn unconfirmed_outage_note(&self) -> Option<String> {
+        let is_shut_out = self.members.iter().all(|member| member.reach == Reach::Unreachable);
+        if !is_shut_out || self.health() != Health::NoWrites {
+            return None;
+        }
+
+        let note = "No SSH login has confirmed the outage. A firewall that rejects this computer \
+                    would look the same.";
+        Some(note.to_owned())
     }
 
     /// Whether a member serves reads although too few have answered for a quorum. Then some of the
@@ -106,6 +118,15 @@ mod tests {
             assert!(note.starts_with(port), "{note}");
             assert_eq!(note.contains("firewall"), is_named, "{note}");
         }
+    }
+
+    #[test]
+    fn an_outage_has_a_caveat_until_a_node_confirms_it() {
+        let mut refused = with_reaches([Unreachable; 3]);
+        assert!(refused.unconfirmed_outage_note().is_some());
+
+        refused.members.first_mut().unwrap().reach = Direct;
+        assert_eq!(refused.unconfirmed_outage_note(), None);
     }
 
     #[test]

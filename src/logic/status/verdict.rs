@@ -1,6 +1,7 @@
 //! The one rule that decides a cluster's state, for `status`, `check` and the screen.
 //!
-//! An outage needs evidence from the nodes. A member that could not be asked never counts as down.
+//! An outage needs evidence from the nodes. A refused connection counts, so that monitoring without
+//! a login sees one. Silence from all members does not.
 
 use crate::{cluster::quorum, event::observation::MemberSeen, logic::steps::verify::stall};
 
