@@ -19,7 +19,9 @@ pub(crate) fn without_tls_with_names_other_ports_and_a_start_script(lab: &Lab) {
     let cluster = Foreign::start(lab, VERSION, "", include_str!("layouts/script_and_ports.sh"));
     cluster.await_health(&cluster.endpoints("http", 4001));
     cluster.assert_opens();
-    cluster.quorate(&["check", "prod", "--plain"]).assert_prints("linearizable reads: 3 of 3");
+    cluster
+        .quorate(&["check", "prod", "--plain", "-v"])
+        .assert_prints("linearizable reads: 3 of 3");
     for command in ["status", "check"] {
         cluster.quorate(&[command, "prod", "--plain"]).assert_prints("can read and write");
     }

@@ -155,7 +155,8 @@ pub(crate) fn an_upgrade_costs_no_write(lab: &Lab) {
             source.display()
         ));
         resolves(lab, &format!("to v{version}"), &five, &[], || ());
-        five.check(lab).assert_prints(&format!("etcd {version}"));
+        lab.quorate(&["check", five.file(), "--plain", "-v"])
+            .assert_prints(&format!(" · etcd {version} · "));
     }
     // The package would delete the data if it were purged now.
     lab.run_on(

@@ -52,6 +52,14 @@ pub(super) fn wait_for_step(session: &mut Session, step: &str) {
     });
 }
 
+/// Waits until a guided setup pauses before this step.
+pub(super) fn wait_for_lesson(session: &mut Session, step: &str) {
+    let breadcrumb = format!("─ ▸ {step} ");
+    session.wait_until(step, STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains(&breadcrumb) && screen.contains("Let quorate do it")
+    });
+}
+
 pub(super) fn verify(session: &mut Session) {
     take(session, "Verify the cluster");
     session.wait_longer(" HEALTHY  checked", STEP_TIMEOUT_FACTOR);
@@ -264,7 +272,7 @@ pub(crate) fn a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resume
     let mut session = open(lab, &["up", &lab.file()]);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    wait_for_step(&mut session, "3 of 6");
+    wait_for_lesson(&mut session, "Install");
     open_shell(&mut session);
     session.wait_longer("Stop it: systemctl stop etcd", STEP_TIMEOUT_FACTOR);
     assert!(session.text().contains("! etcd stays off for now"), "{}", session.text());

@@ -349,7 +349,7 @@ pub(crate) fn a_restore_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
     by_hand(&mut session, &addresses, "Do it by hand on icc-etcd-2", &attempts);
     take(&mut session, "Run all remaining steps");
     session.wait_longer(" HEALTHY  checked", STEP_TIMEOUT_FACTOR);
-    session.wait_longer("q quit", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("←→ menu", STEP_TIMEOUT_FACTOR);
     session.close();
     assert_accepted(lab);
 }

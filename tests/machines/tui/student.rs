@@ -11,7 +11,7 @@ use super::{
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{
-        LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand, wait_for_step,
+        LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand, wait_for_lesson,
     },
 };
 use crate::{
@@ -144,7 +144,7 @@ pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) 
     let mut session = open(lab, &["up", &lab.file()]);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    wait_for_step(&mut session, "5 of 6");
+    wait_for_lesson(&mut session, "Start");
     run_step(&mut session, "Verify");
     open_shell(&mut session);
     follow_checklist(&mut session, "icc-etcd-1", &inspect);
