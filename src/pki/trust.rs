@@ -24,6 +24,11 @@ pub(crate) fn cas(bundle: &[u8]) -> BTreeSet<String> {
     encode(pem::certificates(bundle).unwrap_or_default())
 }
 
+/// Whether every certificate of the bundle is among these CAs.
+pub(crate) fn includes(cas: &[X509], bundle: &[u8]) -> bool {
+    pem::certificates(bundle).unwrap_or_default().iter().all(|ca| cas.contains(ca))
+}
+
 /// Those of [`cas`] that have not expired.
 pub(crate) fn unexpired_cas(bundle: &[u8], now_unix: i64) -> BTreeSet<String> {
     let mut cas = pem::certificates(bundle).unwrap_or_default();

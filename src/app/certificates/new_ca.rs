@@ -12,6 +12,7 @@ use crate::{
         Authority, BadAuthority, files,
         inspect::SOON,
         missing::{OldCertificates, Wanted},
+        sort::Serves,
         trust,
     },
     runtime::history::cluster_lock,
@@ -93,7 +94,12 @@ pub(super) fn keep_for_unknown_clients(loaded: &LoadedCluster) -> io::Result<()>
 
 /// Like [`keep_for_unknown_clients`], before a company's files arrive. Their CA's key is always
 /// missing, so only an import is a sign of unknown clients.
-pub(crate) fn keep_if_imported(loaded: &LoadedCluster) -> io::Result<()> {
+pub(crate) fn keep_if_imported(loaded: &LoadedCluster, new_files: &Serves) -> io::Result<()> {
+    // After a mere renewal, the note would stay, and put this CA into a later `client_ca` file.
+    if files::read(&loaded.cluster.tls.ca).is_ok_and(|ca| new_files.keeps_cas(&ca)) {
+        return Ok(());
+    }
+
     if cluster_lock::read(&loaded.file)?.is_some_and(|lock| lock.has_unknown_clients) {
         keep_for_unknown_clients(loaded)?;
     }

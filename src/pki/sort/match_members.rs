@@ -247,6 +247,11 @@ impl Serves {
         })
     }
 
+    /// Whether the new CA file has every CA of `bundle`.
+    pub(crate) fn keeps_cas(&self, bundle: &[u8]) -> bool {
+        trust::includes(&self.roots, bundle)
+    }
+
     /// The name of the root CA, if the chain ends at an intermediate.
     pub(crate) fn missing_root(&self) -> Option<String> {
         trust::missing_root(&self.roots)

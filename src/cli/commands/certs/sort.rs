@@ -82,7 +82,7 @@ pub(crate) fn sort(
         let set = sorted
             .set_with_ca_key(&assignment)
             .wrap_err("failed to write the certificates as PEM")?;
-        certificates::new_ca::keep_if_imported(&loaded)
+        certificates::new_ca::keep_if_imported(&loaded, &assignment)
             .wrap_err("failed to update cluster.lock")?;
         print_paths(&certificates::replace_with(set, into)?)?;
         let paths = assignment.paths();
