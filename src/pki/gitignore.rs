@@ -19,17 +19,19 @@ const KEY_PATTERNS: [&str; 7] =
     ["*-key.pem*", "*-key[ (]*", "*ca-key[!a-z]*", "*.key", "*.key.*", "*.key-*", "*.key~"];
 const KEY_COMMENT: &str = "Private keys";
 
-/// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept, and a name that they
-/// already ignore is not added.
+/// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
+/// name that any pattern matches, even a negated one, is not added.
 ///
 /// # Errors
 /// If the `.gitignore` cannot be read or written.
 pub fn name_keys<'a>(dir: &Path, names: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
-    append(dir, KEY_COMMENT, names)
+    let existing = read(dir)?;
+    let is_new = |name: &&str| last_match(existing.lines(), &format!("/{name}")).is_none();
+    append(dir, KEY_COMMENT, names.into_iter().filter(is_new))
 }
 
-/// Like [`name_keys`], and also ignores their dated copies, and all keys with a usual name. Call it
-/// before writing a key.
+/// Ignores these keys, their dated copies, and all keys with a usual name, even if a negated pattern
+/// such as `!*.pem` includes them. Call it before writing a key.
 pub(crate) fn cover_keys<'a>(
     dir: &Path,
     names: impl IntoIterator<Item = &'a str>,
@@ -40,7 +42,7 @@ pub(crate) fn cover_keys<'a>(
     append_lines(dir, KEY_COMMENT, KEY_PATTERNS.map(str::to_owned).into_iter().chain(lines))
 }
 
-/// Like [`name_keys`], for other secret files.
+/// Ignores other secret files.
 pub(crate) fn append<'a>(
     dir: &Path,
     comment: &str,
@@ -51,15 +53,12 @@ pub(crate) fn append<'a>(
 
 fn append_lines(dir: &Path, comment: &str, lines: impl Iterator<Item = String>) -> io::Result<()> {
     let path = dir.join(".gitignore");
-    let existing = match files::read(&path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-        existing => existing?,
-    };
-    let existing = String::from_utf8_lossy(&existing);
+    let existing = read(dir)?;
 
     let mut missing = String::new();
     for line in lines {
-        if !is_covered(existing.lines().chain(missing.lines()), &line) {
+        let deciding = last_match(existing.lines().chain(missing.lines()), &line);
+        if deciding.is_none_or(|pattern| pattern.starts_with('!')) {
             missing.extend([line.as_str(), "\n"]);
         }
     }
@@ -73,9 +72,20 @@ fn append_lines(dir: &Path, comment: &str, lines: impl Iterator<Item = String>) 
     OpenOptions::new().append(true).create(true).open(path)?.write_all(text.as_bytes())
 }
 
-/// Whether `lines` already ignore all that the line `new` would. As in git, the last match decides.
-fn is_covered<'a>(mut lines: impl DoubleEndedIterator<Item = &'a str>, new: &str) -> bool {
-    let last_match = lines.rfind(|line| {
+/// Empty if `dir` has no `.gitignore`.
+fn read(dir: &Path) -> io::Result<String> {
+    match files::read(&dir.join(".gitignore")) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+        content => Ok(String::from_utf8_lossy(&content?).into_owned()),
+    }
+}
+
+/// The last of `lines` that matches all that the line `new` would. In git, that one decides.
+fn last_match<'a>(
+    mut lines: impl DoubleEndedIterator<Item = &'a str>,
+    new: &str,
+) -> Option<&'a str> {
+    lines.rfind(|line| {
         let pattern = line.trim_end().trim_start_matches('!');
         let pattern = pattern.strip_prefix("**/").unwrap_or(pattern);
         if !pattern.contains('/') {
@@ -85,8 +95,7 @@ fn is_covered<'a>(mut lines: impl DoubleEndedIterator<Item = &'a str>, new: &str
         // A slash ties the pattern to this folder, and no `*` matches a slash.
         let pattern = format!("/{}", pattern.trim_start_matches('/'));
         pattern.matches('/').count() == new.matches('/').count() && glob_matches(&pattern, new)
-    });
-    last_match.is_some_and(|line| !line.starts_with('!'))
+    })
 }
 
 /// Supports only `*`, which matches any sequence of characters.
@@ -107,13 +116,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_pattern_that_includes_the_certificates_includes_no_key() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join(".gitignore"), "*\n!*.pem\n").unwrap();
+        cover_keys(dir.path(), ["n1-key.pem"]).unwrap();
+        assert!(read(dir.path()).unwrap().ends_with("\n/n1-key.pem\n"));
+    }
+
+    #[test]
     fn only_missing_entries_are_appended() {
         for (existing, expected) in [
             (None, "# Private keys\n/ca-key.pem\n/n1-key.pem\n"),
             (Some("target"), "target\n# Private keys\n/ca-key.pem\n/n1-key.pem\n"),
             (Some("/ca-key.pem\r\n"), "/ca-key.pem\r\n# Private keys\n/n1-key.pem\n"),
             (Some("*-key.pem\n"), "*-key.pem\n"),
-            (Some("*\n!n1*\n"), "*\n!n1*\n# Private keys\n/n1-key.pem\n"),
+            (Some("*\n!n1*\n"), "*\n!n1*\n"),
         ] {
             let dir = tempfile::tempdir().unwrap();
             let file = dir.path().join(".gitignore");
