@@ -36,7 +36,7 @@ fn each_step_stops_on_its_ticks() {
         ("start", "etcd is running. All five"),
     ] {
         let screen = screen_at_stop(&records, key);
-        assert!(screen.contains(headline), "{screen}");
+        assert!(screen.contains(headline) && !screen.contains("· Verify"), "{screen}");
     }
 }
 

@@ -52,7 +52,7 @@ pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, 
     // While an existing cluster changes, the list of changes shows the current step instead.
     let is_one_step =
         cx.run.changes.is_empty() && node.tasks.iter().filter(is_listed).all(is_of_step);
-    let step = node.step.filter(|_| is_one_step).map(Step::title).unwrap_or_default();
+    let step = shown_step.filter(|_| is_one_step).map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
     let current = current_task(cx, node).filter(is_listed);
