@@ -324,7 +324,7 @@ fn setup() -> Vec<Test> {
         // `scripts/test` runs this one by its name.
         bootstrap::up_then_practice_ends_with_the_table => image().gate(),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
-        bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye).gate(),
+        bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
         rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing(),
         rootless::every_exercise_that_is_offered_works_without_root => nothing(),
         rootless::a_rejoin_and_a_restore_are_done_by_hand_without_root => nothing(),
