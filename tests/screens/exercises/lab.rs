@@ -256,8 +256,8 @@ impl Lab {
             live.content[20 * 80..21 * 80].iter().map(ratatui::buffer::Cell::symbol).collect();
         if let Some((before, _)) = edge.split_once(hint) {
             let start = 20 * 80 + before.chars().count();
-            let line = live.content[start - 1].clone();
-            live.content[start..start + hint.len()].fill(line);
+            let border = live.content[start - 1].clone();
+            live.content[start..start + hint.len()].fill(border);
         }
         assert_eq!(live, exported);
     }
