@@ -70,8 +70,8 @@ pub(super) struct ChapterBuilder {
     approved_ms: Option<u64>,
     /// The first step's chapter, while the wizard's pages go before it.
     postponed: Option<Chapter>,
-    /// The first moment after the latest tick of a setup.
-    after_tick_ms: u64,
+    /// When nodes have ended which steps of a setup, until a later moment follows.
+    ticks: Vec<(u64, Step)>,
     /// The page that has replaced a result. It becomes a chapter once another follows it.
     after_result: Option<Chapter>,
 }
@@ -79,6 +79,10 @@ pub(super) struct ChapterBuilder {
 impl ChapterBuilder {
     /// Adds a chapter if the record starts one.
     pub(super) fn apply(&mut self, ms: u64, Record { event, detail, .. }: &Record) {
+        while let Some((tick_ms, step)) = self.ticks.pop_if(|(tick_ms, _)| *tick_ms < ms) {
+            self.include_tick(tick_ms, step);
+        }
+
         if let Some(Detail::Wizard(answers)) = detail.as_deref() {
             return self.insert_wizard_page(ms, answers.page);
         }
@@ -108,7 +112,7 @@ impl ChapterBuilder {
                 self.start_step(ms, first);
             }
             // A change repeats its steps for each member, so only a setup has a last tick.
-            RunEvent::StepEnded { step, .. } if !self.has_found_cluster => self.include_tick(ms, *step),
+            RunEvent::StepEnded { step, .. } if !self.has_found_cluster => self.ticks.push((ms, *step)),
             RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
@@ -184,22 +188,19 @@ impl ChapterBuilder {
     fn start_step(&mut self, ms: u64, step: Step) {
         if self.seen_steps.insert(step) {
             // The review ends with its approval, so that its last frame shows the plan.
-            let start_ms = self.approved_ms.unwrap_or(ms.max(self.after_tick_ms));
-            self.push(start_ms, step.title(), step.id());
+            self.push(self.approved_ms.unwrap_or(ms), step.title(), step.id());
         }
     }
 
     /// Extends the chapter of `step` to a node's tick, although faster nodes are in later steps.
     fn include_tick(&mut self, ms: u64, step: Step) {
-        self.after_tick_ms = ms.saturating_add(1);
-
         let later_steps = Step::BOOTSTRAP.into_iter().filter(|other| *other > step);
         let later_keys: Vec<_> = later_steps.map(Step::id).collect();
         for chapter in self.all.iter_mut().rev() {
             if !later_keys.contains(&chapter.key.as_str()) {
                 break;
             }
-            chapter.ms = self.after_tick_ms;
+            chapter.ms = ms + 1;
         }
     }
 
@@ -216,9 +217,6 @@ impl ChapterBuilder {
             Some(earlier) if earlier.key == key => chapter.ms = earlier.ms,
             earlier => self.all.extend(earlier),
         }
-
-        // A step's chapter can begin a moment after its first event.
-        chapter.ms = self.all.last().map_or(chapter.ms, |last| last.ms.max(chapter.ms));
         self.all.push(chapter);
     }
 }
