@@ -79,7 +79,9 @@ pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, 
     }
     block.extend(progress_lines(above, cx, node, theme, width));
     block.truncate(rows);
-    let output = current.map(|task| output(cx, node, task, rows)).unwrap_or_default();
+    // Verify has no tasks, and the output of the last one is stale there.
+    let with_output = current.filter(|_| node.step != Some(Step::Verify));
+    let output = with_output.map(|task| output(cx, node, task, rows)).unwrap_or_default();
     let output = output_lines(&output, theme, width, rows - block.len());
     lines.extend(block.into_iter().chain(output));
 
