@@ -113,7 +113,7 @@ pub(crate) fn query(
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());
 
-    // A member also refuses a faulty certificate, which is no sign of a move to a new CA.
+    // Members also refuse a faulty local certificate. Do not mistake that for a move to a new CA.
     let local_faults = local_faults(loaded, &status)?;
     let has_local_fault = !local_faults.is_empty();
     let members_ca = if has_local_fault { None } else { members_ca(loaded, &status, &ssh)? };

@@ -412,7 +412,7 @@ pub(crate) mod tests {
             let has_fix = |wording| {
                 let diagnosis = sample(&key, &node, wording);
                 let fixes = [diagnosis.fixes(), &diagnosis.conditional_fixes()].concat();
-                // A plan's cost is no fault.
+                // A plan's cost is not a fault.
                 diagnosis.has_tag(Tag::Cost)
                     || fixes.iter().any(|fix| without_arguments(&fix.command("c")) == command)
             };

@@ -1,5 +1,5 @@
-//! What a user should know about the cluster's etcd release. A note is no finding: nothing is
-//! broken, so it is no warning, and changes no exit code.
+//! What a user should know about the cluster's etcd release. Nothing is broken, so a note is not
+//! shown as a warning, and does not change the exit code.
 
 use std::fmt;
 

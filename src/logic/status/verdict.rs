@@ -51,7 +51,7 @@ pub struct Tally {
     pub has_fault: bool,
     /// All answers are from one moment, so a single read proves the quorum.
     pub is_simultaneous: bool,
-    /// Something else than the quorum keeps all clients from writing.
+    /// Something other than a lost quorum keeps all clients from writing.
     pub refuses_writes: bool,
 }
 
@@ -62,7 +62,7 @@ impl Tally {
             return ClusterHealth::NoWrites;
         }
 
-        if self.up >= needed || self.up > 0 && self.is_simultaneous {
+        if self.up >= needed || (self.up > 0 && self.is_simultaneous) {
             return if self.has_fault {
                 ClusterHealth::Degraded
             } else if self.up >= self.voters {
