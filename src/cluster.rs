@@ -19,6 +19,7 @@ pub mod name;
 pub(crate) mod releases;
 pub mod secret;
 pub mod tls;
+pub(crate) mod url;
 pub mod version;
 
 use std::path::PathBuf;

@@ -12,8 +12,8 @@ use super::{
     lock_file,
 };
 use crate::{
-    cluster::{Member, extra_name::ExtraName},
-    logic::{steps::Operation, survey::endpoint::Url},
+    cluster::{Member, extra_name::ExtraName, url::Url},
+    logic::steps::Operation,
     pki::missing::{OldCertificates, Wanted},
     runtime::engine::RunConfig,
 };

@@ -4,7 +4,7 @@ use std::{fmt, net::IpAddr, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CLIENT_PORT, PEER_PORT, character};
+use super::{CLIENT_PORT, PEER_PORT, character, url::Url};
 
 /// An IP address of a member.
 ///
@@ -45,8 +45,8 @@ impl Address {
 
     /// Extracts the address from a member's URL, unless other machines cannot reach it.
     pub(crate) fn in_url(url: &str) -> Option<Self> {
-        let (host, _) = url.split_once("://")?.1.rsplit_once(':')?;
-        host.parse().ok().filter(|address: &Self| !address.0.is_loopback())
+        let address: Self = Url::parse(url)?.host.parse().ok()?;
+        (!address.0.is_loopback()).then_some(address)
     }
 
     /// Returns `https://ADDRESS:2379`.

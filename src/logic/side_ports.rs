@@ -6,8 +6,8 @@
 use std::net::SocketAddr;
 
 use crate::{
-    cluster::{CLIENT_PORT, Cluster, Etcd, PEER_PORT, releases::Feature},
-    logic::survey::{Facts, endpoint::Url},
+    cluster::{CLIENT_PORT, Cluster, Etcd, PEER_PORT, releases::Feature, url::Url},
+    logic::survey::Facts,
 };
 
 pub const METRICS_FLAG: &str = "listen-metrics-urls";

@@ -12,7 +12,7 @@ use super::{
     restore, start_over, unfinished,
 };
 use crate::{
-    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature},
+    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature, url::Url},
     event::{
         observation::KnownMember,
         words::{count, list},
@@ -259,8 +259,8 @@ fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosi
 fn unlisted_member(other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
     let url = other.peer_urls.join(", ");
     if !other.name.is_empty() {
-        let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
-        let address = host.map_or(url.as_str(), |(host, _)| host.trim_matches(['[', ']']));
+        let first_url = other.peer_urls.first().and_then(|url| Url::parse(url));
+        let address = first_url.map_or(url.as_str(), |url| url.host);
         return found(Key::UNLISTED_MEMBER, None, values!(member = other.name, address = address));
     }
     if other.learner {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Assessment, Inputs, observe::Observer, quota::quota_bytes};
 use crate::{
     base::units::age,
-    cluster::{Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName},
+    cluster::{Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName, url::Url},
     event::{observation::KnownMember, words::list},
     logic::{
         connect::profile::Api,
@@ -20,7 +20,7 @@ use crate::{
                 snapshot::{Alarm, Snapshot, SnapshotMember, is_database_copy},
             },
         },
-        survey::{Facts, endpoint::Url, records::RestoreRecord},
+        survey::{Facts, records::RestoreRecord},
     },
 };
 

@@ -1,6 +1,7 @@
 //! Takes over members that were set up without quorate, preserving their settings.
 
 use crate::{
+    cluster::url::Url,
     event::Step,
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
@@ -10,7 +11,7 @@ use crate::{
             configure::{env_file, etcdctl_profile},
             files::cat,
         },
-        survey::{Facts, endpoint::Url, process::Process, settings},
+        survey::{Facts, process::Process, settings},
     },
 };
 

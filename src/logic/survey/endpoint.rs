@@ -1,10 +1,10 @@
 //! Where a member takes requests. A cluster that quorate did not set up may have host names, other
 //! ports, or no TLS.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 
 use crate::{
-    cluster::{Address, CLIENT_PORT, Member, PEER_PORT},
+    cluster::{Address, CLIENT_PORT, Member, PEER_PORT, url::Url},
     event::observation::KnownMember,
 };
 
@@ -12,45 +12,6 @@ use crate::{
 pub enum Port {
     Client,
     Peer,
-}
-
-/// One of etcd's URLs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Url<'a> {
-    pub has_tls: bool,
-    /// Without the brackets of an IPv6 address.
-    pub host: &'a str,
-    pub port: u16,
-}
-
-impl<'a> Url<'a> {
-    /// Parses an HTTP or HTTPS URL with a port. Returns `None` for anything else, such as a Unix
-    /// socket.
-    pub fn parse(text: &'a str) -> Option<Self> {
-        let (scheme, rest) = text.split_once("://").filter(|(s, _)| s.starts_with("http"))?;
-        let (host, port) = rest.trim_end_matches('/').rsplit_once(':')?;
-        let has_tls = scheme == "https";
-        let host = host.trim_matches(['[', ']']);
-        Some(Self { has_tls, host, port: port.parse().ok()? })
-    }
-
-    pub fn ip(self) -> Option<IpAddr> {
-        if self.host == "localhost" {
-            Some(Ipv4Addr::LOCALHOST.into())
-        } else {
-            self.host.parse().ok()
-        }
-    }
-
-    pub fn is_loopback(self) -> bool {
-        self.ip().is_some_and(|ip| ip.is_loopback())
-    }
-
-    /// Whether a listener with this URL accepts connections to `address`.
-    pub fn listens_on(self, address: SocketAddr) -> bool {
-        let covers = |ip: IpAddr| ip == address.ip() || ip.is_unspecified();
-        self.port == address.port() && self.ip().is_some_and(covers)
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 use super::{
     attempt::Attempt,
     authentication::Authentication,
-    endpoint::Url,
     firewall::Firewall,
     inspect::Inspection,
     interface::Interface,
@@ -20,7 +19,9 @@ use super::{
     wal,
 };
 use crate::{
-    cluster::{Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, releases::Feature},
+    cluster::{
+        Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, releases::Feature, url::Url,
+    },
     event::{TaskId, observation::KnownMember, words::capitalize},
     logic::{
         plan::{Access, CertificateState, TlsProgress, Trust},

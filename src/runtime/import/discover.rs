@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     base::parallel::in_parallel,
-    cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host},
+    cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host, url::Url},
     event::observation::KnownMember,
     logic::{
         script::{Script, layout::ROOT_USER_CERT, quote},
@@ -221,7 +221,7 @@ fn address(
 ) -> Result<Address, ImportError> {
     let urls = || listed.peer_urls.iter();
     let resolve = |url: &String| {
-        let (name, _) = url.split_once("://")?.1.rsplit_once(':')?;
+        let name = Url::parse(url)?.host;
         let output = run(host, &Script::new(format!("getent ahosts -- {}\n", quote(name)))).ok()?;
         let mut addresses = output.split_whitespace().filter_map(|word| word.parse().ok());
         addresses.find(|address: &Address| !address.ip().is_loopback())

@@ -8,8 +8,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use super::env_file;
 use crate::{
-    cluster::{Address, CLIENT_PORT},
-    logic::survey::{Facts, endpoint::Url},
+    cluster::{Address, CLIENT_PORT, url::Url},
+    logic::survey::Facts,
 };
 
 pub(crate) const LISTEN: &str = "ETCD_LISTEN_CLIENT_URLS";

@@ -12,11 +12,11 @@ use super::{
     env_file,
 };
 use crate::{
-    cluster::{Address, CLIENT_PORT, Member},
+    cluster::{Address, CLIENT_PORT, Member, url::Url},
     logic::{
         plan::Access,
         steps::{NodeInputs, Role},
-        survey::{Facts, endpoint::Url, process::Process},
+        survey::{Facts, process::Process},
     },
 };
 

@@ -5,6 +5,7 @@ mod response;
 
 use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
+    cluster::url::Url,
     event::{
         RunState,
         observation::KnownMember,
@@ -124,13 +125,13 @@ fn client_note(members: &[KnownMember]) -> Option<String> {
         else {
             return None;
         };
-        let (host, _) = peer.rsplit_once(':')?;
-        let (client_host, port) = client.rsplit_once(':')?;
-        (host == client_host).then(|| port.to_owned())
+        let peer = Url::parse(peer)?;
+        let client = Url::parse(client)?;
+        (peer.host == client.host && peer.has_tls == client.has_tls).then_some(client.port)
     };
     let mut ports = members.iter().filter(|member| !member.client_urls.is_empty()).map(port);
     let first = ports.next()??;
-    let is_shared = ports.all(|port| port.as_ref() == Some(&first));
+    let is_shared = ports.all(|port| port == Some(first));
     is_shared.then(|| format!("clients: the same addresses, port {first}"))
 }
 

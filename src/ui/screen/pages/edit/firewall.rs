@@ -9,11 +9,11 @@ use crate::{
         CLIENT_PORT,
         file::edit::{Edit, list_items},
         firewall::Network,
+        url::Url,
     },
     logic::{
         side_ports::{METRICS_FLAG, METRICS_PORT, metrics_port, metrics_urls},
         spec::{Application, Spec},
-        survey::endpoint::Url,
     },
     ui::screen::{Context, input::addresses},
 };
