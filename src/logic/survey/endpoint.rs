@@ -1,7 +1,7 @@
 //! Where a member takes requests. A cluster that quorate did not set up may have host names, other
 //! ports, or no TLS.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use crate::{
     cluster::{Address, CLIENT_PORT, Member, PEER_PORT, url::Url},
