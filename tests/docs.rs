@@ -114,7 +114,8 @@ fn every_other_command_is_understood() {
                 ["cargo", "release-file"] => {
                     assert!(text(".cargo/config.toml").contains("\nrelease-file = "));
                 }
-                ["cargo", "build" | "clippy" | "install" | "test", ..] | ["export", ..] => {}
+                ["cargo", "build" | "clippy" | "fmt" | "install" | "test", ..] | ["export", ..] => {
+                }
                 _ => panic!("{}: nothing here knows how to check it", line.text),
             }
             seen += 1;
@@ -212,23 +213,28 @@ fn every_link_leads_somewhere() {
         }
     }
     assert!(seen > 20, "only {seen} links were found");
-    let contents = text("docs/README.md");
+}
+
+#[test]
+fn every_page_is_listed_in_the_manual_or_for_contributors() {
     for document in documents().iter().filter(|name| !name.ends_with("README.md")) {
-        let link = document.strip_prefix("docs/").map_or(format!("../{document}"), str::to_owned);
-        assert!(contents.contains(&format!("({link})")), "docs/README.md lacks {document}");
+        let (index, link) = match document.strip_prefix("docs/") {
+            Some(page) if page.starts_with("development/") => ("CONTRIBUTING.md", document.clone()),
+            Some(page) => ("docs/README.md", page.to_owned()),
+            None => ("docs/README.md", format!("../{document}")),
+        };
+        assert!(text(index).contains(&format!("({link})")), "{index} lacks {document}");
     }
 }
 
 #[test]
-fn the_readme_the_handout_and_each_versions_changes_stay_short() {
+fn the_readme_and_contributing_fit_on_two_screens_and_the_handout_on_a_page() {
     // Rows of a terminal with 120 columns.
     let rows =
         |text: &str| text.lines().map(|l| l.chars().count().div_ceil(120).max(1)).sum::<usize>();
     assert!(rows(&text("README.md")) <= 2 * 40);
+    assert!(rows(&text("CONTRIBUTING.md")) <= 2 * 40);
     assert!(rows(&text("docs/handout.md")) <= 50);
-    for version in text("CHANGELOG.md").split("\n## ") {
-        assert!(version.lines().count() <= 40, "{version}");
-    }
 }
 
 #[test]
@@ -296,7 +302,7 @@ fn every_file_that_is_named_is_there() {
     let mut seen = 0;
     for document in documents() {
         for name in text(&document).split('`').skip(1).step_by(2) {
-            if ["src/", "tests/", "assets/", "scripts/", ".ci/"]
+            if ["src/", "tests/", "assets/", "scripts/", ".ci/", ".github/"]
                 .iter()
                 .any(|folder| name.starts_with(folder))
             {

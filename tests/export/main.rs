@@ -231,12 +231,12 @@ fn a_hundred_thousand_events_share_their_frames() {
     assert!((61..2_000).contains(&frames), "{frames}");
 }
 
-/// CONTRIBUTING.md has the command that regenerates the picture.
+/// docs/development/releasing.md has the command that regenerates the picture.
 #[test]
 fn the_readmes_picture_is_that_of_the_recorded_run() {
     let (_dir, made) = exported("demo", "quorate.svg", &["--animate"]);
     let kept = read(&root().join("assets/demo/quorate.svg"));
-    assert!(kept == read(&made), "generate it again; see CONTRIBUTING.md");
+    assert!(kept == read(&made), "generate it again; see docs/development/releasing.md");
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));
     assert!(kept.contains("Drill: stop the leader") && kept.contains("A client keeps writing."));
     // Without the animation, the first variant of each row is visible.

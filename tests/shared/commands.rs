@@ -3,19 +3,24 @@
 
 use std::{fs, path::Path};
 
+use walkdir::WalkDir;
+
 pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// The paths of all documentation pages, relative to the repository.
 pub(crate) fn documents() -> Vec<String> {
-    let pages = fs::read_dir(root().join("docs")).unwrap();
-    let pages = pages.map(|page| format!("docs/{}", page.unwrap().file_name().display()));
-    let mut documents: Vec<_> = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"]
-        .map(str::to_owned)
-        .into_iter()
-        .chain(pages)
-        .collect();
+    let top_level = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"];
+    let mut documents = top_level.map(str::to_owned).to_vec();
+
+    for entry in WalkDir::new(root().join("docs")) {
+        let path = entry.unwrap().into_path();
+        if path.is_file() {
+            documents.push(path.strip_prefix(root()).unwrap().display().to_string());
+        }
+    }
+
     documents.sort();
     documents
 }
