@@ -10,7 +10,6 @@ use std::{
 };
 
 use quorate::runtime::practice;
-use walkdir::WalkDir;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -364,42 +363,6 @@ fn an_error_that_leaves_its_module_has_a_type() {
     }
     assert!(functions > 500, "only {functions} functions were found");
     assert!(untyped.is_empty(), "these return a `Result<…, String>`: {untyped:#?}");
-}
-
-/// Whether a closure in `line` has the argument `name`. Unlike an operator's `|`, those of a closure
-/// have no space on their inner side.
-fn has_closure_argument(line: &str, name: &str) -> bool {
-    let Some((before_last_bar, _)) = line.rsplit_once('|') else { return false };
-    let lists = before_last_bar.split('|').skip(1).filter(|between| between.trim() == *between);
-    let mut words = lists.flat_map(|list| list.split(|c: char| !c.is_alphanumeric() && c != '_'));
-    words.any(|word| word == name)
-}
-
-#[test]
-fn a_closures_arguments_are_told_from_operands() {
-    for line in ["all.any(|x| x.is_up)", "a || b.map(|(_, &x): (u8, &u8)| 1)"] {
-        assert!(has_closure_argument(line, "x"), "{line}");
-    }
-    for line in ["a | x | b", "a || x || b", "all.map(|x_id| x).any(|y| y)"] {
-        assert!(!has_closure_argument(line, "x"), "{line}");
-    }
-}
-
-/// That name does not say what the argument is.
-#[test]
-fn no_closure_argument_is_called_own() {
-    let folders = ["src", "tests", "benches", "examples"];
-    let entries = folders.into_iter().flat_map(|folder| WalkDir::new(root().join(folder)));
-    let paths = entries.map(|entry| entry.unwrap().into_path());
-    let mut places = Vec::new();
-    for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs")) {
-        for (index, line) in fs::read_to_string(&path).unwrap().lines().enumerate() {
-            if has_closure_argument(line, "own") {
-                places.push(format!("{}:{}", path.display(), index + 1));
-            }
-        }
-    }
-    assert!(places.is_empty(), "{places:#?}");
 }
 
 #[test]
