@@ -12,8 +12,8 @@ use std::{
 
 use tempfile::TempDir;
 
-const COMMIT: &str = "bfdaa255a68c9c54ed0bb7ca62856de7d21dc137";
-const FOLDER: &str = "target/baseline/bfdaa255";
+const COMMIT: &str = "ad79677378302fcaddb29ced16e219d96ed4a021";
+const FOLDER: &str = "target/baseline/ad796773";
 const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.
