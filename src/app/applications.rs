@@ -72,10 +72,10 @@ pub(crate) enum ApplicationError {
     )]
     NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority>, cluster: String },
     #[error(
-        "nothing was written: APISIX needs one DNS name that all members' certificates have; \
-         add one to extra_names in [tls], and run `quorate up {cluster}`"
+        "nothing was written: {application} needs one DNS name that all members' certificates \
+         have; add one to extra_names in [tls], and run `quorate up {cluster}`"
     )]
-    NoSharedName { cluster: String },
+    NoSharedName { application: Application, cluster: String },
     #[error("nothing was written: the practice machines are switched off; start them with {start}")]
     SwitchedOff { start: String },
     #[error("nothing was written: {} of {members} members did not serve {client}\n{}\
@@ -151,8 +151,11 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     let earlier = client_status::known(loaded).map_err(ApplicationError::UnreadableList)?;
     let before = earlier.iter().find(|earlier| earlier.client == client);
     let folder = choose_folder(&request, &earlier)?;
-    let server_name =
-        (client.kind == Application::Apisix).then(|| shared_name(loaded)).transpose()?;
+    let server_name = if client.profile().needs_server_name {
+        Some(shared_name(loaded, client.kind)?)
+    } else {
+        None
+    };
     let tester = Tester::new(loaded, &client, server_name.as_deref(), request.ssh.take());
     let (certified, proof) = if has_certificate {
         let (certified, proof) = certificate::get(&tester, &request, &folder, before, now_unix)?;
@@ -313,7 +316,7 @@ fn resolve(path: &Path) -> PathBuf {
 
 /// A DNS name that every member's certificate has. A member's own name comes last, because
 /// it does not outlive that member.
-fn shared_name(loaded: &LoadedCluster) -> Result<String> {
+fn shared_name(loaded: &LoadedCluster, application: Application) -> Result<String> {
     let mut lists = Vec::new();
     for member in &loaded.cluster.members {
         let path = loaded.cluster.tls.cert_of(&member.name);
@@ -326,9 +329,10 @@ fn shared_name(loaded: &LoadedCluster) -> Result<String> {
     let best = shared
         .filter(|name| !name.contains('*'))
         .min_by_key(|name| (!is_extra(name), *name != "localhost"));
-    Ok(best
-        .cloned()
-        .ok_or_else(|| ApplicationError::NoSharedName { cluster: loaded.argument() })?)
+    Ok(best.cloned().ok_or_else(|| ApplicationError::NoSharedName {
+        application,
+        cluster: loaded.argument(),
+    })?)
 }
 
 /// The version in the cluster file, or else the oldest one that the last run has seen.

@@ -18,10 +18,14 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
+use self::profile::{Api, Profile, Reload};
 use crate::{
     base::units::{TimeStyle, utc_time},
     cluster::ClusterName,
-    logic::{script::quote, spec::Application},
+    logic::{
+        script::{fill, quote},
+        spec::Application,
+    },
 };
 
 const DAY_SECS: i64 = 24 * 60 * 60;
@@ -89,39 +93,54 @@ impl Client {
         self.name.as_ref().map(|name| format!("-{name}")).unwrap_or_default()
     }
 
-    /// How the application takes new files, as a clause.
-    pub fn reload_step(&self) -> String {
-        match self.kind {
-            // Reload instead of restart, because restarting Patroni causes a failover.
-            Application::Patroni | Application::Prometheus => format!("reload {}", self.kind),
-            Application::Etcdctl => "source its settings again".to_owned(),
-            kind => format!("restart {kind} on one machine at a time"),
-        }
+    pub(crate) fn profile(&self) -> &'static Profile {
+        Profile::of(self.kind)
     }
 
-    /// Whether the application keeps its state in etcd, so that a lost connection is an outage.
-    pub fn keeps_state(&self) -> bool {
-        !matches!(self.kind, Application::Prometheus | Application::Etcdctl)
+    pub fn api(&self) -> Api {
+        self.profile().api
+    }
+
+    /// The common name of its certificate, which etcd takes as the user.
+    pub fn common_name(&self) -> Option<&str> {
+        let default = self.profile().common_name?;
+        Some(self.name.as_ref().map_or(default, ClusterName::as_str))
+    }
+
+    /// The name of the certificate's and the key's files, without the extension.
+    pub fn file_stem(&self) -> &'static str {
+        self.profile().file_stem
+    }
+
+    /// Where the application's machine keeps the certificate. `None`: it stays on this computer.
+    fn default_install_dir(&self, cluster: &ClusterName) -> Option<String> {
+        let template = self.profile().install_dir?;
+        Some(fill(template, &[("CLUSTER", cluster), ("SUFFIX", &self.suffix())]))
+    }
+
+    /// How the application picks up new files, as a clause.
+    pub fn reload_step(&self) -> String {
+        match self.profile().reload {
+            Reload::Live => format!("reload {}", self.kind),
+            Reload::RollingRestart => format!("restart {} on one machine at a time", self.kind),
+            Reload::Source => "source its settings again".to_owned(),
+        }
     }
 
     /// How the application learns new addresses while one of its old ones still works, as a clause.
     pub fn learn_hosts_step(&self) -> String {
-        match self.kind {
-            // A reload ignores `hosts`. Patroni reads the member list every ten times its `ttl`
-            // (`patroni/dcs/etcd.py`).
-            Application::Patroni => {
-                "wait five minutes (ten times its ttl), until Patroni has read the member list"
-                    .to_owned()
-            }
-            _ => self.reload_step(),
+        match self.profile().member_list_delay {
+            Some(delay) => format!("wait {delay}, until {} has read the member list", self.kind),
+            None => self.reload_step(),
         }
     }
 
-    /// How the application gets back in once none of its addresses works, as a clause.
+    /// How the application reconnects once none of its addresses works, as a clause.
     pub fn restart_step(&self) -> String {
-        match self.kind {
-            Application::Patroni => "restart Patroni if it no longer reaches etcd".to_owned(),
-            _ => self.reload_step(),
+        if self.profile().member_list_delay.is_some() {
+            format!("restart {} if it no longer reaches etcd", self.kind)
+        } else {
+            self.reload_step()
         }
     }
 

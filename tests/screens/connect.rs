@@ -134,7 +134,7 @@ fn the_result_page_offers_the_application_that_the_cluster_is_for() {
 fn every_application_shows_where_its_files_go() {
     let mut model = page();
     (0..2).for_each(|_| key(&mut model, KeyCode::Up));
-    for _ in 0..=Application::ALL.len() {
+    for _ in 0..=Application::all().count() {
         let client = submit(&mut model);
         succeed(&mut model, &client);
         let file = match client.kind {

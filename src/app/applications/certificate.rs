@@ -9,15 +9,12 @@ use std::path::Path;
 use super::{ApplicationError, Request, client_statuses, proof::Tester};
 use crate::{
     app::{Error, FailedTo, Result, cluster_file::LoadedCluster},
-    logic::{
-        connect::{
-            ClientAccess, Connection, Expiry,
-            client_status::{ClientStatus, Problem},
-            follow_up::FollowUp,
-            outcome::{Certificate, CertificateChange, Proof},
-            settings::CA_FILE,
-        },
-        spec::Application,
+    logic::connect::{
+        ClientAccess, Connection, Expiry,
+        client_status::{ClientStatus, Problem},
+        follow_up::FollowUp,
+        outcome::{Certificate, CertificateChange, Proof},
+        settings::CA_FILE,
     },
     pki::{
         self, BadAuthority, Set,
@@ -134,7 +131,7 @@ fn is_refusal(error: &Error) -> bool {
 /// the certificate is due, or is used on this computer.
 fn unchanged(before: &Connection, now_unix: i64) -> Option<Certified> {
     let expiry = Expiry { end_unix: before.expires_unix?, now_unix };
-    if expiry.is_within(SOON) || before.client.kind == Application::Etcdctl {
+    if expiry.is_within(SOON) || before.client.profile().runs_on_this_computer() {
         return None;
     }
 
@@ -172,8 +169,7 @@ fn from_file_ca(
         ..ClientAccess::default()
     };
     let mut follow_ups = Vec::new();
-    // Go accepts an intermediate as the end of a chain, but Python does not.
-    if request.client.kind == Application::Patroni {
+    if request.client.profile().needs_root_ca {
         let earlier = files::read(&folder.join(CA_FILE)).unwrap_or_default();
         match trust::with_roots(&new.ca, &earlier) {
             Ok(complete) => new.ca = complete,
@@ -187,7 +183,7 @@ fn from_file_ca(
     };
     let (user, end_unix, is_due) = (new.common_name(), new.end_unix, new.is_due);
     let certificate = Some(Certificate { change, end_unix, is_due, user });
-    let set = new.into_set(&request.client.file_stem());
+    let set = new.into_set(request.client.file_stem());
     Ok(Certified { set, certificate, way_in, follow_ups, lacks_pair: false })
 }
 
@@ -239,8 +235,8 @@ fn obtain(
     is_own_folder: bool,
     now_unix: i64,
 ) -> Result<Credentials> {
-    let (client, stem) = (&request.client, request.client.file_stem());
-    let is_api_server = *client == Application::Kubernetes.into();
+    let client = &request.client;
+    let is_api_server = client.profile().can_use_api_server_pair && client.name.is_none();
     let renewal = match (request.renews, is_own_folder) {
         (true, _) => credentials::Renewal::Always,
         (_, true) => credentials::Renewal::WhenDueOrUnusable,
@@ -250,7 +246,7 @@ fn obtain(
         ca: &loaded.cluster.tls.ca,
         client_ca: loaded.etcd.client_ca.as_deref(),
         folder,
-        stem: &stem,
+        stem: client.file_stem(),
         common_name: client.common_name(),
         spare: is_api_server.then(|| pki::client::Client::ApiServer.pair(&loaded.cluster)),
         renewal,

@@ -32,7 +32,7 @@ use crate::{
         connect::{
             Client,
             outcome::{Level, Outcome},
-            profile,
+            profile::Profile,
         },
         spec::Application,
     },
@@ -87,13 +87,12 @@ struct Kind(Application);
 
 impl ValueEnum for Kind {
     fn value_variants<'a>() -> &'a [Self] {
-        static ALL: LazyLock<[Kind; Application::ALL.len()]> =
-            LazyLock::new(|| Application::ALL.map(Kind));
-        &*ALL
+        static ALL: LazyLock<Vec<Kind>> = LazyLock::new(|| Application::all().map(Kind).collect());
+        &ALL
     }
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
-        Some(PossibleValue::new(self.0.id()).help(profile::summary(self.0)))
+        Some(PossibleValue::new(self.0.id()).help(Profile::of(self.0).summary))
     }
 }
 

@@ -1,5 +1,7 @@
 //! The keys about the cluster's clients: `used_for`, and `extra_names` in `[tls]`.
 
+use itertools::Itertools;
+
 use super::{
     error::{FileError, Problem, error_at},
     table::{Located, Table},
@@ -19,12 +21,15 @@ pub(super) fn used_for(root: &Table<'_>) -> Result<Option<Application>, FileErro
     }
 
     let Some(Located { value: text, line }) = root.text("used_for")? else { return Ok(None) };
-    let known = text.parse().ok().filter(|known| Application::WITH_DATA.contains(known));
-    known.map(Some).ok_or_else(|| {
-        let ids = Application::WITH_DATA.map(Application::id).join(", ");
-        let why = format!("is unknown; use one of {ids}, {LAB}, or delete the line");
-        error_at(line, Problem::Word { what: "the application", text, why })
-    })
+    if let Ok(application) = text.parse::<Application>()
+        && application.keeps_data()
+    {
+        return Ok(Some(application));
+    }
+
+    let ids = Application::with_data().map(Application::id).join(", ");
+    let why = format!("is unknown; use one of {ids}, {LAB}, or delete the line");
+    Err(error_at(line, Problem::Word { what: "the application", text, why }))
 }
 
 pub(super) fn extra_names(root: &Table<'_>) -> Result<Vec<ExtraName>, FileError> {

@@ -80,7 +80,7 @@ impl ClientStatus {
                 && !required.own_hosts.contains(host)
         };
         let knows_no_member = has_old_hosts
-            && known.client.keeps_state()
+            && known.client.kind.keeps_data()
             && !way_in.hosts.is_empty()
             && way_in.hosts.iter().all(is_gone);
         Self {

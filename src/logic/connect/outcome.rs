@@ -5,15 +5,12 @@ use std::{collections::BTreeSet, path::PathBuf};
 use super::{
     Client, Connection, Expiry,
     follow_up::FollowUp,
-    profile::{Api, OLDEST_PATRONI_WITH_USERS, needs_new_patroni},
+    profile::{Api, OLDEST_PATRONI_WITH_USERS},
 };
 use crate::{
-    cluster::{
-        EtcdVersion, MemberName, kubeadm,
-        releases::{Feature, OLDEST_FOR_APISIX},
-    },
+    cluster::{EtcdVersion, MemberName, kubeadm, releases::Feature},
     event::words::{all, list},
-    logic::{spec::Application, survey::gateway_user::delete_commands},
+    logic::survey::gateway_user::delete_commands,
 };
 
 /// What has happened to the client's certificate.
@@ -157,7 +154,7 @@ impl Outcome {
         let note = match change {
             CertificateChange::Issued => format!("{client} has its own certificate. It {expiry}."),
             CertificateChange::Kept => format!("{client} keeps its certificate. It {expiry}."),
-            CertificateChange::Renewed if client.kind == Application::Etcdctl => {
+            CertificateChange::Renewed if client.profile().runs_on_this_computer() => {
                 format!("Renewed the certificate of {client}. It {expiry}.")
             }
             CertificateChange::Renewed => format!(
@@ -211,8 +208,8 @@ impl Outcome {
         self.has(&Authentication::IgnoresCertificate).then(|| {
             let client = self.client();
             let variable = "ETCD_CLIENT_CERT_AUTH";
-            let remedy = if client.kind == Application::Etcdctl {
-                "Set ETCDCTL_USER to a user and its password.".to_owned()
+            let remedy = if let Some(user_variable) = client.profile().user_variable {
+                format!("Set {user_variable} to a user and its password.")
             } else {
                 format!(
                     "Once all other clients have certificates, set {variable}=true in /etc/default/etcd \
@@ -240,26 +237,30 @@ impl Outcome {
 
     fn version_problem(&self) -> Option<String> {
         let version = self.version?;
-        let refusal = match self.client().kind {
-            Application::Kubernetes if !kubeadm::accepts(version) => format!(
+        let client = self.client();
+        let refusal = if client.kind.uses_kubeadm() && !kubeadm::accepts(version) {
+            format!(
                 "kubeadm will not accept this cluster: \"{}. Current version: {version}\".",
                 kubeadm::refusal()
-            ),
-            Application::Apisix if version < OLDEST_FOR_APISIX => {
-                format!("APISIX needs etcd {OLDEST_FOR_APISIX} or newer, and this is {version}.")
-            }
-            _ => return None,
+            )
+        } else if let Some(oldest) = client.profile().oldest_etcd
+            && version < oldest
+        {
+            format!("{} needs etcd {oldest} or newer, and this is {version}.", client.kind)
+        } else {
+            return None;
         };
+
         Some(format!("{refusal} To upgrade, set `version` in [etcd] of the cluster file."))
     }
 
     fn shared_keys_problem(&self) -> Option<String> {
         let client = self.client();
-        if !client.kind.is_kubernetes() {
+        if !client.profile().uses_registry_prefix {
             return None;
         }
         let mut others = self.earlier.iter().map(|earlier| &earlier.client);
-        let other = others.find(|other| *other != client && other.kind.is_kubernetes());
+        let other = others.find(|other| *other != client && other.profile().uses_registry_prefix);
         other.map(|other| {
             format!(
                 "{other} is connected too. Two Kubernetes clusters overwrite each other's keys in \
@@ -289,7 +290,7 @@ impl Outcome {
     fn advice(&self) -> Vec<String> {
         let client = self.client();
         let mut advice = Vec::new();
-        if client.kind == Application::Kubernetes && self.version.is_none() {
+        if client.kind.uses_kubeadm() && self.version.is_none() {
             advice.push(format!(
                 "kubeadm needs etcd {} or newer; `quorate status {}` shows the version.",
                 kubeadm::OLDEST,
@@ -314,16 +315,20 @@ impl Outcome {
                 Some(user) => format!("Authentication is on. The etcd user {user} must exist, with a role for its keys."),
                 None => "Authentication is on. Add an etcd user and its password to the settings.".to_owned(),
             });
-            if client.kind == Application::Patroni && self.version.is_none_or(needs_new_patroni) {
+            if let Some(requirement) = client.profile().login_requirement
+                && self.version.is_none_or(|version| version.has(requirement.etcd_feature))
+            {
                 advice.push(format!(
-                    "With authentication, this etcd needs Patroni {OLDEST_PATRONI_WITH_USERS} or \
-                     newer. An older one can lose its leader lock when its token expires."
+                    "With authentication, this etcd needs {} {} or newer. An older one can {}.",
+                    client.kind, requirement.oldest_release, requirement.risk
                 ));
             }
         }
         advice.extend(self.authentication_flaw());
-        let has_kubernetes = self.earlier.iter().any(|other| other.client.kind.is_kubernetes());
-        if client.api() == Api::Gateway && !self.compacts && !has_kubernetes {
+        let is_compacted = self.compacts
+            || client.profile().compacts_history
+            || self.earlier.iter().any(|earlier| earlier.client.profile().compacts_history);
+        if client.kind.keeps_data() && !is_compacted {
             advice.push(format!(
                 "{} never compacts etcd's history, so the database fills up. Add \
                  auto-compaction-retention = \"1\" to [etcd.settings].",

@@ -8,10 +8,7 @@ use std::{
 use super::{Client, profile::ALERTS, quote_path};
 use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName, releases::Feature},
-    logic::{
-        script::{fill, quote},
-        spec::Application,
-    },
+    logic::script::{fill, quote},
 };
 
 pub const CA_FILE: &str = "ca.crt";
@@ -38,7 +35,7 @@ pub struct Settings<'a> {
 impl Settings<'_> {
     /// The name and the content of each file with settings.
     pub fn files(&self) -> Vec<(&'static str, String)> {
-        let (templates, _) = self.client.templates();
+        let templates = self.client.profile().settings;
         templates.iter().map(|(name, template)| (*name, self.fill(name, template))).collect()
     }
 
@@ -55,9 +52,9 @@ impl Settings<'_> {
 
     /// `names` are the TLS files to install.
     fn instructions_for(&self, mut names: Vec<String>, cluster_arg: &str) -> String {
-        let (templates, text) = self.client.templates();
+        let profile = self.client.profile();
         names.retain(|_| self.has_certificate);
-        names.extend((self.client.kind == Application::Prometheus).then(|| ALERTS.to_owned()));
+        names.extend(profile.extra_files.iter().map(|&name| name.to_owned()));
         let width = names.iter().map(String::len).max().unwrap_or_default();
         let [.., key] = self.tls_files();
         let row = |name: &String| {
@@ -65,10 +62,14 @@ impl Settings<'_> {
             let path = self.installed(name);
             format!("  {name:width$}  {}/{mode}\n", path.parent().unwrap_or(&path).display())
         };
-        let settings: String =
-            templates.iter().take(1).map(|(name, _)| quote_path(&self.folder.join(name))).collect();
+        let settings: String = profile
+            .settings
+            .iter()
+            .take(1)
+            .map(|(name, _)| quote_path(&self.folder.join(name)))
+            .collect();
         fill(
-            text,
+            profile.instructions,
             &[
                 ("FILES", &names.iter().map(row).collect::<String>()),
                 ("SETTINGS", &settings),
@@ -88,9 +89,10 @@ impl Settings<'_> {
         let dir = self.install_dir.map(str::to_owned);
         let dir = dir.or_else(|| self.client.default_install_dir(self.cluster));
         let dir = dir.map_or_else(|| self.folder.to_owned(), PathBuf::from);
-        // kubeadm keeps Kubernetes's own ca.crt in that folder.
-        let is_taken = self.client.kind == Application::Kubernetes && name == CA_FILE;
-        if is_taken { dir.join("etcd").join(name) } else { dir.join(name) }
+        match self.client.profile().ca_subfolder {
+            Some(subfolder) if name == CA_FILE => dir.join(subfolder).join(name),
+            _ => dir.join(name),
+        }
     }
 
     fn fill(&self, file: &str, template: &str) -> String {
@@ -165,7 +167,7 @@ mod tests {
     use yaml_rust2::{Yaml, YamlLoader};
 
     use super::*;
-    use crate::logic::script::node_shell;
+    use crate::logic::{script::node_shell, spec::Application};
 
     const HOSTS: [&str; 2] = ["192.0.2.1:2379", "[2001:db8::2]:2379"];
     const URLS: &str = "https://192.0.2.1:2379,https://[2001:db8::2]:2379";
@@ -239,7 +241,7 @@ mod tests {
 
     #[test]
     fn every_placeholder_is_filled() {
-        for kind in Application::ALL {
+        for kind in Application::all() {
             let text = files(kind, Some("/etc/app")).concat();
             assert!(!text.contains('@'), "{text}");
         }

@@ -491,7 +491,7 @@ impl<'a> PlanText<'a> {
     /// For a Kubernetes cluster, states that kubeadm accepts this etcd version. If it is too old
     /// and the cluster is not set up yet, suggests a newer one.
     fn kubeadm_note(&self) -> String {
-        match self.version.filter(|_| self.used_for == Some(Application::Kubernetes)) {
+        match self.version.filter(|_| self.used_for.is_some_and(Application::uses_kubeadm)) {
             Some(version) if kubeadm::accepts(version) => {
                 format!("kubeadm {}.\n", kubeadm::verdict(version))
             }

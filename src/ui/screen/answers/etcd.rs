@@ -97,7 +97,7 @@ impl State {
         let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
         if purpose::is_lab(self) {
             etcd.settings.clear();
-        } else if !purpose::current(self).is_some_and(Application::is_kubernetes) {
+        } else if purpose::compacting_application(self).is_none() {
             let (flag, value) = AUTO_COMPACTION;
             etcd.settings.insert(flag.to_owned(), value.to_owned());
         }

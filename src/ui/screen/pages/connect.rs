@@ -9,7 +9,7 @@ use tui_input::InputRequest;
 use self::offer::Offer;
 use crate::{
     logic::{
-        connect::{Client, Connection, outcome::Outcome},
+        connect::{Client, Connection, outcome::Outcome, profile::Api},
         findings::FixKind,
         spec::Application,
     },
@@ -47,8 +47,7 @@ impl Connect {
     /// The rows of the list: each kind of application, followed by its named instances.
     fn clients(&self) -> Vec<Client> {
         let known = self.connections.iter().map(|known| known.client.clone());
-        let mut clients: Vec<_> =
-            Application::ALL.map(Client::from).into_iter().chain(known).collect();
+        let mut clients: Vec<_> = Application::all().map(Client::from).chain(known).collect();
         clients.sort();
         clients.dedup();
         clients
@@ -170,14 +169,14 @@ impl Page for Connect {
                 )
             });
         }
-        let refused = kubernetes::refused(cx).filter(|_| client.kind == Application::Kubernetes);
+        let refused = if client.kind.uses_kubeadm() { kubernetes::refused(cx) } else { None };
         match (refused, self.connection(&client)) {
             (Some(version), _) => format!("kubeadm refuses etcd {version}; w shows why."),
             (_, Some(_)) => {
                 "Enter tests and updates its files, and renews a certificate that is due."
                     .to_owned()
             }
-            (_, None) if client.kind == Application::Prometheus && offer::has_metrics_port(cx) => {
+            (_, None) if client.api() == Api::Metrics && offer::has_metrics_port(cx) => {
                 format!("Enter writes the settings for {client}. No member changes.")
             }
             (_, None) => {
@@ -258,7 +257,7 @@ impl Page for Connect {
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let client = self.selected();
         let mut lines =
-            kubernetes::refusal(cx.version().filter(|_| client.kind == Application::Kubernetes));
+            if client.kind.uses_kubeadm() { kubernetes::refusal(cx.version()) } else { Vec::new() };
         lines.extend([
             "etcd serves only clients with a certificate from its CA. Each application gets its own, so none \
              has a member's key.".to_owned(),

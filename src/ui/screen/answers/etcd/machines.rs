@@ -13,7 +13,6 @@ use crate::{
     },
     logic::{
         findings::Diagnosis,
-        spec::Application,
         steps::preflight::cross_node,
         survey::{Facts, facts::Data},
     },
@@ -160,7 +159,7 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         if all_agree { versions.first().copied().flatten() } else { None }
     });
     if let Some(version) = version {
-        let is_for_kubeadm = purpose::current(&cx.answers.etcd) == Some(Application::Kubernetes);
+        let is_for_kubeadm = purpose::is_for_kubeadm(&cx.answers.etcd);
         let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
             (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
             (true, false) => {

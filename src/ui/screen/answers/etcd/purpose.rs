@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, backup::BackupPolicy, kubeadm},
-    logic::spec::Application,
+    logic::{connect::profile::Profile, spec::Application},
     ui::screen::{Context, PageId, input::keymap::Command},
 };
 
@@ -26,7 +26,7 @@ pub(crate) enum Purpose {
 impl Purpose {
     /// In the order shown on the page.
     pub(crate) fn all() -> Vec<Self> {
-        let applications = Application::WITH_DATA.map(Self::Application);
+        let applications = Application::with_data().map(Self::Application);
         [Self::Lab].into_iter().chain(applications).chain([Self::Other]).collect()
     }
 
@@ -78,6 +78,15 @@ pub fn current(state: &State) -> Option<Application> {
     }
 }
 
+/// The chosen application, if it compacts etcd's history by itself.
+pub(crate) fn compacting_application(state: &State) -> Option<Application> {
+    current(state).filter(|application| Profile::of(*application).compacts_history)
+}
+
+pub(crate) fn is_for_kubeadm(state: &State) -> bool {
+    current(state).is_some_and(Application::uses_kubeadm)
+}
+
 pub fn is_lab(state: &State) -> bool {
     Purpose::of(state) == Purpose::Lab
 }
@@ -127,10 +136,12 @@ pub(crate) fn describe(state: &State, release: Option<EtcdVersion>) -> String {
     let etcd = release
         .map_or_else(|| "The distribution's etcd".to_owned(), |version| format!("etcd {version}"));
     match current(state) {
-        Some(Application::Kubernetes) if !release.is_some_and(kubeadm::accepts) => {
+        Some(application)
+            if application.uses_kubeadm() && !release.is_some_and(kubeadm::accepts) =>
+        {
             format!("{etcd}. kubeadm needs {} or newer; w shows why.", kubeadm::OLDEST)
         }
-        Some(application) if application.is_kubernetes() => {
+        Some(application) if Profile::of(application).compacts_history => {
             format!("{etcd}. {application} discards old revisions by itself.")
         }
         Some(application) => {

@@ -2,6 +2,7 @@
 
 use crate::{
     logic::{
+        connect::profile::{Api, Profile},
         side_ports::{METRICS_PORT, metrics_port},
         spec::Application,
     },
@@ -28,7 +29,7 @@ impl Offer {
             return None;
         }
         let spec = cx.spec.as_ref()?;
-        let reads_metrics = application == Application::Prometheus;
+        let reads_metrics = Profile::of(application).api == Api::Metrics;
         if reads_metrics && !has_metrics_port(cx) {
             let text = format!(
                 "A certificate lets {application} read and delete keys too. Press a to serve \

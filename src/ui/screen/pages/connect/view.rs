@@ -8,7 +8,6 @@ use crate::{
         Client, Expiry,
         follow_up::FollowUp,
         outcome::{Level, Outcome},
-        profile,
     },
     pki::inspect::SOON,
     ui::screen::{
@@ -79,7 +78,7 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
         return vec![theme.running(), " testing".into()];
     }
     let Some(connection) = page.connection(client) else {
-        return vec![theme.muted(profile::summary(client.kind))];
+        return vec![theme.muted(client.profile().summary)];
     };
     if connection.has_certificate()
         && (connection.way_in.keeps_issuer || connection.expires_unix.is_none())

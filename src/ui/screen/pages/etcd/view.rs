@@ -7,7 +7,6 @@ use ratatui::{
 
 use crate::{
     cluster::kubeadm,
-    logic::spec::Application,
     ui::screen::{
         Context,
         answers::{
@@ -241,7 +240,6 @@ pub(super) fn release_help(cx: &Context) -> Vec<String> {
         ];
     }
 
-    let purpose = purpose::current(&cx.answers.etcd);
     let for_kubeadm = [
         format!(
             "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older one, \
@@ -251,7 +249,7 @@ pub(super) fn release_help(cx: &Context) -> Vec<String> {
         format!("  {}", kubeadm::refusal()),
         String::new(),
     ];
-    let compaction = match purpose.filter(|application| application.is_kubernetes()) {
+    let compaction = match purpose::compacting_application(&cx.answers.etcd) {
         Some(application) => format!("{application} discards them."),
         None => "quorate has it discard them after one hour.".to_owned(),
     };
@@ -271,7 +269,7 @@ pub(super) fn release_help(cx: &Context) -> Vec<String> {
          them over SSH."
             .to_owned(),
     ];
-    if purpose == Some(Application::Kubernetes) {
+    if purpose::is_for_kubeadm(&cx.answers.etcd) {
         for_kubeadm.into_iter().chain(for_all).collect()
     } else {
         for_all.into()
