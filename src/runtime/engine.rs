@@ -32,7 +32,7 @@ use std::{
     io,
     sync::{
         Arc,
-        mpsc::{self, Receiver, Sender},
+        mpsc::{self, Receiver, Sender, SyncSender},
     },
     thread::{self, JoinHandle},
 };
@@ -76,21 +76,29 @@ pub fn start(config: RunConfig, connector: Arc<dyn Connector>) -> io::Result<Run
     let (events, event_receiver) = mpsc::channel();
     let (inbox, messages) = mpsc::sync_channel(INBOX_CAPACITY);
     let cancel = Cancel::default();
-    let forward = inbox.clone();
-    let stop_now = cancel.clone();
-    // A separate thread, because "Stop now" must work even while the inbox is full.
-    thread::Builder::new().name("orders".to_owned()).spawn(move || {
-        for command in command_receiver {
-            if matches!(command, RunCommand::Stop { at_once: true }) {
-                stop_now.cancel();
-            }
-            if forward.send(Message::Command(command)).is_err() {
-                return;
-            }
-        }
-    })?;
+
+    spawn_command_forwarder(command_receiver, inbox.clone(), cancel.clone())?;
     let thread = thread::Builder::new().name("engine".to_owned()).spawn(move || {
         Coordinator::new(config, events).run_to_end(&connector, &cancel, &inbox, &messages);
     })?;
     Ok(Run { commands, events: event_receiver, thread })
+}
+
+/// A separate thread, because "Stop now" must work even while the inbox is full.
+fn spawn_command_forwarder(
+    commands: Receiver<RunCommand>,
+    inbox: SyncSender<Message>,
+    cancel: Cancel,
+) -> io::Result<()> {
+    thread::Builder::new().name("orders".to_owned()).spawn(move || {
+        for command in commands {
+            if matches!(command, RunCommand::Stop { at_once: true }) {
+                cancel.cancel();
+            }
+            if inbox.send(Message::Command(command)).is_err() {
+                return;
+            }
+        }
+    })?;
+    Ok(())
 }

@@ -26,6 +26,7 @@ use super::{
     config::RunConfig,
     connector::Connector,
     etcd::quorum_monitor,
+    evaluate::{self, Overview},
     job::{Job, JobResult},
     message::Message,
     scheduler::{
@@ -88,12 +89,12 @@ pub(super) struct Coordinator {
     stopping: Cancel,
     /// Only while `up` changes an existing cluster.
     reconciler: Option<Reconciler>,
-    /// The changes in the review, and any that came on top, with their descriptions.
+    /// The changes in the review, and any that were added later, with their descriptions.
     reviewed: Vec<(Change, PlannedChange)>,
     /// The pause that was last reported.
     pause: Option<Pause>,
     /// The last survey of all nodes. `None` while a round is changing them.
-    overview: Option<super::evaluate::Overview>,
+    overview: Option<Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
     surveyed_at: Option<Instant>,
     /// Findings that `check` reports with its verdict, because they may explain a failure.
@@ -143,55 +144,80 @@ impl Coordinator {
         inbox: &SyncSender<Message>,
         messages: &Receiver<Message>,
     ) {
-        let started =
-            self.config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
-        let kind = self.config.request.operation.kind();
-        let installs_release = self.config.vault.spec().etcd.version.is_some();
-        let student = self.config.student.clone();
-        let course = self.config.course.map(|course| Box::new(course.syllabus.clone()));
-        let is_for_kubeadm = self.config.vault.spec().used_for == Some(Application::Kubernetes);
-        let argument = Some(self.config.argument.clone())
-            .filter(|argument| argument != self.config.cluster.name.as_str());
-        let operation =
-            Detail::Operation { kind, installs_release, is_for_kubeadm, student, course, argument };
-        self.emit(Entry::new(RunEvent::RunStarted(started), operation));
+        self.emit(self.start_entry());
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
             return;
         }
-        (self.connector, self.inbox) = (Some(Arc::clone(connector)), Some(inbox.clone()));
+        self.connector = Some(Arc::clone(connector));
+        self.inbox = Some(inbox.clone());
+
         let first = self.config.steps().first().copied().unwrap_or(Step::Preflight);
         for member in self.config.cluster.members.clone() {
             self.emit(RunEvent::StepStarted { node: member.name, step: first });
         }
+
         while !(self.dispatch_jobs() && self.is_over()) {
             self.update_quorum_monitor(connector, inbox);
-            let due = self.outputs.next_deadline().into_iter().chain(self.next_check).min();
-            let wait =
-                due.map_or(IDLE_TIMEOUT, |due| due.saturating_duration_since(Instant::now()));
-            match messages.recv_timeout(wait) {
+            match messages.recv_timeout(self.time_to_next_timer()) {
                 Ok(message) => self.handle(message),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => break,
             }
-            let due = self.outputs.take_due(Instant::now());
-            self.emit_all(due);
+
+            let output = self.outputs.take_due(Instant::now());
+            self.emit_all(output);
             self.check_again(Instant::now());
             self.honor_pending_stop();
-            let should_stop = self.stop == StopRequest::Honored;
-            if should_stop {
-                self.stopping.cancel();
-            }
-            if should_stop && self.changing.is_empty() {
-                // Read-only jobs and connections need not finish.
-                cancel.cancel();
-            }
+            self.cancel_jobs_if_stopped(cancel);
         }
+
+        self.shut_down();
+    }
+
+    /// The run's first event, with the operation that the user has requested.
+    fn start_entry(&self) -> Entry {
+        let config = &self.config;
+        let spec = config.vault.spec();
+        let started = config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
+        let is_cluster_name = config.argument == config.cluster.name.as_str();
+
+        let operation = Detail::Operation {
+            kind: config.request.operation.kind(),
+            installs_release: spec.etcd.version.is_some(),
+            is_for_kubeadm: spec.used_for.is_some_and(Application::uses_kubeadm),
+            student: config.student.clone(),
+            course: config.course.map(|course| Box::new(course.syllabus.clone())),
+            argument: if is_cluster_name { None } else { Some(config.argument.clone()) },
+        };
+        Entry::new(RunEvent::RunStarted(started), operation)
+    }
+
+    fn time_to_next_timer(&self) -> Duration {
+        let due = self.outputs.next_deadline().into_iter().chain(self.next_check).min();
+        due.map_or(IDLE_TIMEOUT, |due| due.saturating_duration_since(Instant::now()))
+    }
+
+    fn cancel_jobs_if_stopped(&self, cancel: &Cancel) {
+        if self.stop != StopRequest::Honored {
+            return;
+        }
+        self.stopping.cancel();
+        if self.changing.is_empty() {
+            // Read-only jobs and connections need not finish.
+            cancel.cancel();
+        }
+    }
+
+    /// Emits the last event, and waits for the workers to end.
+    fn shut_down(&mut self) {
         if let Some(monitor) = &self.monitor {
             monitor.cancel();
         }
+
         let ended = self.verdict.unwrap_or(Ended::Incomplete);
         self.emit(self.verdict_entry(RunEvent::RunEnded { ended }, ended));
+
         for (jobs, thread) in mem::take(&mut self.workers).into_values() {
             drop(jobs);
             let _ = thread.join();
@@ -262,12 +288,13 @@ impl Coordinator {
         connector: &Arc<dyn Connector>,
         inbox: &SyncSender<Message>,
     ) {
-        let starting = |progress: &progress::NodeProgress| {
+        let is_starting = |progress: &progress::NodeProgress| {
             progress.is_starting_etcd() || progress.is_in_manual_step(Step::Start)
         };
-        let starting = !self.run.is_changing() && self.run.nodes.values().any(starting);
+        let needs_monitor = !self.run.is_changing() && self.run.nodes.values().any(is_starting);
+
         match &self.monitor {
-            None if starting => {
+            None if needs_monitor => {
                 let stop = Cancel::default();
                 self.monitor = Some(stop.clone());
                 // The monitor only feeds the display, so the run can continue without it.
@@ -288,59 +315,73 @@ impl Coordinator {
         loop {
             self.honor_pending_stop();
             self.evaluate_surveys();
-            let next = schedule(&self.config, &self.run);
-            if next.is_empty() {
-                if self.next_round() {
-                    continue;
-                }
+
+            let actions = schedule(&self.config, &self.run);
+            if !actions.is_empty() {
+                let jobs = self.apply_actions(actions);
+                self.send_jobs(jobs);
+            } else if !self.next_round() {
                 break;
             }
-            let mut jobs = Vec::new();
-            for (node, next) in next {
-                let events = match next {
-                    NextAction::PlanStep => self.run.plan_step(&self.config, &node),
-                    NextAction::EndStep(outcome) => self.run.end_step(&node, outcome),
-                    NextAction::GoTo(step) => {
-                        if let Some(progress) = self.run.nodes.get_mut(&node) {
-                            progress.go_to(step);
-                        }
-                        Vec::new()
+        }
+
+        self.report_pause();
+        !self.is_any_node_busy() && !self.waits_for_user() && !self.collect_evidence()
+    }
+
+    /// Applies the actions that need no worker, and returns the others' jobs.
+    fn apply_actions(&mut self, actions: Vec<(MemberName, NextAction)>) -> Vec<(MemberName, Job)> {
+        let mut jobs = Vec::new();
+        for (node, action) in actions {
+            let events = match action {
+                NextAction::PlanStep => self.run.plan_step(&self.config, &node),
+                NextAction::EndStep(outcome) => self.run.end_step(&node, outcome),
+                NextAction::GoTo(step) => {
+                    if let Some(progress) = self.run.nodes.get_mut(&node) {
+                        progress.go_to(step);
                     }
-                    NextAction::BeginManualStep(step) => {
-                        self.run.begin_manual_step(&self.config, &node, step)
-                    }
-                    NextAction::PlanManualStep => {
-                        let user = match self.state.node(&node).map(|node| &node.link) {
-                            Some(Link::Up { user, .. }) => ShellUser(user),
-                            _ => ShellUser::ROOT,
-                        };
-                        self.run.plan_manual_step(&self.config, &node, user)
-                    }
-                    NextAction::Job(job) => {
-                        jobs.push((node, job));
-                        Vec::new()
-                    }
-                };
-                self.emit_all(events);
+                    Vec::new()
+                }
+                NextAction::BeginManualStep(step) => {
+                    self.run.begin_manual_step(&self.config, &node, step)
+                }
+                NextAction::PlanManualStep => {
+                    let user = match self.state.node(&node).map(|node| &node.link) {
+                        Some(Link::Up { user, .. }) => ShellUser(user),
+                        _ => ShellUser::ROOT,
+                    };
+                    self.run.plan_manual_step(&self.config, &node, user)
+                }
+                NextAction::Job(job) => {
+                    jobs.push((node, job));
+                    Vec::new()
+                }
+            };
+            self.emit_all(events);
+        }
+        jobs
+    }
+
+    fn send_jobs(&mut self, jobs: Vec<(MemberName, Job)>) {
+        self.run.mark_busy(&jobs);
+        for (node, job) in jobs {
+            if job.is_mutating() {
+                // Choosing to work by hand approves the tasks with which quorate assists.
+                if self.run.nodes.get(&node).is_some_and(|progress| progress.is_manual) {
+                    self.emit_approval();
+                }
+                self.changing.insert(node.clone());
             }
-            self.run.mark_busy(&jobs);
-            for (node, job) in jobs {
-                if job.is_mutating() {
-                    // Choosing to work by hand approves the tasks with which quorate assists.
-                    if self.run.nodes.get(&node).is_some_and(|progress| progress.is_manual) {
-                        self.emit_approval();
-                    }
-                    self.changing.insert(node.clone());
-                }
-                if let Some((worker, _)) = self.workers.get(&node) {
-                    // A worker ends early only because of a bug; its node then never reports.
-                    let _ = worker.send(job);
-                }
+
+            if let Some((worker, _)) = self.workers.get(&node) {
+                // A worker ends early only because of a bug; its node then never reports.
+                let _ = worker.send(job);
             }
         }
-        self.report_pause();
-        let busy = self.run.nodes.values().any(|progress| progress.busy);
-        !busy && !self.waits_for_user() && !self.collect_evidence()
+    }
+
+    fn is_any_node_busy(&self) -> bool {
+        self.run.nodes.values().any(|progress| progress.busy)
     }
 
     /// Whether the run waits for the user to confirm the plan or allow more steps.
@@ -351,9 +392,13 @@ impl Coordinator {
         if self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step) {
             return true;
         }
+
         let last = self.config.steps().last();
-        let needs_approval =
-            self.run.nodes.keys().any(|n| self.run.run_until.get(n) != last.as_ref().copied());
+        let needs_approval = self
+            .run
+            .nodes
+            .keys()
+            .any(|node| self.run.run_until.get(node) != last.as_ref().copied());
         let mut present =
             self.run.nodes.iter().filter(|(name, _)| !self.run.absent.contains(*name));
         needs_approval && !present.any(|(_, node)| node.failed())
@@ -370,73 +415,33 @@ impl Coordinator {
 
     /// Once all nodes were surveyed: reports problems, and decides whether the run can continue.
     fn evaluate_surveys(&mut self) {
-        let busy = self.run.nodes.values().any(|progress| progress.busy);
         if self.run.preflight_passed()
             || self.overview.is_some()
-            || busy
+            || self.is_any_node_busy()
             || !self.run.all_past(Step::Preflight)
         {
             return;
         }
         let Some(overview) = self.assess_or_survey_again() else { return };
-        if overview.has_no_cluster() {
-            self.emit(Entry::new(RunEvent::Unknown, Detail::NoCluster));
-        }
-        let (expiry, mut findings) = super::evaluate::before_run(&self.config, &overview);
-        findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
-        if self.run.has_lock_conflict() {
-            // Another run is changing the nodes, so the findings may be stale.
-            findings.clear();
-        }
-        if let Some(observation) = expiry {
-            self.emit(RunEvent::Seen { what: observation });
-        }
-        let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
-        for finding in findings {
-            let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
-            if self.config.intent == Intent::Check && finding.has_tag(Tag::PossibleCause) {
-                self.deferred.push(finding);
-                continue;
-            }
-            self.emit(finding);
-            if let Some(node) = node {
-                self.report_differences(node, Vec::new());
-            }
-        }
-        if self.config.intent == Intent::Check
-            && let Some(note) = super::evaluate::authentication_note(&self.config, &overview)
-        {
-            self.emit(note);
+
+        let has_blocker = self.report_preflight(&overview);
+        let is_up = self.config.intent == Intent::Up;
+        let is_refused = has_blocker
+            || (is_up && overview.plan.refusal().is_some())
+            || self.has_untrusted_node();
+
+        let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
+        if reconciles && is_refused {
+            self.run.absent.clear();
+        } else if reconciles {
+            // The planner has already accounted for unreachable nodes.
+            self.run.absent = self.run.unreachable().into_iter().collect();
         }
 
-        let is_up = self.config.intent == Intent::Up;
-        stop |= is_up && overview.plan.refusal().is_some();
-        // A machine that the user does not trust must not get into firewalls and certificates.
-        stop |= self.state.findings.iter().any(|finding| {
-            finding.id == FindingId::HostKeyUnknown || finding.id == FindingId::NotDisposable
-        });
-        let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
-        if reconciles {
-            // The planner has already accounted for unreachable nodes.
-            self.run.absent = self.run.unreachable().into_iter().filter(|_| !stop).collect();
-        }
         if !self.config.is_mutating() {
             self.run.phase = Phase::Steps;
-        } else if self.run.all_ended(Step::Preflight) && !stop {
-            if reconciles {
-                self.review_changes(&overview);
-            } else if overview.assessment.attempt.is_some() {
-                self.decide_before_setup(&overview.plan);
-            } else {
-                self.run.phase = Phase::Steps;
-            }
-            if is_up {
-                self.emit(super::evaluate::numbered_plan(&self.config, &overview));
-            }
-            self.emit(RunEvent::Ready);
-            if self.config.approved {
-                self.emit(RunEvent::Went);
-            }
+        } else if self.run.all_ended(Step::Preflight) && !is_refused {
+            self.begin_review(&overview, reconciles);
         } else {
             // The run is refused before the first change.
             self.run.stopping = true;
@@ -444,26 +449,82 @@ impl Coordinator {
         self.overview = Some(overview);
     }
 
+    /// Reports what Preflight has found. Returns whether a finding stops the run.
+    fn report_preflight(&mut self, overview: &Overview) -> bool {
+        if overview.has_no_cluster() {
+            self.emit(Entry::new(RunEvent::Unknown, Detail::NoCluster));
+        }
+
+        let (expiry, mut findings) = evaluate::before_run(&self.config, overview);
+        findings.extend(evaluate::differs_from_review(&self.config, overview));
+        if self.run.has_lock_conflict() {
+            // Another run is changing the nodes, so the findings may be stale.
+            findings.clear();
+        }
+        let has_blocker = findings.iter().any(|finding| finding.severity == Severity::Stop);
+
+        if let Some(observation) = expiry {
+            self.emit(RunEvent::Seen { what: observation });
+        }
+        for finding in findings {
+            self.report_or_defer(finding);
+        }
+        if self.config.intent == Intent::Check
+            && let Some(note) = evaluate::authentication_note(&self.config, overview)
+        {
+            self.emit(note);
+        }
+        has_blocker
+    }
+
+    fn report_or_defer(&mut self, finding: Diagnosis) {
+        if self.config.intent == Intent::Check && finding.has_tag(Tag::PossibleCause) {
+            self.deferred.push(finding);
+            return;
+        }
+
+        let blocked_node =
+            if finding.severity == Severity::Stop { finding.node.clone() } else { None };
+        self.emit(finding);
+        if let Some(node) = blocked_node {
+            self.report_differences(node, Vec::new());
+        }
+    }
+
+    /// A machine that the user does not trust must not get into firewalls and certificates.
+    fn has_untrusted_node(&self) -> bool {
+        self.state.findings.iter().any(|finding| {
+            finding.id == FindingId::HostKeyUnknown || finding.id == FindingId::NotDisposable
+        })
+    }
+
+    /// Leaves Preflight, and shows the plan for the user's approval.
+    fn begin_review(&mut self, overview: &Overview, reconciles: bool) {
+        if reconciles {
+            self.review_changes(overview);
+        } else if overview.assessment.attempt.is_some() {
+            self.decide_before_setup(&overview.plan);
+        } else {
+            self.run.phase = Phase::Steps;
+        }
+
+        if self.config.intent == Intent::Up {
+            self.emit(evaluate::numbered_plan(&self.config, overview));
+        }
+        self.emit(RunEvent::Ready);
+        if self.config.approved {
+            self.emit(RunEvent::Went);
+        }
+    }
+
     fn handle(&mut self, message: Message) {
         if let Message::JobFinished(node, ..) = &message {
             self.changing.remove(node);
         }
+
         match message {
             Message::Event(entry) if self.repeats_local_fault(&entry) => {}
-            Message::Event(entry) => {
-                let event = entry.event.clone();
-                if let RunEvent::Output { node, .. }
-                | RunEvent::TaskEnded { node, .. }
-                | RunEvent::TaskUndone { node, .. } = &event
-                {
-                    let output = self.outputs.flush(node);
-                    self.emit_all(output);
-                }
-                self.emit(entry);
-                if let RunEvent::Drill { what: drill_event } = &event {
-                    self.handle_drill_event(drill_event);
-                }
-            }
+            Message::Event(entry) => self.forward_event(entry),
             Message::Line(node, task, line) => {
                 self.outputs.push_line(node, task, line, Instant::now());
             }
@@ -486,10 +547,27 @@ impl Coordinator {
         }
     }
 
+    /// Emits an event from another thread, after the buffered output that precedes it.
+    fn forward_event(&mut self, entry: Entry) {
+        let event = entry.event.clone();
+        if let RunEvent::Output { node, .. }
+        | RunEvent::TaskEnded { node, .. }
+        | RunEvent::TaskUndone { node, .. } = &event
+        {
+            let output = self.outputs.flush(node);
+            self.emit_all(output);
+        }
+
+        self.emit(entry);
+        if let RunEvent::Drill { what: drill_event } = &event {
+            self.handle_drill_event(drill_event);
+        }
+    }
+
     fn evaluate(&mut self) -> Ended {
         let is_stopped = self.state.stopping && self.stop == StopRequest::Honored;
         let (findings, ended) =
-            super::evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
+            evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
         let summary = if ended == Ended::Incomplete { self.summary() } else { None };
         for finding in self.explain(findings).into_iter().chain(summary) {
             self.emit(finding);
@@ -497,7 +575,7 @@ impl Coordinator {
         ended
     }
 
-    /// Adds to the event with a verdict how to continue the run, or else what the run has proved.
+    /// Attaches the command that continues an unfinished run, or else what the run has proved.
     fn verdict_entry(&self, event: RunEvent, ended: Ended) -> Entry {
         if self.config.is_mutating() && ended != Ended::Well {
             Entry::new(event, Detail::Unfinished { command: self.advice().command() })
@@ -520,6 +598,7 @@ impl Coordinator {
         if let Some(Detail::Diagnosis(diagnosis)) = entry.detail.as_deref() {
             entry = self.advice().adapt(diagnosis.clone()).into();
         }
+
         let record = Record::new(ms, entry);
         self.update_lock(&record.event);
         self.state.apply(&record);

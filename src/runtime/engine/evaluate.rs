@@ -26,7 +26,7 @@ use crate::{
         run_view::RunView,
         script::quote,
         steps::{self, NodeContext, Operation, OperationKind, SurveyedNode, preflight, verify},
-        survey::{facts::Tls, records::FileVersion},
+        survey::{Facts, facts::Tls, records::FileVersion},
     },
     runtime::engine::{
         config::RunConfig,
@@ -74,7 +74,7 @@ impl Overview {
         self.plan.has(ChangeKind::SetUp) || self.assessment.situation().has_no_trace_of_cluster()
     }
 
-    /// The members, if they have got TLS or their standard ports since `cluster.lock` was written.
+    /// The members, if they have moved to TLS or their standard ports since `cluster.lock` was written.
     pub(super) fn members_after_tls_move(&self, config: &RunConfig) -> Option<&[KnownMember]> {
         let now = self.assessment.new_lock().filter(|now| !now.lacks_tls())?;
         let was_plain = self.known.as_ref().is_some_and(KnownCluster::lacks_tls);
@@ -93,18 +93,15 @@ impl Overview {
             reason,
             lock.as_deref(),
         );
+
         if reason == Reason::NotReviewed {
             let changes = reconcile::describe(&config.cluster, &self.surveys, &self.plan);
             finding.evidence.extend(changes.first().map(|next| format!("needed now: {next}")));
-            let failures = self.surveys.iter().flat_map(|(node, surveyed)| {
-                surveyed
-                    .facts
-                    .inspection
-                    .failures
-                    .iter()
-                    .map(move |line| format!("{node}: {}", findings::journal::message(line)))
-            });
-            finding.evidence.extend(failures);
+            for (node, surveyed) in &self.surveys {
+                for line in &surveyed.facts.inspection.failures {
+                    finding.evidence.push(format!("{node}: {}", findings::journal::message(line)));
+                }
+            }
         }
         finding
     }
@@ -132,7 +129,11 @@ impl Overview {
             | Reason::WaitsFor { node: Some(_), .. } => !config.is_mutating(),
             _ => false,
         };
-        let finding = (!is_reported).then(|| self.explain(config, reason))?;
+        if is_reported {
+            return None;
+        }
+
+        let finding = self.explain(config, reason);
         let stops = self.plan.refusal().is_some()
             && (config.is_mutating() || !finding.has_tag(Tag::Refusal));
         Some(if stops { finding } else { finding.look() })
@@ -162,76 +163,114 @@ pub fn before_run(
     config: &RunConfig,
     overview: &Overview,
 ) -> (Option<Observation>, Vec<Diagnosis>) {
-    let Overview { surveys, assessment, plan, .. } = overview;
     let bundles = certificates::bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
+    (expiry, preflight_findings(config, overview, &bundles))
+}
+
+fn preflight_findings(
+    config: &RunConfig,
+    overview: &Overview,
+    bundles: &[certificates::MemberBundle<'_>],
+) -> Vec<Diagnosis> {
+    let Overview { surveys, assessment, plan, .. } = overview;
     // Whatever else the nodes show is the student's work.
     if surveys.values().any(|node| node.facts.is_in_exam) {
-        return (expiry, vec![findings::found(Key::EXAM_IN_PROGRESS, None, values!())]);
+        return vec![findings::found(Key::EXAM_IN_PROGRESS, None, values!())];
     }
-    let mut found = reconcile::findings(
-        overview.inputs(config),
-        assessment,
-        surveys,
-        plan,
-        config.is_mutating(),
-    );
+
+    let inputs = overview.inputs(config);
+    let mut found = reconcile::findings(inputs, assessment, surveys, plan, config.is_mutating());
     match config.intent {
-        Intent::Members => return (expiry, Vec::new()),
-        // A reset must not stop an etcd that belongs to another cluster.
-        Intent::Reset => {
-            found.extend(overview.explain_blocker(config, &found));
-            found.retain(|f| {
-                f.id() == FindingId::ForeignEtcd || f.id() == FindingId::UnknownCluster
-            });
-            if config.vault.lacks_certificates() {
-                found.extend(sole_findings(config, overview).into_iter().flatten());
-            }
-            return (expiry, found);
-        }
+        Intent::Members => return Vec::new(),
+        Intent::Reset => return reset_findings(config, overview, found),
         // The other findings would advise moving one half's data aside.
         _ if plan.blocker == Some(Reason::RestoreInterrupted) => {
-            return (expiry, vec![overview.explain(config, Reason::RestoreInterrupted)]);
+            return vec![overview.explain(config, Reason::RestoreInterrupted)];
         }
         Intent::Up | Intent::Check => {}
     }
-    let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), surveys);
     if let Some(only) = sole_findings(config, overview) {
-        return (expiry, only);
+        return only;
     }
+
     // What keeps the file from being applied does not matter to a defragmentation.
     if assessment.request.scope != Scope::Database {
-        let cluster = &config.cluster;
-        let files = config.vault.node_files();
-        found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
-        found.extend(reconcile::preflight(nodes()));
-        found.extend(certificates::check(config, &bundles, surveys));
-        found.extend(missing_keys::finding(config, surveys));
-        found.extend(root_user::finding(config, surveys));
-        found.extend(steps::install::tarball::findings(cluster, files, surveys));
-        found.extend(steps::check_across_nodes(cluster, surveys));
-        found.extend(client_network::finding(config.vault.spec()));
+        found.extend(check_nodes(config, surveys, bundles));
     }
-    let is_students = |f: &Diagnosis| {
-        f.is(Key::FILE_IN_THE_WAY)
-            && f.node.as_ref().is_some_and(|node| config.begun_by_hand.contains(node))
-    };
-    found.retain(|f| !is_students(f));
+    found.retain(|finding| !is_students_file(config, finding));
+    remove_symptoms(&mut found, plan);
+
+    complete_consents(&mut found);
+    found.extend(unconfirmed_end(config, plan));
+    // A refusal already names what is in the way.
+    if found.iter().any(|f| f.severity == Severity::Stop) {
+        found.retain(|f| !f.is(Key::REPLACES_ETCD));
+    }
+
+    let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
+    start_over::findings::merge_consents(&mut found);
+    without_presumed_new_ca(found)
+}
+
+/// A reset must not stop an etcd that belongs to another cluster. Most other findings do not matter.
+fn reset_findings(
+    config: &RunConfig,
+    overview: &Overview,
+    mut found: Vec<Diagnosis>,
+) -> Vec<Diagnosis> {
+    found.extend(overview.explain_blocker(config, &found));
+    found.retain(|f| f.id() == FindingId::ForeignEtcd || f.id() == FindingId::UnknownCluster);
+    if config.vault.lacks_certificates() {
+        found.extend(sole_findings(config, overview).into_iter().flatten());
+    }
+    found
+}
+
+/// Checks whether the cluster file can be applied to the nodes.
+fn check_nodes(
+    config: &RunConfig,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    bundles: &[certificates::MemberBundle<'_>],
+) -> Vec<Diagnosis> {
+    let cluster = &config.cluster;
+    let files = config.vault.node_files();
+    let nodes = || NodeContext::all(cluster, files, surveys);
+
+    let mut found: Vec<_> = nodes().flat_map(|node| preflight::check_node(&node)).collect();
+    found.extend(reconcile::preflight(nodes()));
+    found.extend(certificates::check(config, bundles, surveys));
+    found.extend(missing_keys::finding(config, surveys));
+    found.extend(root_user::finding(config, surveys));
+    found.extend(steps::install::tarball::findings(cluster, files, surveys));
+    found.extend(steps::check_across_nodes(cluster, surveys));
+    found.extend(client_network::finding(config.vault.spec()));
+    found
+}
+
+/// Whether the finding is about a file from a step that the student has begun by hand.
+fn is_students_file(config: &RunConfig, finding: &Diagnosis) -> bool {
+    finding.is(Key::FILE_IN_THE_WAY)
+        && finding.node.as_ref().is_some_and(|node| config.begun_by_hand.contains(node))
+}
+
+/// Removes the findings that another finding, or the plan's blocker, explains.
+fn remove_symptoms(found: &mut Vec<Diagnosis>, plan: &Plan) {
     // A missed restore explains why the node's data looks foreign.
-    let missed = found.iter().filter(|f| f.id() == FindingId::MissedRestore);
-    let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
-    let is_symptom = |f: &Diagnosis| {
+    let missed_restore = nodes_with(found, FindingId::MissedRestore);
+    let looks_foreign = |f: &Diagnosis| {
         matches!(
             FindingId::parse(f.id()),
             Some(FindingId::ForeignData | FindingId::ForeignEtcd | FindingId::NotAMember)
         )
     };
-    found.retain(|f| !(missed.contains(&f.node) && is_symptom(f)));
+    found.retain(|f| !(missed_restore.contains(&f.node) && looks_foreign(f)));
+
     // Whatever else is unusual on such a node belongs to the other cluster.
-    let taken = found.iter().filter(|f| f.id() == FindingId::ForeignEtcd);
-    let taken: Vec<_> = taken.map(|f| f.node.clone()).collect();
-    found.retain(|f| f.id() == FindingId::ForeignEtcd || !taken.contains(&f.node));
+    let in_other_cluster = nodes_with(found, FindingId::ForeignEtcd);
+    found.retain(|f| f.id() == FindingId::ForeignEtcd || !in_other_cluster.contains(&f.node));
+
     // These would advise the `up` that has just been refused.
     if matches!(
         plan.blocker,
@@ -244,16 +283,11 @@ pub fn before_run(
     ) {
         found.retain(|f| f.id() != FindingId::RemovedMember && f.id() != FindingId::NotAMember);
     }
-    complete_consents(&mut found);
-    found.extend(unconfirmed_end(config, plan));
-    // A refusal already names what is in the way.
-    if found.iter().any(|f| f.severity == Severity::Stop) {
-        found.retain(|f| !f.is(Key::REPLACES_ETCD));
-    }
+}
 
-    let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
-    start_over::findings::merge_consents(&mut found);
-    (expiry, without_presumed_new_ca(found))
+/// The node of each finding with this ID. `None` stands for the whole cluster.
+fn nodes_with(found: &[Diagnosis], id: FindingId) -> Vec<Option<MemberName>> {
+    found.iter().filter(|f| f.id() == id).map(|f| f.node.clone()).collect()
 }
 
 /// Older releases of etcd refuse an expired certificate with the same alert as one from another CA.
@@ -282,47 +316,51 @@ fn unconfirmed_end(config: &RunConfig, plan: &Plan) -> Option<Diagnosis> {
 
 /// The findings that make all others pointless, if there are any.
 fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
-    let report = |key| findings::found(key, None, values!());
-    let blocker = overview.plan.blocker;
     if overview.assessment.is_in_tls_move() {
-        let unfinished = (!config.is_mutating()).then_some(Reason::TlsMoveUnfinished);
-        let refusal = overview.plan.refusal().or(unfinished);
-        let refusal = refusal.map(|reason| overview.explain(config, reason));
-        let refusal = refusal.or_else(|| missing_keys::finding(config, &overview.surveys));
-        return Some(refusal.into_iter().collect());
+        return Some(tls_move_refusal(config, overview).into_iter().collect());
     }
-    let is_unconfirmed = |reason: &Reason| matches!(reason, Reason::ConfirmCluster(_));
+    let blocker = overview.plan.blocker;
     if config.is_mutating()
-        && let Some(reason) = blocker.filter(is_unconfirmed)
+        && let Some(reason @ Reason::ConfirmCluster(_)) = blocker
     {
         return Some(vec![overview.explain(config, reason)]);
     }
+
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
-    let mut found = reconcile::unmanageable(nodes);
+    let unmanageable = reconcile::unmanageable(nodes);
     let is_managed = overview.surveys.values().any(|node| node.facts.applied.is_some());
-    let is_asked = config.request.operation == Operation::EnableTls;
+    let enables_tls = config.request.operation == Operation::EnableTls;
+    let report = |key| vec![findings::found(key, None, values!())];
     let refusal = |reason| vec![overview.explain(config, reason)];
-    match blocker {
-        _ if !found.is_empty() => {}
+
+    let found = match blocker {
+        _ if !unmanageable.is_empty() => unmanageable,
         // New certificates would lock every client out.
-        _ if is_managed && config.vault.lacks_certificates() => {
-            found.push(report(Key::OLDER_FILE_HAS_TLS));
-        }
+        _ if is_managed && config.vault.lacks_certificates() => report(Key::OLDER_FILE_HAS_TLS),
         // Any other advice would adapt the cluster to an outdated file.
-        Some(reason @ (Reason::OlderFile | Reason::NoTls)) => found = refusal(reason),
-        Some(reason) if is_asked && overview.plan.refusal().is_some() => found = refusal(reason),
-        _ if is_asked && overview.plan.changes.is_empty() => {
-            return Some(vec![report(Key::HAS_TLS)]);
-        }
-        _ if config.vault.lacks_certificates() => {
-            let folder = config.cluster.tls.ca.parent().unwrap_or(Path::new("."));
-            let values = values!(folder = quote(&folder.to_string_lossy()));
-            found.push(findings::found(Key::NO_CERTIFICATES, None, values));
-        }
-        _ => {}
+        Some(reason @ (Reason::OlderFile | Reason::NoTls)) => refusal(reason),
+        Some(reason) if enables_tls && overview.plan.refusal().is_some() => refusal(reason),
+        _ if enables_tls && overview.plan.changes.is_empty() => return Some(report(Key::HAS_TLS)),
+        _ if config.vault.lacks_certificates() => vec![no_certificates(config)],
+        _ => return None,
+    };
+    Some(found.into_iter().map(|f| if config.is_mutating() { f } else { f.look() }).collect())
+}
+
+/// Why this run cannot finish an interrupted move to TLS.
+fn tls_move_refusal(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
+    if let Some(reason) = overview.plan.refusal() {
+        Some(overview.explain(config, reason))
+    } else if config.is_mutating() {
+        missing_keys::finding(config, &overview.surveys)
+    } else {
+        Some(overview.explain(config, Reason::TlsMoveUnfinished))
     }
-    let found = found.into_iter().map(|f| if config.is_mutating() { f } else { f.look() });
-    Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty())
+}
+
+fn no_certificates(config: &RunConfig) -> Diagnosis {
+    let folder = config.cluster.tls.ca.parent().unwrap_or(Path::new("."));
+    findings::found(Key::NO_CERTIFICATES, None, values!(folder = quote(&folder.to_string_lossy())))
 }
 
 /// A run is refused as long as any node has files in the way, so each remedy names all of them.
@@ -339,11 +377,12 @@ fn complete_consents(found: &mut [Diagnosis]) {
 /// Describes the existing cluster, if its members or IDs differ from those the file predicts.
 pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Observation> {
     let existing = overview.assessment.existing.as_ref()?;
-    let calculated = Identity::predict(&config.cluster);
+    let predicted = Identity::predict(&config.cluster);
     let survivor = overview.plan.survivor().and_then(|index| config.cluster.members.get(index));
     let removes = |id| {
         overview.plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
     };
+
     let members = config.cluster.members.iter().filter_map(|m| {
         let id = match existing.role(&m.name).entry() {
             _ if survivor.is_some_and(|survivor| survivor.name != m.name) => return None,
@@ -352,17 +391,18 @@ pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Obser
             Some(id) => id,
             None if existing.members.is_some() => return None,
             // Without a quorum, the member list is unknown.
-            None => *calculated.members.get(&m.name)?,
+            None => *predicted.members.get(&m.name)?,
         };
         Some(MemberPlan { name: m.name.clone(), address: m.address, id })
     });
     let members: Vec<_> = members.collect();
-    let same = existing.id == calculated.cluster
-        && members.len() == calculated.members.len()
-        && members.iter().all(|m| calculated.members.get(&m.name) == Some(&m.id));
+
+    let is_predicted = existing.id == predicted.cluster
+        && members.len() == predicted.members.len()
+        && members.iter().all(|m| predicted.members.get(&m.name) == Some(&m.id));
     // A move to TLS ends with the predicted IDs, which have to replace those that were shown before.
-    let is_news = !same || config.request.operation == Operation::EnableTls;
-    is_news.then_some(Observation::Existing { cluster: existing.id, members })
+    let needs_report = !is_predicted || config.request.operation == Operation::EnableTls;
+    needs_report.then_some(Observation::Existing { cluster: existing.id, members })
 }
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
@@ -414,9 +454,11 @@ fn with_plan_text<T>(
         matches!(config.request.operation, Operation::Restore(_) | Operation::EnableTls);
     if !is_own_plan {
         for node in surveys.values_mut() {
-            (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
+            node.inputs.may_move_aside = false;
+            node.inputs.request = Arc::default();
         }
     }
+
     let materials = config.vault.node_files();
     let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed)
         .for_cluster(&config.argument)
@@ -431,9 +473,34 @@ pub fn after_run(
     state: &RunView,
     is_stopped: bool,
 ) -> (Vec<Diagnosis>, Ended) {
+    let mut found = verification_findings(config, run, state);
+    let results = RunResults::new(config, run, state, &found);
+    if results.differs && run.reconciles() && results.members_agree && results.is_complete {
+        found.push(findings::found(Key::UNPLANNED_DIFFERENCE, None, values!()));
+    }
+
+    let is_refused_in_preflight =
+        !run.preflight_passed() && config.is_mutating() && !state.stopping;
+    let ended = if is_refused_in_preflight || run.lost_lock_race() {
+        Ended::Refused
+    } else {
+        results.verdict(config.intent, is_stopped)
+    };
+
+    // During a fault, this advice to restart every member would compete with the remedy.
+    // A lab leaves this setting out on purpose.
+    if config.intent == Intent::Check && ended == Ended::Well && !config.is_lab() {
+        let has_name = || certificates::disallowed::all_have_peer_name(config);
+        found.extend(verify::peer_port::open(config.vault.etcd(), surveyed_facts(run), has_name));
+    }
+    (found, ended)
+}
+
+fn verification_findings(config: &RunConfig, run: &RunProgress, state: &RunView) -> Vec<Diagnosis> {
     let verified = run.nodes.values().any(|progress| progress.verified);
     let mut found = if verified { verify::findings(state, &run.measurements) } else { Vec::new() };
     found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
+
     if config.intent == Intent::Up && run.preflight_passed() && !run.reconciles() {
         found.extend(reconcile::ignored_settings(
             run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
@@ -442,65 +509,92 @@ pub fn after_run(
     if verified && config.intent != Intent::Members {
         found.extend(steps::firewall::findings::left_over(&config.cluster, &run.surveys()));
     }
-    let facts = || run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
     if config.intent == Intent::Check && !config.vault.spec().is_lab {
-        found.extend(verify::history::never_compacted(run.measurements.values(), facts()));
+        let facts = surveyed_facts(run);
+        found.extend(verify::history::never_compacted(run.measurements.values(), facts));
     }
     if verified && config.intent != Intent::Members {
         add_client_findings(config, run, state, &mut found);
-        found.extend(verify::gateway::finding(facts()));
+        found.extend(verify::gateway::finding(surveyed_facts(run)));
     }
+
     verify::data::merge_with_alarm(&mut found);
-    let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
+    found
+}
+
+fn surveyed_facts(run: &RunProgress) -> impl Iterator<Item = &Facts> + Clone {
+    run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts))
+}
+
+/// The facts that decide a run's verdict.
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
+struct RunResults {
+    /// At least one member was verified.
+    is_verified: bool,
+    /// Every participating node has passed the last step.
+    is_complete: bool,
+    /// Every member has answered, and nothing that they reported is a blocker.
+    members_agree: bool,
+    is_write_verified: bool,
+    /// A node differs from the cluster file, and the operation does not leave that to `up`.
+    differs: bool,
+    has_warnings: bool,
+    has_stopped_step: bool,
+}
+
+impl RunResults {
+    fn new(config: &RunConfig, run: &RunProgress, state: &RunView, found: &[Diagnosis]) -> Self {
+        let has_outcome = |outcome| {
+            run.nodes.values().flat_map(|node| node.ended.values()).any(|ended| *ended == outcome)
+        };
+        let members_agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
+            && run.measurements.values().all(|measurement| measurement.failure.is_none())
+            && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
+            && !found.iter().any(|f| f.severity == Severity::Stop);
+        // With authentication enabled, even a healthy cluster denies the test write.
+        let is_read_back_or_denied =
+            state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
+        let has_warnings =
+            found.iter().chain(&state.diagnoses()).any(|f| !f.has_tag(Tag::Informational));
+
+        Self {
+            is_verified: run.nodes.values().any(|progress| progress.verified),
+            is_complete: has_passed_last_step(config, run),
+            members_agree,
+            is_write_verified: run.write_check == WriteCheck::Finished && is_read_back_or_denied,
+            differs: !run.defers_changes && has_outcome(StepOutcome::Differs),
+            has_warnings,
+            has_stopped_step: has_outcome(StepOutcome::Stopped),
+        }
+    }
+
+    fn verdict(&self, intent: Intent, is_stopped: bool) -> Ended {
+        let is_healthy = self.is_complete && self.members_agree;
+        match intent {
+            Intent::Up if is_healthy && self.is_write_verified && !self.differs => Ended::Well,
+            Intent::Reset if self.is_complete => Ended::Well,
+            Intent::Up | Intent::Reset if self.has_stopped_step || is_stopped => Ended::Stopped,
+            Intent::Up | Intent::Reset => Ended::Incomplete,
+            Intent::Check | Intent::Members if self.has_stopped_step => Ended::Stopped,
+            Intent::Check | Intent::Members if !self.is_verified || !is_healthy => {
+                Ended::Incomplete
+            }
+            Intent::Check if self.differs || self.has_warnings => Ended::WithFindings,
+            Intent::Check | Intent::Members => Ended::Well,
+        }
+    }
+}
+
+fn has_passed_last_step(config: &RunConfig, run: &RunProgress) -> bool {
     let last = config.steps().last();
     let adds_members =
         config.is_mutating() && config.request.operation.kind() != OperationKind::Defragment;
-    let participants = run.nodes.iter().filter(|(name, _)| adds_members || !run.is_outside(name));
-    let completed = participants.map(|(_, progress)| progress).all(|progress| {
-        last.and_then(|step| progress.ended.get(step))
-            .is_some_and(|o| is_success(config.intent, *o))
-    });
-    let agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
-        && run.measurements.values().all(|measurement| measurement.failure.is_none())
-        && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
-        && !found.iter().any(|f| f.severity == Severity::Stop);
-    // With authentication enabled, even a healthy cluster denies the test write.
-    let write_verified =
-        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
-    let has_warnings =
-        found.iter().chain(&state.diagnoses()).any(|f| !f.has_tag(Tag::Informational));
-    let mut outcomes = run.nodes.values().flat_map(|node| node.ended.values());
-    let differs = !run.defers_changes && outcomes.any(|outcome| *outcome == StepOutcome::Differs);
-    if differs && run.reconciles() && agree && completed {
-        found.push(findings::found(Key::UNPLANNED_DIFFERENCE, None, values!()));
-    }
-    let ended = match config.intent {
-        _ if !run.preflight_passed() && config.is_mutating() && !state.stopping => Ended::Refused,
-        _ if run.lost_lock_race() => Ended::Refused,
-        Intent::Up
-            if run.write_check == WriteCheck::Finished
-                && completed
-                && agree
-                && write_verified
-                && !differs =>
-        {
-            Ended::Well
-        }
-        Intent::Reset if completed => Ended::Well,
-        Intent::Up | Intent::Reset if stopped || is_stopped => Ended::Stopped,
-        Intent::Up | Intent::Reset => Ended::Incomplete,
-        Intent::Check | Intent::Members if stopped => Ended::Stopped,
-        Intent::Check | Intent::Members if !verified || !completed || !agree => Ended::Incomplete,
-        Intent::Check if differs || has_warnings => Ended::WithFindings,
-        Intent::Check | Intent::Members => Ended::Well,
-    };
-    // During a fault, this advice to restart every member would compete with the remedy.
-    // A lab leaves this setting out on purpose.
-    if config.intent == Intent::Check && ended == Ended::Well && !config.is_lab() {
-        let has_name = || certificates::disallowed::all_have_peer_name(config);
-        found.extend(verify::peer_port::open(config.vault.etcd(), facts(), has_name));
-    }
-    (found, ended)
+    let mut participants =
+        run.nodes.iter().filter(|(name, _)| adds_members || !run.is_outside(name));
+    participants.all(|(_, progress)| {
+        let outcome = last.and_then(|step| progress.ended.get(step));
+        outcome.is_some_and(|outcome| is_success(config.intent, *outcome))
+    })
 }
 
 /// Adds the next step of a move to a new CA, and the applications that need new files.
@@ -510,22 +604,6 @@ fn add_client_findings(
     state: &RunView,
     found: &mut Vec<Diagnosis>,
 ) {
-    let surveyed = run.nodes.values().filter_map(|node| node.surveyed.as_ref());
-    let nodes: Vec<_> = surveyed.filter_map(|node| node.facts.tls.as_ref()).collect();
-    let has_new_ca = |tls: &&Tls| {
-        (tls.has_same_cas || tls.trust == Trust::Both) && tls.certificate != CertificateState::OldCa
-    };
-    let members_ca = if state.findings.iter().any(|finding| finding.id == FindingId::OlderFile) {
-        MembersCa::Unseen
-    } else if !nodes.iter().all(has_new_ca) {
-        MembersCa::Old
-    } else if config.vault.keeps_former_ca()
-        || config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both)
-    {
-        MembersCa::Both
-    } else {
-        MembersCa::Current
-    };
     // Verification reports the members that have refused the local certificate.
     let was_refused = found.iter().any(|finding| finding.id() == FindingId::OldCa);
     found.retain(|finding| finding.id() != FindingId::OldCa);
@@ -534,12 +612,33 @@ fn add_client_findings(
         return;
     }
 
+    let members_ca = members_ca(config, run, state);
     let next_steps = members_ca.findings(config.vault.applications()).into_iter();
     found.extend(next_steps.filter(|finding| match members_ca {
         MembersCa::Unseen => false,
         MembersCa::Old => was_refused || finding.id() != FindingId::OldCa,
         MembersCa::Both | MembersCa::Current => true,
     }));
+}
+
+/// How far the members are in a move to a new CA.
+fn members_ca(config: &RunConfig, run: &RunProgress, state: &RunView) -> MembersCa {
+    let nodes: Vec<_> = surveyed_facts(run).filter_map(|facts| facts.tls.as_ref()).collect();
+    let has_new_ca = |tls: &&Tls| {
+        (tls.has_same_cas || tls.trust == Trust::Both) && tls.certificate != CertificateState::OldCa
+    };
+    let check_sees_both =
+        config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both);
+
+    if state.findings.iter().any(|finding| finding.id == FindingId::OlderFile) {
+        MembersCa::Unseen
+    } else if !nodes.iter().all(has_new_ca) {
+        MembersCa::Old
+    } else if config.vault.keeps_former_ca() || check_sees_both {
+        MembersCa::Both
+    } else {
+        MembersCa::Current
+    }
 }
 
 /// Whether the last step's outcome counts as success for `intent`.

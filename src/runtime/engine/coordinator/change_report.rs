@@ -16,16 +16,17 @@ use crate::{
 /// The report, with the public events that programs for version 0.2 read: one for each voter, and
 /// then the changes as sentences.
 pub(super) fn entries(remaining: Vec<PlannedChange>, voters: Vec<Voter>) -> Vec<Entry> {
-    let observe = |Voter { name, status }: &Voter| {
-        let answers = *status != VoterStatus::Down;
-        let decided = *status == VoterStatus::Serving;
-        RunEvent::Seen { what: Observation::Quorum { node: name.clone(), answers, decided } }.into()
-    };
-    let mut entries: Vec<_> = voters.iter().map(observe).collect();
+    let mut entries: Vec<_> = voters.iter().map(quorum_entry).collect();
     let what =
         Observation::Changes { changes: remaining.iter().map(PlannedChange::exact).collect() };
     entries.push(Entry::new(RunEvent::Seen { what }, Detail::Changes { remaining, voters }));
     entries
+}
+
+fn quorum_entry(Voter { name, status }: &Voter) -> Entry {
+    let answers = *status != VoterStatus::Down;
+    let decided = *status == VoterStatus::Serving;
+    RunEvent::Seen { what: Observation::Quorum { node: name.clone(), answers, decided } }.into()
 }
 
 /// The voting members, in the order of the cluster file.
@@ -33,13 +34,16 @@ pub(super) fn voters(cluster: &Cluster, assessment: &Assessment) -> Vec<Voter> {
     let observed = &assessment.observed;
     let reports =
         || observed.reports.iter().filter(|report| Some(report.cluster) == observed.cluster);
-    let current = reports().filter(|report| report.consistent).find_map(|r| r.members.clone());
+    let current =
+        reports().filter(|report| report.consistent).find_map(|report| report.members.clone());
     let members = current.unwrap_or_else(|| assessment.situation().last_known_members());
+
     let voters = members.iter().filter(|member| !member.learner);
     let mut voters: Vec<_> =
         voters.filter_map(|voter| Some((name(cluster, assessment, voter)?, voter.id))).collect();
     let position = |name: &MemberName| cluster.members.iter().position(|m| m.name == *name);
     voters.sort_by_key(|(name, _)| position(name).unwrap_or(usize::MAX));
+
     let observe = |(name, id)| {
         let status = match reports().find(|report| report.id == id) {
             Some(report) if report.consistent => VoterStatus::Serving,
@@ -67,25 +71,27 @@ pub(super) fn retitle_if_voter(
     join: &Change,
     reviewed: &mut [(Change, PlannedChange)],
 ) {
+    if join.kind != ChangeKind::JoinAsLearner {
+        return;
+    }
+
     let reports = assessment.observed.reports.iter().filter(|report| report.consistent);
     let mut entries = reports.flat_map(|report| report.members.iter().flatten());
     let is_voter = entries.any(|entry| {
         !entry.started && !entry.learner && entry.node.is_some_and(|node| join.nodes == [node])
     });
-    let planned = reviewed.iter_mut().find(|(change, _)| {
-        (change.kind, &change.nodes) == (ChangeKind::JoinAsLearner, &join.nodes)
-    });
-    let member = join.nodes.first().and_then(|node| cluster.members.get(*node));
-    if let Some(((_, planned), member)) = planned.zip(member)
-        && is_voter
-        && join.kind == ChangeKind::JoinAsLearner
+
+    let is_join = |change: &Change| change.kind == join.kind && change.nodes == join.nodes;
+    if is_voter
+        && let Some((_, planned)) = reviewed.iter_mut().find(|(change, _)| is_join(change))
+        && let Some(member) = join.nodes.first().and_then(|node| cluster.members.get(*node))
     {
         planned.title = format!("Add {} as a voter", member.name);
     }
 }
 
 /// The unfinished changes, the current one first. The order can differ from the review, because the
-/// leader can change. A cleanup can come on top, and is added to `reviewed`.
+/// leader can change. A cleanup that was not in the review is added to `reviewed`.
 pub(super) fn remaining(
     cluster: &Cluster,
     reviewed: &mut Vec<(Change, PlannedChange)>,
@@ -93,32 +99,44 @@ pub(super) fn remaining(
     current: Option<&Change>,
 ) -> Vec<PlannedChange> {
     let mut open = reviewed.clone();
-    let mut take = |change: &Change| {
-        // A joining member's ID is only a placeholder in the plan.
-        let is_same = |planned: &Change| {
-            (planned.kind, &planned.nodes) == (change.kind, &change.nodes)
-                && (!change.nodes.is_empty() || planned.about == change.about)
-        };
-        let index = open.iter().position(|(planned, _)| is_same(planned))?;
-        Some(open.remove(index).1)
-    };
     for change in finished {
-        take(change);
+        take_description(&mut open, change);
     }
+
     let current = current.map(|change| {
-        take(change).unwrap_or_else(|| {
-            let title = PlanFormatter::new(cluster).describe_change(change);
-            let extra = PlannedChange {
-                serial: reviewed.len(),
-                title,
-                differences: Vec::new(),
-                removes: None,
-            };
-            reviewed.push((change.clone(), extra.clone()));
-            extra
-        })
+        take_description(&mut open, change)
+            .unwrap_or_else(|| add_to_review(cluster, reviewed, change))
     });
     current.into_iter().chain(open.into_iter().map(|(_, change)| change)).collect()
+}
+
+/// Removes the first match for `change` from `open`, and returns its description.
+fn take_description(
+    open: &mut Vec<(Change, PlannedChange)>,
+    change: &Change,
+) -> Option<PlannedChange> {
+    let index = open.iter().position(|(planned, _)| {
+        // A joining member's ID is only a placeholder in the plan.
+        planned.kind == change.kind
+            && planned.nodes == change.nodes
+            && (!change.nodes.is_empty() || planned.about == change.about)
+    })?;
+    Some(open.remove(index).1)
+}
+
+fn add_to_review(
+    cluster: &Cluster,
+    reviewed: &mut Vec<(Change, PlannedChange)>,
+    change: &Change,
+) -> PlannedChange {
+    let description = PlannedChange {
+        serial: reviewed.len(),
+        title: PlanFormatter::new(cluster).describe_change(change),
+        differences: Vec::new(),
+        removes: None,
+    };
+    reviewed.push((change.clone(), description.clone()));
+    description
 }
 
 #[cfg(test)]
@@ -138,6 +156,7 @@ mod tests {
             let changes = remaining(&lab(), &mut reviewed.clone(), &[restart(0)], Some(current));
             changes.into_iter().map(|change| change.title).collect()
         };
+
         assert_eq!(after_one(&restart(2)), ["restart 2", "restart 1", "restart 0"]);
         assert_eq!(
             after_one(&Change::for_nodes(ChangeKind::Repair, vec![0])),

@@ -4,7 +4,8 @@ use std::time::{Duration, Instant};
 
 use super::Coordinator;
 use crate::{
-    event::RunEvent,
+    cluster::MemberName,
+    event::{RunEvent, Step},
     logic::record::guidance::ManualMode,
     runtime::engine::{
         command::RunCommand,
@@ -17,6 +18,7 @@ impl Coordinator {
         if command.is_approval() {
             self.run.forget_held_surveys();
         }
+
         match command {
             RunCommand::Go => {
                 self.recheck_unused_etcd();
@@ -27,43 +29,20 @@ impl Coordinator {
                 self.run.run_until.extend(nodes.into_iter().map(|node| (node, step)));
                 self.emit_approval();
             }
-            RunCommand::RunChange { serial, by_hand } => {
-                let by_hand = by_hand && self.config.practice;
-                let limit = if by_hand { ChangeLimit::ByHand } else { ChangeLimit::One };
-                self.run.limit_changes(limit(serial));
-                self.emit_approval();
-            }
+            RunCommand::RunChange { serial, by_hand } => self.run_change(serial, by_hand),
             RunCommand::PauseChanges => self.run.limit_changes(ChangeLimit::Current),
             RunCommand::Probe { nodes, step } => {
                 let events = self.run.watch_manual_step(&nodes, step, ManualMode::Probe);
                 self.emit_all(events);
             }
-            RunCommand::Watch { nodes, step } => {
-                let assists = self.config.practice
-                    || self.config.is_lab() && self.run.applies_tasks(&self.config);
-                let mode = if assists { ManualMode::Assist } else { ManualMode::Watch };
-                let events = self.run.watch_manual_step(&nodes, step, mode);
-                self.emit_all(events);
-                self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);
-            }
-            RunCommand::Recheck { delayed: soon } => {
-                let due =
-                    Instant::now() + if soon { manual_step::RECHECK_DELAY } else { Duration::ZERO };
-                // Continuous typing must not postpone the next check.
-                self.next_check = self.next_check.map(|scheduled| scheduled.min(due));
-            }
+            RunCommand::Watch { nodes, step } => self.watch(&nodes, step),
+            RunCommand::Recheck { delayed } => self.recheck(delayed),
             RunCommand::MembersListed(node) => {
                 let events = self.run.accept_member_list(node);
                 self.emit_all(events);
             }
             RunCommand::Unwatch => self.run.end_manual_steps(),
-            RunCommand::Undo { node, step } => {
-                if self.run.begin_undo(&self.config, &node, step) {
-                    self.emit_approval();
-                    self.next_check.get_or_insert_with(Instant::now);
-                    self.emit(RunEvent::UndoStarted { node, step });
-                }
-            }
+            RunCommand::Undo { node, step } => self.undo(node, step),
             RunCommand::RecordHint { node, task, hint } => {
                 self.emit(RunEvent::Hinted { node, task, hint });
             }
@@ -73,17 +52,54 @@ impl Coordinator {
             RunCommand::RecordView(view) => self.emit(RunEvent::Looked(view)),
             RunCommand::Record(events) => self.emit_all(events),
             RunCommand::Drill(step) => self.drill(step),
-            RunCommand::Leave => {
-                self.leaving = true;
-                if self.verdict.is_none() {
-                    self.request_stop(false);
-                }
-                self.end_drill();
-            }
+            RunCommand::Leave => self.leave(),
             // The run has already finished.
             RunCommand::Stop { .. } if self.verdict.is_some() => {}
             RunCommand::Stop { at_once } => self.ask_to_stop(at_once),
         }
+    }
+
+    fn run_change(&mut self, serial: usize, by_hand: bool) {
+        let limit = if by_hand && self.config.practice {
+            ChangeLimit::ByHand(serial)
+        } else {
+            ChangeLimit::One(serial)
+        };
+        self.run.limit_changes(limit);
+        self.emit_approval();
+    }
+
+    fn watch(&mut self, nodes: &[MemberName], step: Step) {
+        let assists =
+            self.config.practice || (self.config.is_lab() && self.run.applies_tasks(&self.config));
+        let mode = if assists { ManualMode::Assist } else { ManualMode::Watch };
+
+        let events = self.run.watch_manual_step(nodes, step, mode);
+        self.emit_all(events);
+        self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);
+    }
+
+    fn recheck(&mut self, is_delayed: bool) {
+        let delay = if is_delayed { manual_step::RECHECK_DELAY } else { Duration::ZERO };
+        let due = Instant::now() + delay;
+        // Continuous typing must not postpone the next check.
+        self.next_check = self.next_check.map(|scheduled| scheduled.min(due));
+    }
+
+    fn undo(&mut self, node: MemberName, step: Step) {
+        if self.run.begin_undo(&self.config, &node, step) {
+            self.emit_approval();
+            self.next_check.get_or_insert_with(Instant::now);
+            self.emit(RunEvent::UndoStarted { node, step });
+        }
+    }
+
+    fn leave(&mut self) {
+        self.leaving = true;
+        if self.verdict.is_none() {
+            self.request_stop(false);
+        }
+        self.end_drill();
     }
 
     /// Emits the user's approval to change machines, at most once.

@@ -22,6 +22,7 @@ impl Coordinator {
         {
             return false;
         }
+
         self.run.evidence = Some([].into());
         let mut is_collecting = false;
         for (name, progress) in self.run.nodes.iter_mut().filter(|(_, node)| !node.given_up) {
@@ -45,11 +46,14 @@ impl Coordinator {
     pub(super) fn explain(&mut self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let evidence = self.run.evidence.take().unwrap_or_default();
         let deferred = std::mem::take(&mut self.deferred);
-        let untried = self.overview.as_ref().filter(|_| self.config.intent != Intent::Up);
+
+        // Only `up` has tried to apply its plan.
+        let untried = if self.config.intent == Intent::Up { None } else { self.overview.as_ref() };
         // Preflight has reported the unfinished move. Any other remedy would be refused until it ends.
         if untried.is_some_and(|overview| overview.assessment.is_in_tls_move()) {
             return Vec::new();
         }
+
         let case = Case {
             cluster: &self.config.cluster,
             state: &self.state,
@@ -62,14 +66,15 @@ impl Coordinator {
         self.without_refused_advice(case.explain(verdict))
     }
 
-    /// Members can join again only a cluster that has a quorum of data. Without one, a single
-    /// finding names them all.
+    /// Members can rejoin only if a quorum still has its data. Otherwise, a single finding replaces
+    /// the advice for each of them.
     fn without_refused_advice(&self, mut causes: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let reason = Reason::QuorumDataLost;
         let is_lost = |overview: &&Overview| {
             overview.plan.blocker == Some(reason) || overview.plan.survivor().is_some()
         };
         let Some(overview) = self.overview.as_ref().filter(is_lost) else { return causes };
+
         let count = causes.len();
         let has_no_data = |cause: &Diagnosis| {
             let node = cause.node.as_ref().and_then(|name| overview.surveys.get(name));
@@ -81,6 +86,7 @@ impl Coordinator {
             let is_symptom = has_no_data(cause) && symptoms.iter().any(|id| cause.id() == *id);
             !is_symptom && !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. }))
         });
+
         let lost = overview.explain(&self.config, reason);
         if causes.len() < count && self.state.findings.iter().all(|earlier| earlier.id != lost.id())
         {

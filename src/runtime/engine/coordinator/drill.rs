@@ -33,8 +33,7 @@ pub(super) struct Drill {
     /// The member to stop once the clients have warmed up.
     pending_stop: Option<MemberName>,
     pulses: u64,
-    /// For each node with a job in progress: whether the job is a start, and its retry count.
-    in_flight: BTreeMap<MemberName, (bool, u32)>,
+    in_flight: BTreeMap<MemberName, InFlight>,
     stopped: BTreeSet<MemberName>,
     /// Members to restart as soon as their stop completes.
     pending_restart: BTreeSet<MemberName>,
@@ -45,6 +44,27 @@ pub(super) struct Drill {
     /// The deadline for members to catch up, set once the drill is asked to end.
     end_deadline: Option<Instant>,
     verifying: bool,
+}
+
+/// The job that a node is running for the drill.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InFlight {
+    Stop,
+    Start { retries: u32 },
+}
+
+impl Drill {
+    /// The number of members that are stopped, or about to be.
+    fn down_count(&self) -> usize {
+        let stopping = self.in_flight.keys().filter(|node| !self.stopped.contains(node)).count();
+        self.stopped.len() + stopping + usize::from(self.pending_stop.is_some())
+    }
+
+    fn can_stop(&self, node: &MemberName) -> bool {
+        self.end_deadline.is_none()
+            && !self.stopped.contains(node)
+            && !self.in_flight.contains_key(node)
+    }
 }
 
 impl Coordinator {
@@ -66,44 +86,13 @@ impl Coordinator {
     }
 
     fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
-        // Outside a lab, a check promises to change nothing.
-        let is_lab_check = self.config.is_lab() && self.config.intent == Intent::Check;
-        if self.config.intent != Intent::Up && !is_lab_check
-            || !matches!(self.verdict, Some(Ended::Well | Ended::WithFindings))
-        {
-            return Err("A drill needs a healthy cluster.".to_owned());
-        }
-        let total = self.config.cluster.members.len();
-        let down = self.drill.as_ref().map_or(0, |d| {
-            let stopping = d.in_flight.keys().filter(|n| !d.stopped.contains(n)).count();
-            d.stopped.len() + stopping + usize::from(d.pending_stop.is_some())
-        });
-        let busy = self.drill.as_ref().is_some_and(|d| {
-            d.end_deadline.is_some() || d.stopped.contains(node) || d.in_flight.contains_key(node)
-        });
-        if busy || self.config.cluster.member(node).is_none() {
-            return Err(format!("{node} is not running."));
-        }
-        match may_stop(total, down, self.config.practice) {
-            StopPermission::Safe => {}
-            StopPermission::NeedsConfirmation if typed == Some(node.as_str()) => {}
-            StopPermission::NeedsConfirmation => {
-                return Err(format!(
-                    "This would leave no quorum. Type {node} to stop it \
-                                              anyway."
-                ));
-            }
-            StopPermission::Forbidden => {
-                return Err("Not on live machines: stopping one more would leave no \
-                                      quorum."
-                    .to_owned());
-            }
-        }
+        self.check_may_stop(node, typed)?;
         if self.drill.is_none() {
             self.begin_drill(node)?;
         }
-        let warm = self.drill.as_ref().is_some_and(|d| d.pulses >= WARMUP_PULSES);
-        if warm {
+
+        let is_warmed_up = self.drill.as_ref().is_some_and(|drill| drill.pulses >= WARMUP_PULSES);
+        if is_warmed_up {
             self.send_stop(node);
         } else if let Some(drill) = &mut self.drill {
             drill.pending_stop = Some(node.clone());
@@ -111,18 +100,49 @@ impl Coordinator {
         Ok(())
     }
 
+    /// The error tells the user why the member must keep running.
+    fn check_may_stop(&self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
+        // Outside a lab, a check promises to change nothing.
+        let is_lab_check = self.config.is_lab() && self.config.intent == Intent::Check;
+        let allows_drill = self.config.intent == Intent::Up || is_lab_check;
+        let is_healthy = matches!(self.verdict, Some(Ended::Well | Ended::WithFindings));
+        if !allows_drill || !is_healthy {
+            return Err("A drill needs a healthy cluster.".to_owned());
+        }
+
+        let can_stop = self.drill.as_ref().is_none_or(|drill| drill.can_stop(node));
+        if !can_stop || self.config.cluster.member(node).is_none() {
+            return Err(format!("{node} is not running."));
+        }
+
+        let total = self.config.cluster.members.len();
+        let down = self.drill.as_ref().map_or(0, Drill::down_count);
+        match may_stop(total, down, self.config.practice) {
+            StopPermission::Safe => Ok(()),
+            StopPermission::NeedsConfirmation if typed == Some(node.as_str()) => Ok(()),
+            StopPermission::NeedsConfirmation => {
+                Err(format!("This would leave no quorum. Type {node} to stop it anyway."))
+            }
+            StopPermission::Forbidden => {
+                Err("Not on live machines: stopping one more would leave no quorum.".to_owned())
+            }
+        }
+    }
+
     fn begin_drill(&mut self, node: &MemberName) -> Result<(), String> {
         verify::may_drill(&self.state).map_err(|error| error.to_string())?;
-        let version = self.state.nodes.iter().find_map(|n| n.member.as_ref()).map(|m| m.version);
-        let version = version.unwrap_or(releases::ASSUMED);
-        let (Some(connect), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {
+        let member = self.state.nodes.iter().find_map(|node| node.member.as_ref());
+        let version = member.map_or(releases::ASSUMED, |member| member.version);
+        let (Some(connector), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {
             return Err("The run has ended.".to_owned());
         };
+
         for member in self.config.cluster.members.clone() {
             let tasks = vec![drill::stop().plan(), drill::start().plan()];
             self.emit(RunEvent::Planned { node: member.name, step: Step::Drill, tasks });
         }
-        let clients = Clients::start(&self.config, version, node, connect, inbox)
+
+        let clients = Clients::start(&self.config, version, node, connector, inbox)
             .map_err(|error| format!("Cannot start the clients: {error}."))?;
         self.drill = Some(Drill {
             clients,
@@ -144,7 +164,7 @@ impl Coordinator {
         let led = leadership.is_some_and(|(leader, ..)| leader == node);
         self.emit_drill_event(Drilled::Stopping { node: node.clone(), led });
         if let Some(drill) = &mut self.drill {
-            drill.in_flight.insert(node.clone(), (false, 0));
+            drill.in_flight.insert(node.clone(), InFlight::Stop);
         }
         self.send_drill(node, Job::Apply(Box::new(drill::stop())));
     }
@@ -153,10 +173,11 @@ impl Coordinator {
     /// still stopping are restarted afterward.
     fn restart_stopped(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        let stopping = drill.in_flight.iter().filter(|(_, (is_start, _))| !is_start);
+        let stopping = drill.in_flight.iter().filter(|(_, job)| **job == InFlight::Stop);
         drill.pending_restart.extend(stopping.map(|(node, _)| node.clone()));
-        let idle = |n: &&MemberName| !drill.in_flight.contains_key(*n);
-        let nodes: Vec<_> = drill.stopped.iter().filter(idle).cloned().collect();
+
+        let is_idle = |node: &&MemberName| !drill.in_flight.contains_key(*node);
+        let nodes: Vec<_> = drill.stopped.iter().filter(is_idle).cloned().collect();
         for node in nodes {
             self.start_member(&node, 0);
         }
@@ -164,11 +185,11 @@ impl Coordinator {
 
     fn start_member(&mut self, node: &MemberName, retries: u32) {
         let Some(drill) = &mut self.drill else { return };
-        drill.in_flight.insert(node.clone(), (true, retries));
+        drill.in_flight.insert(node.clone(), InFlight::Start { retries });
         drill.lagging.insert(node.clone());
         drill.pending_restart.remove(node);
-        let first = retries == 0;
-        if first {
+
+        if retries == 0 {
             self.emit_drill_event(Drilled::Starting { node: node.clone() });
             self.send_drill(node, Job::Apply(Box::new(drill::start())));
         } else {
@@ -192,11 +213,12 @@ impl Coordinator {
 
     /// Handles a job's result. Returns `false` if the job was not part of the drill.
     pub(super) fn handle_drill_result(&mut self, node: &MemberName, result: &JobResult) -> bool {
-        let Some((is_start, retries)) =
-            self.drill.as_ref().and_then(|d| d.in_flight.get(node).copied())
+        let Some(job) = self.drill.as_ref().and_then(|drill| drill.in_flight.get(node).copied())
         else {
             return false;
         };
+        let is_start = job != InFlight::Stop;
+
         match result {
             JobResult::Unlocked => return false,
             JobResult::LockConflict(conflict) if !is_start => {
@@ -213,48 +235,57 @@ impl Coordinator {
                 self.mark_restarted(node, false);
             }
             JobResult::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) => {
-                let mut should_restart = false;
-                if let Some(drill) = &mut self.drill {
-                    drill.in_flight.remove(node);
-                    drill.stopped.insert(node.clone());
-                    drill.last_restarted = node.clone();
-                    should_restart = drill.pending_restart.contains(node);
-                }
-                self.emit_drill_event(Drilled::Stopped { node: node.clone() });
-                if should_restart {
-                    self.start_member(node, 0);
-                }
+                self.mark_stopped(node);
             }
             JobResult::Applied(TaskOutcome::Failed { error, .. }) => {
                 let action = if is_start { "started" } else { "stopped" };
                 let says = format!("{node} could not be {action}: {error}.");
                 self.emit_drill_event(Drilled::Failed { says });
-                self.after_failure(node, is_start, retries);
+                self.restart_after_failure(node, job);
             }
             _ => {
                 let says = format!("{node} cannot be reached; its timer restarts it.");
                 self.emit_drill_event(Drilled::Failed { says });
-                self.after_failure(node, is_start, retries);
+                self.restart_after_failure(node, job);
             }
         }
+
         self.advance_drill();
         true
     }
 
     /// Restarts the member after a failed stop or start. Once the retries run out, the node's timer
     /// has to restart it.
-    fn after_failure(&mut self, node: &MemberName, is_start: bool, retries: u32) {
-        if is_start && retries >= MAX_RETRIES {
+    fn restart_after_failure(&mut self, node: &MemberName, job: InFlight) {
+        let retries = match job {
+            InFlight::Stop => 0,
+            InFlight::Start { retries } => retries,
+        };
+        if retries >= MAX_RETRIES {
             if let Some(drill) = &mut self.drill {
                 drill.in_flight.remove(node);
                 drill.stopped.remove(node);
             }
             return;
         }
+
         if let Some(drill) = &mut self.drill {
             drill.stopped.insert(node.clone());
         }
         self.start_member(node, retries + 1);
+    }
+
+    fn mark_stopped(&mut self, node: &MemberName) {
+        let Some(drill) = &mut self.drill else { return };
+        drill.in_flight.remove(node);
+        drill.stopped.insert(node.clone());
+        drill.last_restarted = node.clone();
+        let should_restart = drill.pending_restart.contains(node);
+
+        self.emit_drill_event(Drilled::Stopped { node: node.clone() });
+        if should_restart {
+            self.start_member(node, 0);
+        }
     }
 
     fn mark_restarted(&mut self, node: &MemberName, by_timer: bool) {
@@ -293,6 +324,7 @@ impl Coordinator {
             Drilled::Failed { .. } if drill.verifying => return self.finish_drill(),
             _ => {}
         }
+
         self.advance_drill();
     }
 
@@ -310,11 +342,13 @@ impl Coordinator {
         let Some(deadline) = drill.end_deadline else { return };
         let all_back = drill.in_flight.is_empty() && drill.stopped.is_empty();
         let caught_up = drill.lagging.is_empty() || Instant::now() > deadline;
+
         if drill.verifying && Instant::now() > deadline + CATCH_UP_TIMEOUT {
             let says = "The writes could not be checked: no member can be reached.".to_owned();
             self.emit_drill_event(Drilled::Failed { says });
             return self.finish_drill();
         }
+
         if all_back && drill.pulses == 0 {
             // No write succeeded, so there is nothing to read back.
             self.finish_drill();
@@ -382,6 +416,7 @@ mod tests {
         let (mut coordinator, emitted, _reported) = with_running_cluster();
         let nodes = ["icc-etcd-1", "icc-etcd-2"].map(|name| name.parse::<MemberName>().unwrap());
         let result = JobResult::Applied(TaskOutcome::Changed);
+
         for node in &nodes {
             coordinator.drill(DrillStep::Stop { node: node.clone(), typed: None });
             coordinator.drill.as_mut().unwrap().pulses = WARMUP_PULSES;
@@ -396,8 +431,10 @@ mod tests {
             emitted.try_iter().filter_map(started).collect()
         };
         assert_eq!(starting(), [] as [MemberName; 0]);
+
         coordinator.drill(DrillStep::RestartAll);
         assert_eq!(starting(), nodes[..1]);
+
         coordinator.handle_drill_result(&nodes[1], &result);
         assert_eq!(starting(), nodes[1..]);
         coordinator.finish_drill();
@@ -407,6 +444,7 @@ mod tests {
     fn a_drill_reports_connection_failures_and_can_still_end() {
         let (mut coordinator, emitted, reported) = with_running_cluster();
         let node = "icc-etcd-1".parse().unwrap();
+
         coordinator.drill(DrillStep::Stop { node, typed: None });
         let message = reported.iter().find_map(|report| match report {
             Message::Event(Entry {
@@ -416,6 +454,7 @@ mod tests {
             _ => None,
         });
         assert!(message.unwrap().contains("cannot connect to icc-etcd-"));
+
         coordinator.drill(DrillStep::End);
         let over = |event| matches!(event, RunEvent::Drill { what: Drilled::Ended });
         assert!(emitted.try_iter().any(|record| over(record.event)));

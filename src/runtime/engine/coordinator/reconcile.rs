@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{Coordinator, change_report};
 use crate::{
-    event::{Ended, Intent, Observation, RunEvent},
+    event::{Ended, Intent, Observation, RunEvent, observation::MemberSeen},
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
@@ -25,49 +25,73 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 impl Coordinator {
     /// Evaluates the latest survey. `None`: the nodes are surveyed again first.
     pub(super) fn assess_or_survey_again(&mut self) -> Option<Overview> {
-        (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
+        self.run.observing = false;
+        self.run.survey_delay = Duration::ZERO;
+
         let overview = Overview::new(&self.config, self.run.surveys());
         self.run.share_assessment(&overview.assessment);
         if let Some(members) = overview.members_after_tls_move(&self.config) {
             self.config.vault.follow_move_to_tls(members);
         }
-        if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
-            if self.run.unreachable_at_survey != self.run.unreachable() {
-                self.run.observe();
-                return None;
-            }
-            let patient = self.in_grace_period();
-            let run = &mut self.run;
-            let config = &self.config;
-            if patient
-                && (run.survey_electing_members(config)
-                    || !run.preflight_passed() && run.survey_starting_members(config))
-            {
-                run.survey_delay = POLL_INTERVAL;
-                return None;
-            }
-            let is_undisputed = reconcile::outvoted(&overview.surveys).is_empty();
-            // The alarm is cleared only if the hashes cover the members' last revision.
-            let needs_hashes = run.has_corrupt_alarm() && is_undisputed
-                || !run.preflight_passed()
-                    && run.hash_revision.is_none()
-                    && run.questions_data(config);
-            let revision = run.common_revision();
-            // During the alarm, only a member that catches up changes that revision.
-            if needs_hashes && revision.is_some() && run.hash_revision != revision {
-                run.hash_revision = revision;
-                run.observe();
-                return None;
-            }
-            // Hashing is slow, and needed only until the odd members have left.
-            if is_undisputed && !run.has_corrupt_alarm() {
-                run.hash_revision = None;
-            }
+
+        let may_change_cluster =
+            self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping;
+        if may_change_cluster && self.survey_again_if_incomplete(&overview) {
+            return None;
         }
+
         if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
             self.emit(RunEvent::Seen { what });
         }
         Some(overview)
+    }
+
+    /// Schedules another survey if the planner cannot rely on this one. Returns whether it did.
+    fn survey_again_if_incomplete(&mut self, overview: &Overview) -> bool {
+        if self.run.unreachable_at_survey != self.run.unreachable() {
+            self.run.observe();
+            return true;
+        }
+
+        if self.in_grace_period() && self.survey_unsettled_members() {
+            self.run.survey_delay = POLL_INTERVAL;
+            return true;
+        }
+
+        self.survey_data_hashes(overview)
+    }
+
+    /// Returns whether a survey was scheduled, because members are electing a leader or starting.
+    fn survey_unsettled_members(&mut self) -> bool {
+        if self.run.survey_electing_members(&self.config) {
+            return true;
+        }
+        !self.run.preflight_passed() && self.run.survey_starting_members(&self.config)
+    }
+
+    /// Returns whether a survey was scheduled, because the planner needs hashes of the data.
+    fn survey_data_hashes(&mut self, overview: &Overview) -> bool {
+        let run = &mut self.run;
+        let is_undisputed = reconcile::outvoted(&overview.surveys).is_empty();
+        // The alarm is cleared only if the hashes cover the members' last revision.
+        let may_clear_alarm = run.has_corrupt_alarm() && is_undisputed;
+        let is_unhashed_in_preflight = !run.preflight_passed() && run.hash_revision.is_none();
+        let needs_hashes =
+            may_clear_alarm || (is_unhashed_in_preflight && run.questions_data(&self.config));
+
+        let revision = run.common_revision();
+        // During the alarm, only a member that catches up changes that revision.
+        if needs_hashes && revision.is_some() && run.hash_revision != revision {
+            run.hash_revision = revision;
+            run.observe();
+            return true;
+        }
+
+        // Hashing is slow, and needed only until the outvoted members have left.
+        if is_undisputed && !run.has_corrupt_alarm() {
+            run.hash_revision = None;
+        }
+        false
     }
 
     /// Shows the changes and what they cost.
@@ -79,6 +103,7 @@ impl Coordinator {
         self.reviewed = plan.changes.iter().cloned().zip(descriptions).collect();
         self.run.approval = Approval::new(&self.config.cluster, surveys, plan);
         self.report_progress(overview);
+
         if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
             self.run.defers_changes = true;
             let finding = found(Key::PENDING_CHANGES, None, values!());
@@ -86,11 +111,13 @@ impl Coordinator {
         }
         self.run.defers_changes |=
             matches!(assessment.request.scope, Scope::Database | Scope::Files);
+
         if plan.changes.is_empty() {
             self.run.phase = Phase::Verifying;
             return;
         }
-        // All nodes wait for go. They are surveyed again only if the user is asked.
+
+        // All nodes wait for approval. They are surveyed again only if the user is asked.
         self.run.phase = Phase::Deciding;
         self.run.observing = self.config.approved;
         if !self.config.approved
@@ -98,6 +125,7 @@ impl Coordinator {
         {
             self.pause_before(first, 0);
         }
+
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
             self.emit(finding);
         }
@@ -105,26 +133,17 @@ impl Coordinator {
 
     /// Begins the next survey or round if all nodes are idle. False if there is none.
     pub(super) fn next_round(&mut self) -> bool {
-        let busy = self.run.nodes.values().any(|progress| progress.busy);
-        if !self.run.is_changing() || busy || self.run.stopping || !self.state.went {
+        let is_busy = self.is_any_node_busy();
+        if !self.run.is_changing() || is_busy || self.run.stopping || !self.state.went {
             return false;
         }
         if self.run.is_before_change || self.run.is_in_manual_round() {
             return false;
         }
         if !self.run.observing {
-            // After a failure, the summary needs one more survey. Then the user can try the node again.
-            if self.run.has_ended_round() {
-                self.run.phase = Phase::Deciding;
-            } else if self.reconciler.as_mut().is_some_and(Reconciler::abandon) {
-                self.run.abandon_round(&self.config);
-            } else if self.overview.is_some() {
-                return false;
-            }
-            self.surveyed_at = None;
-            self.run.observe();
-            return true;
+            return self.survey_after_round();
         }
+
         let Some(overview) = self.assess_or_survey_again() else { return true };
         if self.is_before_setup() {
             return self.continue_toward_setup(overview);
@@ -132,6 +151,7 @@ impl Coordinator {
         if let Some(known) = overview.assessment.new_lock() {
             self.write_lock(Some(known.clone()));
         }
+
         if !self.run.has_ended_round() {
             self.report_progress(&overview);
             self.overview = Some(overview);
@@ -142,9 +162,27 @@ impl Coordinator {
         true
     }
 
+    /// Returns whether a survey was scheduled. A failed round gets only one, for the summary. Then
+    /// the user can retry the node.
+    fn survey_after_round(&mut self) -> bool {
+        if self.run.has_ended_round() {
+            self.run.phase = Phase::Deciding;
+        } else if self.reconciler.as_mut().is_some_and(Reconciler::abandon) {
+            self.run.abandon_round(&self.config);
+        } else if self.overview.is_some() {
+            return false;
+        }
+
+        self.surveyed_at = None;
+        self.run.observe();
+        true
+    }
+
+    /// Asks the planner what comes next, and pauses if the user has not allowed that change.
     fn decide(&mut self, overview: Overview) {
-        let patient = self.in_grace_period();
+        let in_grace_period = self.in_grace_period();
         let Some(reconciler) = &mut self.reconciler else { return };
+
         let mut serial = 0;
         let decision = reconciler.decide_if(overview.assessment.situation(), |finished, next| {
             let cluster = &self.config.cluster;
@@ -153,21 +191,28 @@ impl Coordinator {
             serial = remaining.first().map_or(serial, |change| change.serial);
             self.run.change_limit.includes(serial)
         });
-        let decision = match decision {
-            Ok(decision) => decision,
+
+        match decision {
+            Ok(decision) => {
+                let is_expected =
+                    matches!(decision, Decision::Stop(reason) if reconciler.is_expected(reason));
+                self.apply_decision(decision, overview, in_grace_period && !is_expected);
+            }
             Err(next) => {
                 self.pause_before(&next, serial);
                 self.report_changes(&overview, Some(&next));
                 self.overview = Some(overview);
-                return;
             }
-        };
-        let is_expected =
-            matches!(decision, Decision::Stop(reason) if reconciler.is_expected(reason));
+        }
+    }
+
+    /// With `may_wait`, a decision to stop only leads to another survey.
+    fn apply_decision(&mut self, decision: Decision, overview: Overview, may_wait: bool) {
         if decision == Decision::Done {
             self.reviewed.clear();
         }
         self.report_progress(&overview);
+
         match decision {
             Decision::Run(round) => {
                 let Overview { surveys, assessment, .. } = &overview;
@@ -180,7 +225,7 @@ impl Coordinator {
                 self.stop_changes(&overview, Reason::NoQuorum);
             }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
-            Decision::Stop(_) if patient && !is_expected => {
+            Decision::Stop(_) if may_wait => {
                 self.run.survey_delay = POLL_INTERVAL;
                 self.run.observe();
             }
@@ -198,7 +243,7 @@ impl Coordinator {
         self.run.is_before_change = true;
     }
 
-    /// Tells the screen where the changes wait, if that is news.
+    /// Tells the screen where the changes are paused, if that has changed.
     pub(super) fn report_pause(&mut self) {
         let pause = if self.config.keep_open { self.run.pause() } else { None };
         if pause != self.pause {
@@ -213,8 +258,8 @@ impl Coordinator {
 
     /// Reports who is up, and which changes remain. `next` is a change that waits for the user.
     fn report_changes(&mut self, overview: &Overview, next: Option<&Change>) {
-        let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
-        let (finished, current) = (reconciler.finished(), reconciler.current().or(next));
+        let Some(reconciler) = &self.reconciler else { return };
+        let cluster = &self.config.cluster;
         if let Some(join) = reconciler.current() {
             change_report::retitle_if_voter(
                 cluster,
@@ -223,12 +268,15 @@ impl Coordinator {
                 &mut self.reviewed,
             );
         }
+
+        let current = reconciler.current().or(next);
         let mut remaining =
-            change_report::remaining(cluster, &mut self.reviewed, finished, current);
+            change_report::remaining(cluster, &mut self.reviewed, reconciler.finished(), current);
         // What was planned after a failed move to TLS no longer applies.
         if reconciler.abandoned().is_some() {
             remaining.truncate(usize::from(current.is_some()));
         }
+
         let voters = change_report::voters(cluster, &overview.assessment);
         self.emit_all(change_report::entries(remaining, voters));
     }
@@ -248,18 +296,21 @@ impl Coordinator {
         Advice { cluster: &self.config.argument, request: &self.config.request, finished }
     }
 
-    /// Who serves and what was done, for a run that did not finish.
+    /// Which members are up and which changes were made, for a run that did not finish.
     pub(super) fn summary(&self) -> Option<Diagnosis> {
         if self.is_before_setup() {
             return None;
         }
-        let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
-        let (finished, current) = (reconciler.finished(), reconciler.current());
-        // The rollback's own finding says who serves.
+        let overview = self.overview.as_ref()?;
+        let reconciler = self.reconciler.as_ref()?;
+
+        let finished = reconciler.finished();
+        // The rollback's own finding lists the members that are up.
         if finished.iter().any(|change| change.kind == ChangeKind::RollBackTlsMove) {
             return None;
         }
-        let current = current.or(reconciler.abandoned());
+
+        let current = reconciler.current().or(reconciler.abandoned());
         Some(reconcile::summary(&self.config.cluster, &overview.assessment, finished, current))
     }
 
@@ -271,25 +322,7 @@ impl Coordinator {
                     && !seen.knows.is_empty()
                     && overview.assessment.observed.restore.is_none() =>
             {
-                let assessment = &overview.assessment;
-                self.write_lock(Some(KnownCluster {
-                    cluster: seen.cluster,
-                    members: seen.knows.clone(),
-                    index: assessment.known.as_ref().and_then(|known| known.index),
-                    client_listeners: assessment
-                        .known
-                        .as_ref()
-                        .map(|known| known.client_listeners.clone())
-                        .unwrap_or_default(),
-                    accepts_old_ca: assessment
-                        .known
-                        .as_ref()
-                        .is_some_and(|known| known.accepts_old_ca),
-                    file: Some(FileVersion::with_newest_serial(
-                        &assessment.file.digest,
-                        &overview.surveys,
-                    )),
-                }));
+                self.write_lock(Some(known_cluster(seen, overview)));
             }
             (
                 RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
@@ -324,5 +357,19 @@ impl Coordinator {
         if let Some(lock) = &self.config.lock {
             lock.write(known);
         }
+    }
+}
+
+/// The new contents of `cluster.lock`: the cluster as a verified member reports it.
+fn known_cluster(seen: &MemberSeen, overview: &Overview) -> KnownCluster {
+    let Overview { assessment, surveys, .. } = overview;
+    let previous = assessment.known.as_ref();
+    KnownCluster {
+        cluster: seen.cluster,
+        members: seen.knows.clone(),
+        index: previous.and_then(|lock| lock.index),
+        client_listeners: previous.map(|lock| lock.client_listeners.clone()).unwrap_or_default(),
+        accepts_old_ca: previous.is_some_and(|lock| lock.accepts_old_ca),
+        file: Some(FileVersion::with_newest_serial(&assessment.file.digest, surveys)),
     }
 }

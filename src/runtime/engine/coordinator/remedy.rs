@@ -12,8 +12,9 @@ impl Coordinator {
     /// out. If it could not download something, the search for a donor begins.
     pub(super) fn compare(&mut self, node: MemberName, resolves: Option<bool>) {
         let ruled_out = compare_nodes::ruled_out(&self.surveyed, &node, resolves);
-        let is_download_failure =
-            |f: &Finding| f.id == FindingId::NoRouteToMirror && f.node.as_ref() == Some(&node);
+        let is_download_failure = |finding: &Finding| {
+            finding.id == FindingId::NoRouteToMirror && finding.node.as_ref() == Some(&node)
+        };
         if self.state.findings.iter().any(is_download_failure)
             && let Some(facts) = self.surveyed.get(&node)
         {
@@ -25,6 +26,7 @@ impl Coordinator {
                 self.run.start_donor_search(&node, facts, missing);
             }
         }
+
         self.report_differences(node, ruled_out);
     }
 
@@ -41,7 +43,9 @@ impl Coordinator {
         };
         if retried {
             self.verdict = None;
-            self.overview.take_if(|_| self.run.is_changing() || !self.run.preflight_passed());
+            if self.run.is_changing() || !self.run.preflight_passed() {
+                self.overview = None;
+            }
             self.emit(RunEvent::Retried { node, with });
         }
     }

@@ -42,10 +42,12 @@ impl Coordinator {
 
     /// Acts on a new survey. Returns `false` if the last round has failed, and waits for a retry.
     pub(super) fn continue_toward_setup(&mut self, overview: Overview) -> bool {
-        let Some(reconciler) = self.reconciler.as_mut().filter(|_| self.run.has_ended_round())
-        else {
-            self.overview = Some(overview);
-            return false;
+        let reconciler = match &mut self.reconciler {
+            Some(reconciler) if self.run.has_ended_round() => reconciler,
+            _ => {
+                self.overview = Some(overview);
+                return false;
+            }
         };
         let Overview { surveys, assessment, .. } = &overview;
 

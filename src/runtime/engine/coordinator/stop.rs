@@ -4,7 +4,7 @@ use super::Coordinator;
 use crate::{
     event::{RunEvent, Step},
     logic::record::{Detail, Entry},
-    runtime::engine::scheduler::progress::{NodeProgress, Phase},
+    runtime::engine::scheduler::progress::Phase,
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,7 +25,8 @@ impl Coordinator {
 
     pub(super) fn request_stop(&mut self, at_once: bool) {
         if at_once || self.stop == StopRequest::Honored || self.can_stop() {
-            (self.stop, self.run.stopping) = (StopRequest::Honored, true);
+            self.stop = StopRequest::Honored;
+            self.run.stopping = true;
         } else {
             self.stop = StopRequest::Pending;
             if self.run.is_changing() {
@@ -42,21 +43,15 @@ impl Coordinator {
     }
 
     fn can_stop(&self) -> bool {
-        let is_in = |step| {
-            let runs = |node: &&NodeProgress| !node.is_manual && !node.failed();
-            let nodes = self.run.nodes.iter().filter(|(name, _)| self.run.takes_part(name));
-            let mut nodes = nodes.map(|(_, node)| node).filter(runs);
-            nodes.any(|node| node.step == step && !node.ended.contains_key(&step))
-        };
         let is_in_shell = || self.run.is_changing_by_hand() && self.run.is_watched();
         match (&self.run.phase, &self.reconciler) {
             _ if !self.config.is_mutating() || !self.state.went => true,
             // A student continues later, and would lose the exercise if quorate finished it.
             _ if self.config.practice && (self.pause.is_some() || is_in_shell()) => true,
             // Until they have a quorum, new members would start again on an empty disk.
-            (Phase::Steps, _) => !is_in(Step::Start),
+            (Phase::Steps, _) => !self.is_running_step(Step::Start),
             // A certificate must not stay without its key.
-            (Phase::Round(_), _) if is_in(Step::Certificates) => false,
+            (Phase::Round(_), _) if self.is_running_step(Step::Certificates) => false,
             (Phase::Round(_) | Phase::Deciding, Some(reconciler)) => {
                 reconciler.can_stop(!self.run.has_ended_round())
             }
@@ -64,5 +59,16 @@ impl Coordinator {
             (Phase::Verifying, _) => self.stop != StopRequest::Pending,
             _ => true,
         }
+    }
+
+    /// Whether quorate itself is in the middle of `step` on some node.
+    fn is_running_step(&self, step: Step) -> bool {
+        self.run.nodes.iter().any(|(name, node)| {
+            self.run.takes_part(name)
+                && !node.is_manual
+                && !node.failed()
+                && node.step == step
+                && !node.ended.contains_key(&step)
+        })
     }
 }
