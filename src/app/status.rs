@@ -15,9 +15,9 @@ use crate::{
     cluster::{Identity, Member, MemberName},
     event::{Intent, words::list},
     logic::{
-        connect::{Client, client_network, members_ca::MembersCa},
+        connect::{Client, client_network, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, Tag, found, values},
-        reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
+        reconcile::{KnownCluster, tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{
             Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status,
             node_report::NodeReport,
@@ -83,6 +83,53 @@ impl StatusReport {
     }
 }
 
+/// What the members and their nodes have answered.
+struct MemberAnswers {
+    status: Status,
+    notes: Vec<String>,
+    warnings: Vec<Diagnosis>,
+}
+
+/// How the certificates on this computer fit those of the members.
+struct Trust {
+    local_faults: Vec<Diagnosis>,
+    /// `None` if no member has answered, or if a local certificate is faulty.
+    members_ca: Option<MembersCa>,
+    /// The members refuse this folder's certificates.
+    is_refused: bool,
+}
+
+impl Trust {
+    fn check(loaded: &LoadedCluster, status: &Status, ssh: &Arc<SshConnector>) -> Result<Self> {
+        // Members also refuse a faulty local certificate. Do not mistake that for a move to a new CA.
+        let local_faults = local_faults(loaded, status)?;
+        let members_ca =
+            if local_faults.is_empty() { members_ca(loaded, status, ssh)? } else { None };
+        let is_refused = status.health() == Health::Unknown
+            && status.obstacle() == Some(Obstacle::OtherCertificates);
+        Ok(Self { local_faults, members_ca, is_refused })
+    }
+
+    fn application_warnings(&self, applications: &[ClientStatus]) -> Vec<Diagnosis> {
+        match self.members_ca {
+            Some(members_ca) => members_ca.findings(applications),
+            None => applications.iter().filter_map(|client| client.finding(false)).collect(),
+        }
+    }
+
+    /// Empty if this folder does not have the members' CA, and so cannot judge the applications.
+    fn application_states(&self, applications: &[ClientStatus]) -> Vec<(Client, &'static str)> {
+        if self.members_ca == Some(MembersCa::Unseen) || self.is_refused {
+            return Vec::new();
+        }
+        let has_file_cas = self.members_ca.is_some_and(MembersCa::is_applied);
+        applications
+            .iter()
+            .map(|status| (status.client.clone(), status.label(has_file_cas)))
+            .collect()
+    }
+}
+
 /// Asks the members, and meanwhile lists the backups.
 pub(crate) fn query(
     loaded: &LoadedCluster,
@@ -95,76 +142,58 @@ pub(crate) fn query(
         !is_switched_off && (depth != Depth::Metrics || loaded.etcd.backup.is_some());
     let reports =
         needs_reports.then(|| PendingReports::start(&loaded.cluster, &(Arc::clone(&ssh) as _)));
-    let (queried, backups) = thread::scope(|scope| {
+    let (answers, backups) = thread::scope(|scope| {
         let backups = scope.spawn(|| backups::status(loaded, &ssh));
-        let queried = if is_switched_off {
-            Ok((switched_off_status(loaded), Vec::new(), Vec::new()))
+        let answers = if is_switched_off {
+            Ok(switched_off_answers(loaded))
         } else {
             query_members(loaded, &ssh, depth)
         };
-        (queried, backups.join())
+        (answers, backups.join())
     });
-    let (status, mut notes, mut warnings) = queried?;
+    let MemberAnswers { status, mut notes, warnings: member_warnings } = answers?;
 
     let reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
-    let disks =
-        reports.iter().filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node));
-    warnings.extend(disks);
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());
 
-    // Members also refuse a faulty local certificate. Do not mistake that for a move to a new CA.
-    let local_faults = local_faults(loaded, &status)?;
-    let has_local_fault = !local_faults.is_empty();
-    let members_ca = if has_local_fault { None } else { members_ca(loaded, &status, &ssh)? };
-    warnings.splice(..0, local_faults);
-    let is_refused = status.health() == Health::Unknown
-        && status.obstacle() == Some(Obstacle::OtherCertificates);
-    if is_refused && !has_local_fault {
-        warnings.push(found(Key::OTHER_CERTIFICATES, None, values!()));
-    }
+    let trust = Trust::check(loaded, &status, &ssh)?;
+    let has_local_fault = !trust.local_faults.is_empty();
 
     let backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
-    let mut backups = with_summaries(loaded, backups, &reports);
-    // That listing never prompts. During a fault, no question should delay the answer.
-    let can_ask = depth == Depth::Causes && status.health() == Health::Healthy;
-    if !backups.unreachable.is_empty() && can_ask {
-        backups = with_summaries(loaded, backups::status_with_prompts(loaded, &ssh), &reports);
-    } else if !backups.unreachable.is_empty() && ssh.has_prompted() {
-        backups = with_summaries(loaded, backups::status(loaded, &ssh), &reports);
-    }
-    if !is_switched_off {
-        warnings.extend(backups.unreachable_warnings());
-    }
+    // During a fault, no question should delay the answer.
+    let can_prompt = depth == Depth::Causes && status.health() == Health::Healthy;
+    let backups = complete_backups(loaded, backups, &reports, &ssh, can_prompt);
 
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
-    warnings.splice(..0, status.findings());
     // `client_expiry` reports a list that cannot be read.
     let applications = applications::client_statuses(loaded).unwrap_or_default();
-    let has_file_cas = members_ca.is_some_and(MembersCa::is_applied);
-    match members_ca {
-        Some(members_ca) => warnings.extend(members_ca.findings(&applications)),
-        None => warnings.extend(applications.iter().filter_map(|known| known.finding(false))),
+
+    let mut warnings = status.findings();
+    warnings.extend_from_slice(&trust.local_faults);
+    warnings.extend(member_warnings);
+    warnings.extend(disk_warnings(loaded, &reports));
+    if trust.is_refused && !has_local_fault {
+        warnings.push(found(Key::OTHER_CERTIFICATES, None, values!()));
     }
+    if !is_switched_off {
+        warnings.extend(backups.unreachable_warnings());
+    }
+    warnings.extend(trust.application_warnings(&applications));
     warnings.extend(client_network::finding(loaded));
-    let applications =
-        if members_ca == Some(MembersCa::Unseen) || is_refused { Vec::new() } else { applications };
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
+
     let argument = loaded.argument();
-    let warnings = warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect();
     Ok(StatusReport {
         status,
         backups,
-        applications: applications
-            .iter()
-            .map(|a| (a.client.clone(), a.label(has_file_cas)))
-            .collect(),
+        applications: trust.application_states(&applications),
         is_switched_off,
         notes,
-        warnings,
+        warnings: warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect(),
         certificate_warning: if has_local_fault { None } else { certificate_warning },
         now_unix,
     })
@@ -187,6 +216,16 @@ fn local_faults(loaded: &LoadedCluster, status: &Status) -> Result<Vec<Diagnosis
     Ok(evaluate::local_faults(&run_config(loaded, Intent::Check)?))
 }
 
+fn disk_warnings(
+    loaded: &LoadedCluster,
+    reports: &BTreeMap<MemberName, NodeReport>,
+) -> Vec<Diagnosis> {
+    reports
+        .iter()
+        .filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node))
+        .collect()
+}
+
 /// A sentence about the members that are up, but whose free disk space is unknown.
 fn unseen_disks(
     loaded: &LoadedCluster,
@@ -204,6 +243,27 @@ fn unseen_disks(
         "The free disk space on {} is unknown: it takes an SSH login without a prompt.",
         list(&unseen)
     ))
+}
+
+/// Lists the backups again if a password can reach more nodes than the `first_listing`, which never
+/// prompts.
+fn complete_backups(
+    loaded: &LoadedCluster,
+    first_listing: BackupStatus,
+    reports: &BTreeMap<MemberName, NodeReport>,
+    ssh: &Arc<SshConnector>,
+    can_prompt: bool,
+) -> BackupStatus {
+    let backups = with_summaries(loaded, first_listing, reports);
+    if backups.unreachable.is_empty() {
+        backups
+    } else if can_prompt {
+        with_summaries(loaded, backups::status_with_prompts(loaded, ssh), reports)
+    } else if ssh.has_prompted() {
+        with_summaries(loaded, backups::status(loaded, ssh), reports)
+    } else {
+        backups
+    }
 }
 
 /// Fills in the nodes whose backups could not be listed for lack of root.
@@ -230,15 +290,21 @@ fn members_ca(
     if status.members.iter().all(|member| member.response.is_err()) {
         return Ok(None);
     }
+
     let with_other_ca = status.with_other_ca();
     if with_other_ca.is_empty() {
-        let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
-        let accepts_old_ca = lock.is_some_and(|lock| lock.accepts_old_ca);
+        let accepts_old_ca = locked_cluster(loaded).is_some_and(|lock| lock.accepts_old_ca);
         return Ok(Some(if accepts_old_ca { MembersCa::Both } else { MembersCa::Current }));
     }
+
     let reader = status_reader(loaded, open_vault(loaded)?, Some(Arc::clone(ssh) as _));
     let is_behind = lock_file::is_behind(loaded, &reader, &with_other_ca);
     Ok(Some(if is_behind { MembersCa::Unseen } else { MembersCa::Old }))
+}
+
+/// What `cluster.lock` records, if it can be read.
+fn locked_cluster(loaded: &LoadedCluster) -> Option<KnownCluster> {
+    lock_file::open(loaded).ok()??.read()
 }
 
 /// When the first of the members' certificates expires, in Unix seconds.
@@ -253,7 +319,7 @@ pub(crate) fn certificate_end(loaded: &LoadedCluster) -> Result<Option<i64>> {
 
 /// Reports all members as down without contacting them: while the practice network is gone, their
 /// addresses may route to other hosts.
-fn switched_off_status(loaded: &LoadedCluster) -> Status {
+fn switched_off_answers(loaded: &LoadedCluster) -> MemberAnswers {
     let member = |member: &Member| MemberStatus {
         name: member.name.to_string(),
         address: member.address,
@@ -263,15 +329,15 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
         readings: Readings::default(),
         reach: Reach::Direct,
     };
-    Status { members: loaded.cluster.members.iter().map(member).collect() }
+    let status = Status { members: loaded.cluster.members.iter().map(member).collect() };
+    MemberAnswers { status, notes: Vec::new(), warnings: Vec::new() }
 }
 
-/// Queries the members. Returns their status, any caveats, and what their nodes warn of.
 fn query_members(
     loaded: &LoadedCluster,
     ssh: &Arc<SshConnector>,
     depth: Depth,
-) -> Result<(Status, Vec<String>, Vec<Diagnosis>)> {
+) -> Result<MemberAnswers> {
     let with_causes = depth == Depth::Causes;
     let vault = open_vault(loaded)?;
     let can_log_in = switched_off(loaded).is_empty();
@@ -281,56 +347,104 @@ fn query_members(
     // A cause is not worth a prompt, or the wait for a machine that is off.
     let diagnoser = reader_with(Arc::new(SilentConnector(Arc::clone(ssh))));
     let reader = reader_with(Arc::clone(ssh) as _);
+
     let mut status = reader.poll();
-    let is_refused = |member: &MemberStatus| {
-        member.fails_with(NoAnswerKind::NotListening) && member.reach != Reach::Unreachable
-    };
-    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_refused(member));
-    // The lock gets the ID of a restored cluster only once the restore is finished.
-    let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
-    let known =
-        lock.map_or_else(|| Identity::predict(&loaded.cluster).cluster, |lock| lock.cluster);
+    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_stopped(member));
+
     let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
     let was_plain = loaded.cluster.members.iter().any(is_plain);
-    let may_be_replaced = |member: &MemberStatus| match &member.response {
-        _ if depth == Depth::Metrics || member.reach == Reach::Unreachable => false,
-        Ok(report) => report.cluster != known,
-        Err(_) if member.fails_with(NoAnswerKind::FormerCluster) => true,
-        Err(_) => was_plain || loaded.practice || with_causes && is_refused(member),
+    let recorded =
+        diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_have_record(loaded, depth, was_plain));
+    let planned_stop = if recorded.is_in_exam {
+        Some(found(Key::EXAM_IN_PROGRESS, None, values!()))
+    } else {
+        tls_move_finding(recorded, was_plain)
     };
-    let is_healthy = status.health() == Health::Healthy;
-    let recorded = diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_be_replaced);
-    let exam = recorded.is_in_exam.then(|| found(Key::EXAM_IN_PROGRESS, None, values!()));
-    if let Some(cause) = exam.or_else(|| tls_move_finding(recorded, was_plain)) {
+    if let Some(cause) = planned_stop {
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);
-        return Ok((status, Vec::new(), vec![cause]));
+        return Ok(MemberAnswers { status, notes: Vec::new(), warnings: vec![cause] });
     }
-    let restore = recorded.is_in_restore.then(|| unfinished_restore(is_healthy));
-    let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
-    let unfinished = restore.into_iter().chain(unfinished_upgrade(loaded.etcd.version, versions));
-    let mut warnings: Vec<_> = unfinished.collect();
+
+    let mut warnings = unfinished_operations(loaded, &status, recorded.is_in_restore);
     if with_causes {
         let strain = diagnoser.explain_strain(&status, &reader.strain_metrics(), DIAGNOSIS_WAIT);
         status.add_slow_machines(&strain);
         warnings.extend(strain);
     }
-    let authentication = status.has_authentication().then_some(
-        "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
-    );
-    let plain = was_plain.then(|| {
-        format!(
+
+    let notes = member_notes(loaded, &status, depth, was_plain);
+    Ok(MemberAnswers { status, notes, warnings })
+}
+
+/// Whether the member's machine answers, but its etcd does not listen.
+fn is_stopped(member: &MemberStatus) -> bool {
+    member.fails_with(NoAnswerKind::NotListening) && member.reach != Reach::Unreachable
+}
+
+/// Selects the members whose nodes are worth a login, to look for the record of a restore, a move
+/// to TLS or an exam.
+fn may_have_record(
+    loaded: &LoadedCluster,
+    depth: Depth,
+    was_plain: bool,
+) -> impl Fn(&MemberStatus) -> bool {
+    // The lock gets the ID of a restored cluster only once the restore is finished.
+    let expected_id = match locked_cluster(loaded) {
+        Some(lock) => lock.cluster,
+        None => Identity::predict(&loaded.cluster).cluster,
+    };
+    let may_stop_on_purpose = was_plain || loaded.practice;
+
+    move |member| match &member.response {
+        _ if depth == Depth::Metrics || member.reach == Reach::Unreachable => false,
+        Ok(report) => report.cluster != expected_id,
+        Err(_) if member.fails_with(NoAnswerKind::FormerCluster) => true,
+        Err(_) => may_stop_on_purpose || (depth == Depth::Causes && is_stopped(member)),
+    }
+}
+
+fn unfinished_operations(
+    loaded: &LoadedCluster,
+    status: &Status,
+    is_in_restore: bool,
+) -> Vec<Diagnosis> {
+    let mut warnings = Vec::new();
+    if is_in_restore {
+        warnings.push(unfinished_restore(status.health() == Health::Healthy));
+    }
+
+    let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
+    warnings.extend(unfinished_upgrade(loaded.etcd.version, versions));
+    warnings
+}
+
+/// Caveats about the members' answers, as sentences.
+fn member_notes(
+    loaded: &LoadedCluster,
+    status: &Status,
+    depth: Depth,
+    was_plain: bool,
+) -> Vec<String> {
+    let mut notes = Vec::from_iter(status.tunnel_note());
+    if status.has_authentication() {
+        let note =
+            "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.";
+        notes.push(note.to_owned());
+    }
+    if was_plain {
+        notes.push(format!(
             "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
              authentication is on. `quorate enable-tls {}` shows the way to TLS.",
             loaded.argument()
-        )
-    });
-    let lacks_cause =
-        status.members.iter().any(|member| is_refused(member) && member.cause.is_none());
-    let next_step = (with_causes && lacks_cause)
-        .then(|| format!("To find out why a member is down: quorate check {}", loaded.argument()));
+        ));
+    }
 
-    let notes = authentication.map(str::to_owned).into_iter().chain(plain).chain(next_step);
-    let notes = status.tunnel_note().into_iter().chain(notes).collect();
-    Ok((status, notes, warnings))
+    let lacks_cause =
+        status.members.iter().any(|member| is_stopped(member) && member.cause.is_none());
+    if depth == Depth::Causes && lacks_cause {
+        notes
+            .push(format!("To find out why a member is down: quorate check {}", loaded.argument()));
+    }
+    notes
 }
