@@ -96,6 +96,7 @@ pub(crate) fn save_plan(
     if !same_file(&cluster, &loaded.file) {
         create(&cluster, &loaded.spec.to_toml(), ArtifactError::OtherCluster)?;
     }
+
     let plan = folder.join(plan_file_name(plan_id));
     create(&plan, text, ArtifactError::OtherPlan)?;
     Ok(plan)
@@ -123,9 +124,11 @@ fn save_bundle_in(
         unused_path(|suffix| parent.join(format!("quorate-help-{name}-{stem}{suffix}")));
     let bundle_dir = bundle_dir.ok_or(ArtifactError::NoFreeName)?;
     fs::create_dir_all(&bundle_dir).map_err(ArtifactError::io(&bundle_dir))?;
+
     let events = fs::read_to_string(log).map_err(ArtifactError::io(log))?;
     // The last line may be incomplete while the run is in progress.
     let parsed: Vec<Record> = events.lines().filter_map(run_log_reader::parse_event).collect();
+
     for (name, text) in [
         ("run.ndjson", events.as_str()),
         ("report.md", &report(&parsed)),

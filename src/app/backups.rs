@@ -83,7 +83,8 @@ pub(crate) fn nodes(loaded: &LoadedCluster, connector: Arc<SshConnector>) -> Res
 
 /// Access for listing files, which needs no `cluster.lock` and never prompts.
 pub(crate) fn listing_nodes(loaded: &LoadedCluster, connector: &SshConnector) -> Nodes {
-    let (cluster, etcd) = (Arc::clone(&loaded.cluster), Arc::clone(&loaded.etcd));
+    let cluster = Arc::clone(&loaded.cluster);
+    let etcd = Arc::clone(&loaded.etcd);
     Nodes { cluster, etcd, locked: None, connector: Arc::new(connector.non_interactive()) }
 }
 
@@ -129,10 +130,12 @@ pub(crate) fn open_argument(
     let remote =
         argument.split_once(':').filter(|(_, remote)| remote.starts_with('/') && !path.exists());
     if let Some((Ok(node), remote)) = remote.map(|(node, remote)| (node.parse(), remote)) {
-        let (member, dir) = (loaded.member(&node)?, backup::default_dir(&loaded.file));
+        let member = loaded.member(&node)?;
+        let dir = backup::default_dir(&loaded.file);
         let failed = |error| BackupRequestError::Copy { file: argument.to_owned(), error };
         path = backup::fetch(nodes, member, remote, &dir, progress).map_err(failed)?.path;
     }
+
     Ok(backup::open(&path).map_err(BackupRequestError::Open)?)
 }
 

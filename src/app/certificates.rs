@@ -112,29 +112,37 @@ pub(crate) fn issue(
     fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
     let folder = fs::canonicalize(into).unwrap_or_else(|_| into.to_owned());
     let now = Timestamp::now().as_second();
+
     let ca = &loaded.cluster.tls.ca;
     // A company CA also signs unrelated certificates, so give clients a dedicated CA.
     let is_company_ca =
         loaded.etcd.client_ca.is_none() && !new_ca && ca_key::is_missing(ca) && !ca_key::is_own(ca);
     let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
     let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
+
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
     let old = pairs_before_client_ca(loaded, &wanted);
     let issued =
         wanted.reissue(&OldCertificates::read(&old), &super::enable_tls::names(loaded), now, days);
     let Issued { set, ca_keys } = issued.map_err(|error| CertificateError::issue(loaded, error))?;
+
     if !old.is_empty() {
         let written = replace_with(set, into)?;
         return Ok(IssuedFiles { written, ca_keys, has_new_client_ca: false });
     }
+    let written = write_with_subfolders(&set, into)?;
+    Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
+}
+
+fn write_with_subfolders(set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
     for name in set.names() {
-        let parent = into.join(name);
-        let parent = parent.parent().unwrap_or(into);
+        let path = into.join(name);
+        let parent = path.parent().unwrap_or(into);
         fs::create_dir_all(parent).failed_to(format!("create {}", parent.display()))?;
     }
+
     gitignore::cover_keys(into, set.keys()).failed_to("write .gitignore")?;
-    let written = set.write_set(into).failed_to("write the certificates")?;
-    Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
+    set.write_set(into).failed_to("write the certificates")
 }
 
 /// The clients' certificates from the members' CA, if the cluster file names a CA for clients that
@@ -142,11 +150,12 @@ pub(crate) fn issue(
 fn pairs_before_client_ca(loaded: &LoadedCluster, wanted: &Wanted<'_>) -> Vec<PathBuf> {
     let tls = &loaded.cluster.tls;
     let is_new = loaded.etcd.client_ca.as_ref().is_some_and(|ca| !ca.exists());
-    let (Some([mut certificates, _]), Ok(ca)) =
-        (wanted.there().filter(|_| is_new), files::read(&tls.ca))
-    else {
+    if !is_new {
         return Vec::new();
-    };
+    }
+    let Some([mut certificates, _]) = wanted.there() else { return Vec::new() };
+    let Ok(ca) = files::read(&tls.ca) else { return Vec::new() };
+
     certificates.retain(|path| {
         loaded.cluster.members.iter().all(|member| tls.cert_of(&member.name) != *path)
             && files::read(path).is_ok_and(|chain| !trust::signers(&ca, &chain).is_empty())
@@ -167,6 +176,7 @@ pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<V
     } else {
         renewal::issue_all(loaded, days)
     };
+
     let renewed = issued.and_then(|renewal| renewal.write());
     Ok(renewed
         .map_err(|error| CertificateError::Renew { error, cluster: loaded.argument() })?
@@ -175,7 +185,8 @@ pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<V
 
 /// Checks a member's files against etcd's requirements, and the cluster file's extra names.
 pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Requirement>> {
-    let (tls, now) = (&loaded.cluster.tls, Timestamp::now().as_second());
+    let tls = &loaded.cluster.tls;
+    let now = Timestamp::now().as_second();
     // A key that does not match is one of the results.
     if !tls.key_of(&member.name).exists() {
         super::keys::require_all(loaded)?;
@@ -203,10 +214,12 @@ pub(crate) fn are_usable(tls: &TlsPaths, member: &Member) -> bool {
 
 /// Returns a warning if the local certificates expire soon or are not currently valid.
 pub(crate) fn expiry_warning(loaded: &LoadedCluster, now: Timestamp) -> Option<(Verdict, String)> {
-    let (member, now) = (loaded.cluster.members.first()?, now.as_second());
+    let member = loaded.cluster.members.first()?;
+    let now = now.as_second();
     let bundle = files::read_bundle(&loaded.cluster.tls, member).ok()?;
     let rows = bundle.inspect(&Need::member(member.name.clone(), member.address.ip()), now);
     let dates = rows.into_iter().find(|row| row.check == Check::Dates)?;
+
     // Renewing the certificates does not help then.
     let ca_days = bundle.ca_ends().map(|end| (end - now).div_euclid(DAY_SECS));
     let in_days = |days: i64| count(usize::try_from(days).unwrap_or(0), "day");

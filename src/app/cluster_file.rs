@@ -99,6 +99,7 @@ fn locate(argument: Option<&str>) -> Result<(PathBuf, Option<String>)> {
             .filter(exists)
             .or_else(|| known::file_of("practice").filter(exists))
     };
+
     let local_file = PathBuf::from(CLUSTER_FILE);
     let (file, note) = match argument {
         Some("practice") => (practice_file().ok_or(ClusterFileError::NoPracticeMachines)?, None),
@@ -132,7 +133,10 @@ impl Deref for LoadedCluster {
 impl LoadedCluster {
     /// Returns the directory of the practice machines, unless it is the default.
     pub(crate) fn custom_practice_dir(&self) -> Option<PathBuf> {
-        let dir = self.file.parent().filter(|_| self.practice)?;
+        if !self.practice {
+            return None;
+        }
+        let dir = self.file.parent()?;
         let default_dir = fs::canonicalize(practice::existing_dir());
         (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
@@ -176,7 +180,7 @@ impl LoadedCluster {
 
     /// The key of the lab's record on this computer. New practice machines get a new one.
     pub(crate) fn lab_key(&self) -> Digest {
-        let machines = self.practice.then(|| practice::identity(self.dir())).flatten();
+        let machines = if self.practice { practice::identity(self.dir()) } else { None };
         Digest::of(format!("{}\0{}", self.file.display(), machines.unwrap_or_default()).as_bytes())
     }
 

@@ -191,7 +191,7 @@ impl Confirmation {
 /// The sentence that comes before [`Confirmation::Reset`], if applications are connected.
 pub(crate) fn reset_warning(loaded: &LoadedCluster) -> Option<String> {
     match connections::read(&loaded.file) {
-        Ok(connected) => reset_warning_for(connected.iter().map(|known| &known.client)),
+        Ok(connected) => reset_warning_for(connected.iter().map(|connection| &connection.client)),
         Err(error) => Some(format!("The connected applications are unknown: {error}")),
     }
 }
@@ -229,7 +229,8 @@ mod tests {
     #[test]
     fn a_plan_needs_the_confirmation_of_its_greatest_danger() {
         use OperationKind::{Apply, EnableTls as ToTls, Restore as FromSnapshot};
-        let (new_ca, outage) = (FindingId::ClientsNeedNewCa, FindingId::TlsOutage);
+        let new_ca = FindingId::ClientsNeedNewCa;
+        let outage = FindingId::TlsOutage;
         for (operation, ids, expected) in [
             (Apply, &[FindingId::WritesPause][..], Some(Plan)),
             (Apply, &[new_ca], Some(NewCa)),

@@ -107,7 +107,8 @@ impl ChosenCourse {
 
     /// A clause for the user, if practice machines are older than the course's names for them.
     pub(crate) fn names_note(&self, loaded: &LoadedCluster) -> Option<&'static str> {
-        let (names, first) = (&self.course.machines, loaded.cluster.members.first()?);
+        let names = &self.course.machines;
+        let first = loaded.cluster.members.first()?;
         (loaded.practice && names.first().is_some_and(|name| *name != first.name))
             .then_some("the existing machines keep their names; only new ones get the course's")
     }

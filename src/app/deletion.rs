@@ -21,12 +21,14 @@ pub(crate) fn describe(options: &Options) -> Result<Option<String>> {
     if !practice::is_practice_dir(&options.dir) {
         return Ok(None);
     }
+
     let machines: Vec<_> =
         practice::status(options)?.into_iter().map(|machine| machine.name).collect();
     let mut lines = vec![format!("This deletes {}, with:", options.dir.display())];
     if !machines.is_empty() {
         lines.push(format!("  the machines {}, and all their data", list(&machines)));
     }
+
     let backups = backup::default_dir(&options.dir.join(CLUSTER_FILE));
     match backup_names(&backups) {
         Ok(names) if names.is_empty() => {}
@@ -40,6 +42,7 @@ pub(crate) fn describe(options: &Options) -> Result<Option<String>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(_) => lines.push(format!("  any backups in {}", backups.display())),
     }
+
     lines.push("  the Debian image, the keys, and every other file in the folder".to_owned());
     Ok(Some(lines.join("\n")))
 }

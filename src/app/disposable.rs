@@ -18,7 +18,7 @@ use crate::{
 /// Whether the nodes may be broken for teaching, and may run a course's scripts.
 pub(crate) fn may_break(loaded: &LoadedCluster) -> bool {
     loaded.practice
-        || loaded.disposable && is_confirmed(loaded, &lab_record::read(&loaded.lab_key()))
+        || (loaded.disposable && is_confirmed(loaded, &lab_record::read(&loaded.lab_key())))
 }
 
 pub(crate) fn needs_confirmation(loaded: &LoadedCluster) -> bool {
@@ -37,7 +37,8 @@ pub(crate) fn guard(loaded: &LoadedCluster) -> Option<MachineGuard> {
     if loaded.practice || !may_break(loaded) {
         return None;
     }
-    let (key, spec) = (loaded.lab_key(), loaded.spec.clone());
+    let key = loaded.lab_key();
+    let spec = loaded.spec.clone();
     Some(Arc::new(move |member, host_key| {
         let admit = |record: &mut LabRecord| admit(record, &route(&spec, member), host_key);
         lab_record::update(&key, admit).unwrap_or(false)
@@ -50,16 +51,16 @@ fn unvisited_machines(spec: &Spec) -> Vec<DisposableMachine> {
 }
 
 fn is_confirmed(spec: &Spec, record: &LabRecord) -> bool {
-    let is_listed = |route: Route| record.disposable.iter().any(|known| known.route == route);
+    let is_listed = |route: Route| record.disposable.iter().any(|listed| listed.route == route);
     spec.cluster.members.iter().all(|member| is_listed(route(spec, member)))
 }
 
 /// Remembers a machine's first host key. Another key ends the confirmation of all machines.
 fn admit(record: &mut LabRecord, route: &Route, host_key: &str) -> bool {
     // A member that has left the file is not listed, and runs none of the course's scripts.
-    let machine = record.disposable.iter_mut().find(|known| known.route == *route);
-    if machine
-        .is_some_and(|known| known.host_key.get_or_insert_with(|| host_key.to_owned()) != host_key)
+    let machine = record.disposable.iter_mut().find(|listed| listed.route == *route);
+    if let Some(machine) = machine
+        && machine.host_key.get_or_insert_with(|| host_key.to_owned()) != host_key
     {
         record.disposable.clear();
     }
@@ -115,7 +116,8 @@ mod tests {
 
     #[test]
     fn another_host_key_ends_the_confirmation_of_all_machines() {
-        let (spec, mut record) = (spec(FILE), confirmed());
+        let spec = spec(FILE);
+        let mut record = confirmed();
         let [a, b] = [0, 1].map(|index| route(&spec, &spec.cluster.members[index]));
         for (route, key, is_admitted) in
             [(&a, "1", true), (&b, "2", true), (&a, "1", true), (&b, "3", false), (&a, "1", false)]

@@ -198,6 +198,7 @@ impl PendingEdits {
         for renewal in &edits.renewals {
             renewed.push(renewal.write().map_err(LaunchError::Renewal)?);
         }
+
         let Some(text) = &edits.text else { return Ok(()) };
         fs::metadata(file)
             .map(|metadata| metadata.permissions().mode() & 0o777)
@@ -239,12 +240,14 @@ impl PendingEdits {
         if before != text {
             return Err(EditError::ChangedMeanwhile.into());
         }
+
         let new = cluster_file::parse(&self.file, &after)?;
         if (new.etcd.version, &new.etcd.source) != (old.etcd.version, &old.etcd.source)
             && let Some(name) = missing_archive(&new.etcd)
         {
             return Err(EditError::NoArchive(name).into());
         }
+
         let earlier = edits.renewals.len();
         if let Some(name) = new_member {
             edits.renewals.extend(ensure_certificate(&new, name)?);
@@ -253,6 +256,7 @@ impl PendingEdits {
             edits.renewals.truncate(earlier);
             return Err(error);
         }
+
         let on_disk = edits.text.take().map_or(before, |text| text.on_disk);
         edits.text = (after != on_disk).then_some(TextEdit { on_disk, edited: after });
         Ok(())
@@ -293,8 +297,8 @@ mod tests {
         let file = dir.path().join("cluster.toml");
         let pair = if pairs == Pairs::Shared { "\"kubernetes" } else { "\"{member}" };
         fs::write(&file, SAMPLE.replace("\"kubernetes", pair)).unwrap();
-        let (cluster, now) =
-            (cluster_file::read(&file).unwrap().spec.cluster, jiff::Timestamp::now());
+        let cluster = cluster_file::read(&file).unwrap().spec.cluster;
+        let now = jiff::Timestamp::now();
         issue_for(&cluster, pairs, now.as_second(), 99).unwrap().write_set(dir.path()).unwrap();
         (dir, file)
     }
@@ -315,7 +319,8 @@ mod tests {
     fn a_plan_sees_the_edits_that_reach_the_disk_only_when_they_are_written() {
         for pairs in [Pairs::Shared, Pairs::PerMember] {
             let (dir, file) = folder(pairs);
-            let (pending, before) = (PendingEdits::new(&file), files(&dir));
+            let pending = PendingEdits::new(&file);
+            let before = files(&dir);
             assert_eq!(pending.run(job(&file, ADD)).unwrap(), EditReport::Done);
             assert_eq!(pending.run(EditJob::Renew { days: 7 }).unwrap(), EditReport::Done);
             let planned = pending.open_vault(&pending.load().unwrap()).unwrap();

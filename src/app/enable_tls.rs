@@ -27,10 +27,12 @@ pub(crate) fn first_certificates(
     if config.request.operation != Operation::EnableTls || !config.vault.lacks_certificates() {
         return Ok(None);
     }
+
     let folder = loaded.cluster.tls.ca.parent().unwrap_or(loaded.dir());
     let client_ca = loaded.etcd.client_ca.as_deref();
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
-    let (names, now) = (names(loaded), jiff::Timestamp::now().as_second());
+    let names = names(loaded);
+    let now = jiff::Timestamp::now().as_second();
     let issued = wanted.reissue(&OldCertificates::default(), &names, now, DEFAULT_DAYS);
     let issued = issued.map_err(|error| CertificateError::issue(loaded, error))?;
     Ok(Some(Renewal::of(folder, issued.set)))
@@ -40,8 +42,8 @@ pub(crate) fn first_certificates(
 /// the host names under which the members advertise themselves.
 pub(super) fn names(loaded: &LoadedCluster) -> impl Fn(&Member) -> Vec<ExtraName> {
     let listing = lock_file::listing(loaded);
-    let members = listing.members.iter().filter(|_| listing.lacks_certificates);
-    let urls = members.flat_map(|member| member.client_urls.iter().chain(&member.peer_urls));
+    let members = if listing.lacks_certificates { listing.members } else { Vec::new() };
+    let urls = members.iter().flat_map(|member| member.client_urls.iter().chain(&member.peer_urls));
     let hosts = urls.filter_map(|url| Some(Url::parse(url)?.host));
     let advertised = hosts.filter(|host| host.parse::<IpAddr>().is_err());
     let advertised: Vec<_> = advertised.filter_map(|host| host.parse().ok()).collect();

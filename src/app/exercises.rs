@@ -141,7 +141,9 @@ impl PracticeMachines {
         let expired = || expired_certificate(cluster, member, jiff::Timestamp::now().as_second());
         let script = attempt.exercise.setup_script(cluster, member, expired);
         let script = script.map_err(ExerciseError::Certificate)?;
-        let (node, task) = (member.name.clone(), attempt.record.id.task());
+
+        let node = member.name.clone();
+        let task = attempt.record.id.task();
         let plan = TaskPlan {
             id: task.clone(),
             title: attempt.exercise.title.clone(),
@@ -171,8 +173,10 @@ impl PracticeMachines {
                 ExerciseAction::SetupFailed,
             ),
         };
+
         let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let (node, task) = (member.name.clone(), attempt.record.id.task());
+        let node = member.name.clone();
+        let task = attempt.record.id.task();
         let ended = RunEvent::TaskEnded { node, task, outcome, took_ms };
         self.record(vec![attempt.entry(member, action, ended)]);
     }
@@ -182,7 +186,8 @@ impl PracticeMachines {
     pub(crate) fn check(&self, attempt: Attempt<'_>, node: &MemberName) -> Option<Progress> {
         self.ensure_allowed(attempt).ok()?;
         let _turn = self.turn.lock();
-        let (cluster, exercise) = (&self.loaded.cluster, attempt.exercise);
+        let cluster = &self.loaded.cluster;
+        let exercise = attempt.exercise;
         let member = cluster.member(node)?;
         let mut node = Node::connect(&*self.connector, member).ok()?;
         for (index, script) in exercise.checks(cluster, member, attempt.record.steps_passed) {

@@ -5,6 +5,8 @@ use std::{
     sync::Arc,
 };
 
+use itertools::Itertools;
+
 use super::{
     Result,
     cluster_file::{self, CLUSTER_FILE, LoadedCluster},
@@ -66,18 +68,19 @@ impl PendingImport {
     pub(crate) fn summary(&self) -> FoundCluster {
         let Discovery { cluster, running, keys, notes, .. } = &self.found;
         let version = running.version.map(|version| format!(" {version}")).unwrap_or_default();
-        let members = cluster.members.iter().map(|m| format!("{} ({})", m.name, m.address));
+        let mut members = cluster.members.iter().map(|m| format!("{} ({})", m.name, m.address));
         let keys = match keys.as_slice() {
             [] => None,
             [key] => Some(format!("the private key {} from {}", key.path, key.member.name)),
             keys => Some(format!("{} private keys from the members", number(keys.len()))),
         };
+
         FoundCluster {
             headline: format!(
                 "Found etcd{version} with {}, cluster ID {}: {}.",
                 count(cluster.members.len(), "member"),
                 running.cluster,
-                members.collect::<Vec<_>>().join(", ")
+                members.join(", ")
             ),
             notes: notes.clone(),
             file: self.found.text(),
@@ -95,6 +98,7 @@ impl PendingImport {
         import::save(&self.found, &self.file, copy_keys.then_some(ssh))?;
         let loaded = cluster_file::read(&self.file)?;
         known::remember(&loaded.cluster.name, &self.file)?;
+
         let status_problem = if keys::can_connect(&loaded, &keys::missing(&loaded)) {
             status_problem(&loaded, ssh)?.map(|why| format!("`status` gets no answer ({why})"))
         } else {
@@ -103,28 +107,29 @@ impl PendingImport {
                 loaded.argument()
             ))
         };
-        let works = status_problem.as_ref().map_or_else(
-            || "`status`, the cluster page and `backup` work.".to_owned(),
-            |problem| format!("`backup` works; {problem}."),
-        );
-        let cluster = loaded.argument();
-        let changes = match &self.found.obstacle {
-            _ if self.found.needs_tls_move => {
-                format!(
-                    "Changes need the move to TLS: `quorate enable-tls {cluster}` shows the way."
-                )
-            }
-            Some(why) => format!("quorate cannot make changes to it, because of this: {why}."),
-            None if self.found.needs_takeover => {
-                format!("Changes need a takeover, which `quorate plan {cluster} --live` shows.")
-            }
-            None => format!("`quorate plan {cluster} --live` shows what `up` would change."),
+        let works = match &status_problem {
+            None => "`status`, the cluster page and `backup` work.".to_owned(),
+            Some(problem) => format!("`backup` works; {problem}."),
         };
+
         Ok(SavedCluster {
             file: self.file.clone(),
-            verdict: format!("{changes} {works}"),
+            verdict: format!("{} {works}", self.describe_changes(&loaded.argument())),
             can_open: status_problem.is_none(),
         })
+    }
+
+    /// A sentence on what it takes for quorate to change the cluster.
+    fn describe_changes(&self, cluster: &str) -> String {
+        if self.found.needs_tls_move {
+            format!("Changes need the move to TLS: `quorate enable-tls {cluster}` shows the way.")
+        } else if let Some(why) = &self.found.obstacle {
+            format!("quorate cannot make changes to it, because of this: {why}.")
+        } else if self.found.needs_takeover {
+            format!("Changes need a takeover, which `quorate plan {cluster} --live` shows.")
+        } else {
+            format!("`quorate plan {cluster} --live` shows what `up` would change.")
+        }
     }
 }
 
@@ -138,6 +143,7 @@ fn status_problem(loaded: &LoadedCluster, ssh: &SshConnector) -> Result<Option<S
         network,
         Some(Arc::new(ssh)),
     );
+
     let members = reader.poll().members;
     let errors: Option<Vec<_>> =
         members.iter().map(|member| member.response.as_ref().err()).collect();

@@ -32,7 +32,8 @@ fn set_version(text: &str, etcd: &Etcd, kept: KeptVersion) -> Result<String, Fil
         None => Edit::Package.apply(text)?,
         Some(version) => {
             let wanted = Etcd { version: Some(version), ..etcd.clone() };
-            let source = written_source(text).filter(|_| missing_archive(&wanted).is_none());
+            let source =
+                if missing_archive(&wanted).is_none() { written_source(text) } else { None };
             Edit::Release { version: &version.to_string(), source: &source.unwrap_or_default() }
                 .apply(text)?
         }

@@ -58,36 +58,61 @@ pub struct ClusterSummary {
     pub is_switched_off: bool,
 }
 
+impl ClusterSummary {
+    fn with_verdict(self, verdict: Verdict, summary: impl Into<String>) -> Self {
+        Self { verdict, summary: summary.into(), ..self }
+    }
+}
+
+/// A cluster whose members are worth asking.
+struct LiveQuery {
+    recorded: ClusterSummary,
+    loaded: LoadedCluster,
+    was_up: bool,
+}
+
 /// Emits each cluster's last recorded status, then its live status as the responses arrive.
 pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
-    let mut to_query = Vec::new();
+    let mut queries = Vec::new();
     for (name, file) in list_clusters(options) {
         let run = last_run(&name);
-        let was_up = run
-            .as_ref()
-            .map_or_else(|| is_imported(&file), |run| !is_unfinished(run) && !was_reset(run));
+        let was_up = match &run {
+            Some(run) => !is_unfinished(run) && !was_reset(run),
+            None => is_imported(&file),
+        };
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
-        let loaded = find_file(&file);
-        let known = recorded_status(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
+
+        let loaded = find_file(&file).ok();
+        let recorded = recorded_status(name, run.as_ref(), &file, loaded.as_ref(), &Zoned::now());
         // Any member that answers is the student's own.
-        if !known.is_switched_off && loaded.as_ref().is_ok_and(is_in_exam) {
-            let summary = "exam in progress".to_owned();
-            emit(ClusterSummary { verdict: Verdict::Look, summary, unfinished: false, ..known });
+        if !recorded.is_switched_off && loaded.as_ref().is_some_and(is_in_exam) {
+            let in_exam = recorded.with_verdict(Verdict::Look, "exam in progress");
+            emit(ClusterSummary { unfinished: false, ..in_exam });
             continue;
         }
-        emit(known.clone());
-        let loaded = loaded.ok().filter(|_| was_up || may_be_up);
-        to_query.extend(loaded.map(|loaded| (known, loaded, was_up)));
+
+        emit(recorded.clone());
+        if let Some(loaded) = loaded
+            && (was_up || may_be_up)
+        {
+            queries.push(LiveQuery { recorded, loaded, was_up });
+        }
     }
+    emit_live_statuses(queries, emit);
+}
+
+/// Queries all clusters at once.
+fn emit_live_statuses(queries: Vec<LiveQuery>, emit: &mut dyn FnMut(ClusterSummary)) {
     thread::scope(|scope| {
         let (sender, receiver) = channel();
-        for (known, loaded, was_up) in to_query {
+        for LiveQuery { recorded, loaded, was_up } in queries {
             let sender = sender.clone();
             scope.spawn(move || {
-                if let Some(known) = live_status(known, &loaded, was_up) {
+                if let Some((verdict, summary)) = live_verdict(&loaded, was_up) {
+                    let time_label = "now".to_owned();
                     // The receiver outlives all senders, so this cannot fail.
-                    drop(sender.send(known));
+                    drop(sender.send(ClusterSummary { verdict, summary, time_label, ..recorded }));
                 }
             });
         }
@@ -103,22 +128,12 @@ fn is_in_exam(loaded: &LoadedCluster) -> bool {
 
 /// Queries a cluster's health. Returns `None` if it cannot be determined from this computer, or if
 /// no member responds and the cluster may never have been set up.
-fn live_status(
-    known: ClusterSummary,
-    loaded: &LoadedCluster,
-    was_up: bool,
-) -> Option<ClusterSummary> {
+fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String)> {
     if options_if_all_off(loaded).is_some() {
         return None;
     }
     if !keys::can_connect(loaded, &keys::missing(loaded)) {
-        let summary = "this computer lacks a key".to_owned();
-        return Some(ClusterSummary {
-            verdict: Verdict::Look,
-            summary,
-            time_label: "now".to_owned(),
-            ..known
-        });
+        return Some((Verdict::Look, "this computer lacks a key".to_owned()));
     }
 
     let vault = open_vault(loaded).ok()?;
@@ -126,9 +141,10 @@ fn live_status(
     if !was_up && status.members.iter().all(|member| member.response.is_err()) {
         return None;
     }
+
     let total = status.members.len();
     let up = status.members.iter().filter(|member| member.is_up()).count();
-    let (verdict, message) = match status.health() {
+    Some(match status.health() {
         Health::Unknown => return None,
         Health::Degraded if status.members.iter().any(MemberStatus::is_unknown) => return None,
         // Nothing here logs in, so a firewall looks like a machine that is off.
@@ -139,8 +155,7 @@ fn live_status(
             .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),
         Health::Degraded => (Verdict::Look, format!("{up} of {total} up")),
         Health::NoWrites => (Verdict::Wrong, "no writes".to_owned()),
-    };
-    Some(ClusterSummary { verdict, summary: message, time_label: "now".to_owned(), ..known })
+    })
 }
 
 /// Emits a placeholder for each cluster, without reading its log or cluster file.
@@ -169,6 +184,7 @@ fn list_clusters(options: &Options) -> Vec<(ClusterName, PathBuf)> {
             .is_some_and(|run| run.started.as_ref().is_some_and(|started| started.practice))
     };
     clusters.retain(|(name, file)| file.exists() || !was_practice(name));
+
     let practice_file = options.dir.join(CLUSTER_FILE);
     if practice_file.exists()
         && !clusters
@@ -188,54 +204,66 @@ fn recorded_status(
     loaded: Option<&LoadedCluster>,
     now: &Zoned,
 ) -> ClusterSummary {
+    let mut cluster = summarize_run(name, run, file, now);
+    let Some(loaded) = loaded else {
+        if file.exists() {
+            return cluster.with_verdict(Verdict::Look, "its cluster file cannot be read");
+        }
+        cluster.unfinished = false;
+        return cluster.with_verdict(Verdict::Look, "its cluster file is missing");
+    };
+
+    cluster.practice |= loaded.practice;
+    if run.is_none() && loaded.practice {
+        "machines without a cluster".clone_into(&mut cluster.summary);
+        cluster.unfinished = true;
+    }
+    if options_if_all_off(loaded).is_some() {
+        cluster.is_switched_off = true;
+        return cluster.with_verdict(Verdict::Look, "switched off");
+    }
+
+    let is_half_changed = run.is_some_and(|run| is_unfinished(run) && run.may_have_changed_nodes());
+    if is_half_changed || run.is_some_and(failed_check) {
+        ClusterSummary { verdict: Verdict::Look, ..cluster }
+    } else if let Some((verdict, message)) = expiry_warning(loaded, now.timestamp()) {
+        cluster.with_verdict(verdict, message)
+    } else {
+        cluster
+    }
+}
+
+/// Summarizes a cluster from its last run alone.
+fn summarize_run(
+    name: ClusterName,
+    run: Option<&RunView>,
+    file: &Path,
+    now: &Zoned,
+) -> ClusterSummary {
     let started = run.and_then(|run| run.started.as_ref());
     let timestamp = started.map(|started| started.at.clone()).unwrap_or_default();
-    let when = timestamp
+    let time_label = timestamp
         .parse::<Timestamp>()
         .map(|timestamp| relative_time(timestamp, now))
         .unwrap_or_default();
-    let unfinished = run.is_some_and(|run| is_unfinished(run));
-    let without_run = if is_imported(file) { "imported" } else { "not set up yet" };
-    let mut known = ClusterSummary {
+
+    let summary = match run {
+        Some(run) => describe_outcome(run),
+        None if is_imported(file) => "imported".to_owned(),
+        None => "not set up yet".to_owned(),
+    };
+
+    ClusterSummary {
+        name,
         practice: started.is_some_and(|started| started.practice),
         verdict: Verdict::Ok,
-        summary: run.map_or_else(|| without_run.to_owned(), describe_outcome),
-        time_label: when,
+        summary,
+        time_label,
         timestamp,
         file: file.display().to_string(),
-        unfinished,
+        unfinished: run.is_some_and(|run| is_unfinished(run)),
         is_switched_off: false,
-        name,
-    };
-    match loaded {
-        None if !file.exists() => {
-            (known.verdict, known.summary) =
-                (Verdict::Look, "its cluster file is missing".to_owned());
-            known.unfinished = false;
-        }
-        None => {
-            let message = "its cluster file cannot be read".to_owned();
-            (known.verdict, known.summary) = (Verdict::Look, message);
-        }
-        Some(loaded) => {
-            known.practice |= loaded.practice;
-            if run.is_none() && loaded.practice {
-                (known.summary, known.unfinished) = ("machines without a cluster".to_owned(), true);
-            }
-            if options_if_all_off(loaded).is_some() {
-                (known.verdict, known.summary) = (Verdict::Look, "switched off".to_owned());
-                known.is_switched_off = true;
-                return known;
-            }
-            let changed = run.is_some_and(RunView::may_have_changed_nodes);
-            if unfinished && changed || run.is_some_and(failed_check) {
-                known.verdict = Verdict::Look;
-            } else if let Some((verdict, message)) = expiry_warning(loaded, now.timestamp()) {
-                (known.verdict, known.summary) = (verdict, message);
-            }
-        }
     }
-    known
 }
 
 /// Without a run, only an import can have written the lock.

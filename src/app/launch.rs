@@ -9,7 +9,9 @@ use super::{
         renewal::{self, Renewal, RenewalError},
     },
     cluster_file::LoadedCluster,
-    course, disposable, enable_tls, keys, lock_file,
+    course, disposable, enable_tls,
+    keys::{self, MissingKey},
+    lock_file,
     machines::{ensure_readable, student},
 };
 use crate::{
@@ -82,6 +84,7 @@ pub(crate) fn open_renewed_vault(
     let mut listing = lock_file::listing(loaded);
     let ca = &loaded.cluster.tls.ca;
     listing.lacks_certificates &= renewals.iter().all(|renewal| renewal.content(ca).is_none());
+
     let read = |path: &Path| {
         let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
         renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
@@ -95,42 +98,43 @@ pub(crate) fn open_renewed_vault(
         key_gaps.paths.extend(missing_keys.iter().map(|key| key.path().to_owned()));
     }
 
-    let vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read);
-    let vault = vault.map(|vault| vault.with_applications(applications));
+    let vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read)
+        .map_err(|error| explain_vault_error(loaded, error, &missing_keys))?;
+    Ok(Arc::new(vault.with_applications(applications)))
+}
 
-    let is_of_member = |path: &Path| {
-        loaded.cluster.members.iter().any(|member| loaded.cluster.tls.cert_of(&member.name) == path)
+/// Adds how to get the file that the vault lacks.
+fn explain_vault_error(
+    loaded: &LoadedCluster,
+    error: VaultError,
+    missing_keys: &[MissingKey],
+) -> LaunchError {
+    let path = match &error {
+        VaultError::Archive(_) => return LaunchError::Release(error),
+        VaultError::Unreadable { path, .. } => path,
+        _ => return LaunchError::Certificates(error),
     };
-    let explain = |error| match error {
-        VaultError::Archive(_) => LaunchError::Release(error),
-        VaultError::Unreadable { ref path, .. }
-            if missing_keys.iter().any(|key| key.path() == path) =>
-        {
-            LaunchError::MissingKey { error, cluster: loaded.argument() }
-        }
-        VaultError::Unreadable { ref path, .. }
-            if path == ca && !ca.exists() && keys::is_set_up(loaded) =>
-        {
-            LaunchError::MissingCa(error)
-        }
-        VaultError::Unreadable { ref path, .. }
-            if is_of_member(path) && !path.exists() && ca_key::is_missing(ca) =>
-        {
-            LaunchError::CannotIssue { error, advice: ca_key::advice(ca, &loaded.argument()) }
-        }
-        // Without the CA, that command would create another one.
-        VaultError::Unreadable { ref path, .. } if !path.exists() && ca.exists() => {
-            let folder = ca.parent().unwrap_or(loaded.dir()).to_string_lossy();
-            let command = format!(
-                "quorate certs issue {} --into {}",
-                loaded.argument(),
-                crate::logic::script::quote(&folder)
-            );
-            LaunchError::MissingCertificate { error, command }
-        }
-        _ => LaunchError::Certificates(error),
-    };
-    Ok(Arc::new(vault.map_err(explain)?))
+    let tls = &loaded.cluster.tls;
+    let ca = &tls.ca;
+    let is_of_member =
+        loaded.cluster.members.iter().any(|member| tls.cert_of(&member.name) == *path);
+
+    if missing_keys.iter().any(|key| key.path() == path) {
+        LaunchError::MissingKey { error, cluster: loaded.argument() }
+    } else if path.exists() {
+        LaunchError::Certificates(error)
+    } else if path == ca && keys::is_set_up(loaded) {
+        LaunchError::MissingCa(error)
+    } else if is_of_member && ca_key::is_missing(ca) {
+        LaunchError::CannotIssue { error, advice: ca_key::advice(ca, &loaded.argument()) }
+    } else if ca.exists() {
+        let folder = loaded.ca_folder_argument();
+        let command = format!("quorate certs issue {} --into {folder}", loaded.argument());
+        LaunchError::MissingCertificate { error, command }
+    } else {
+        // Without the CA, `certs issue` would create another one.
+        LaunchError::Certificates(error)
+    }
 }
 
 pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {
@@ -158,6 +162,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         started_unix: 0,
         started_at: String::new(),
     };
+
     set_start_time(&mut config, jiff::Timestamp::now());
     set_course(loaded, &mut config)?;
     Ok(config)
@@ -167,7 +172,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
 pub(crate) fn set_course(loaded: &LoadedCluster, config: &mut RunConfig) -> Result<()> {
     config.practice = disposable::may_break(loaded);
     let is_lab = config.practice || loaded.is_lab;
-    config.course = is_lab.then(|| course::of(loaded)).transpose()?;
+    config.course = if is_lab { Some(course::of(loaded)?) } else { None };
     Ok(())
 }
 

@@ -60,6 +60,23 @@ pub(crate) fn is_behind(loaded: &LoadedCluster, reader: &StatusReader, members: 
     seen.is_some_and(|seen| reader.applied_serial(members) > Some(seen))
 }
 
+/// The lock for `known`, with what only the `old` one records.
+fn updated_lock(known: KnownCluster, old: Option<&ClusterLock>) -> ClusterLock {
+    let members = known.members.into_iter().map(LockedMember::from).collect();
+    let mut lock = ClusterLock::new(known.cluster, members);
+    lock.serial = known.file.as_ref().map(|file| file.serial);
+    lock.digest = known.file.map(|file| file.digest.to_string());
+    lock.accepts_old_ca = known.accepts_old_ca;
+    lock.client_listeners = known.client_listeners;
+
+    if let Some(old) = old {
+        lock.index = old.index;
+        lock.has_unknown_clients = old.has_unknown_clients;
+        lock.former_cas.clone_from(&old.former_cas);
+    }
+    lock
+}
+
 impl StoredLock {
     fn store(&self, lock: Option<&ClusterLock>) {
         // A read-only folder should not stop the run.
@@ -90,24 +107,12 @@ impl LockFile for StoredLock {
     fn write(&self, known: Option<KnownCluster>) {
         let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
         let index = known.as_ref().and_then(|known| known.index);
-        let mut new = known.map(|known| {
-            let members = known.members.into_iter().map(LockedMember::from).collect();
-            let mut lock = ClusterLock::new(known.cluster, members);
-            (lock.serial, lock.digest) =
-                known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
-            lock.accepts_old_ca = known.accepts_old_ca;
-            lock.client_listeners = known.client_listeners;
-            if let Some(old) = &*content {
-                lock.index = old.index;
-                lock.has_unknown_clients = old.has_unknown_clients;
-                lock.former_cas.clone_from(&old.former_cas);
-            }
-            lock
-        });
+        let mut new = known.map(|known| updated_lock(known, content.as_ref()));
         // The index grows with every write, which alone should not change a file in version control.
         if new == *content {
             return;
         }
+
         if let Some(lock) = &mut new {
             lock.index = index;
         }

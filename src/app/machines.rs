@@ -58,7 +58,7 @@ pub(crate) fn switched_off(loaded: &LoadedCluster) -> Vec<MemberName> {
 }
 
 pub(super) fn lab_dir(loaded: &LoadedCluster) -> Option<&Path> {
-    loaded.file.parent().filter(|_| loaded.practice)
+    if loaded.practice { loaded.file.parent() } else { None }
 }
 
 /// Returns the student that a practice cluster was built for, unless its token was changed since.
@@ -152,6 +152,7 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
             args.extend([name.into(), value.into()]);
         }
     };
+
     add("--release", options.release.map(|release| release.to_string()));
     add("--machines", options.machines.map(|machines| machines.to_string()));
     add("--subnet", options.subnet.map(|subnet| subnet.to_string()));
@@ -159,20 +160,24 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
     add("--student", options.student.as_ref().map(ToString::to_string));
     if let Some((version, source)) = &options.etcd {
         add("--etcd", Some(version.to_string()));
-        let source = match source {
-            Source::Upstream => None,
-            Source::Mirror(url) => Some(url.into()),
-            Source::Folder(folder) => Some(folder.into()),
-        };
-        args.extend(source.into_iter().flat_map(|source| ["--etcd-source".into(), source]));
+        match source {
+            Source::Upstream => {}
+            Source::Mirror(url) => args.extend(["--etcd-source".into(), url.into()]),
+            Source::Folder(folder) => args.extend(["--etcd-source".into(), folder.into()]),
+        }
     }
-    let folder = options.course.iter().map(|course| course.folder.clone());
-    args.extend(folder.flat_map(|folder| ["--course".into(), folder.into()]));
-    args.extend(options.without_root.then(|| "--without-root".into()));
-    args.extend(options.sample.map(|action| match action {
-        SampleAction::Create => "--sample".into(),
-        SampleAction::Replace => "--replace-sample".into(),
-    }));
+
+    if let Some(course) = &options.course {
+        args.extend(["--course".into(), course.folder.clone().into()]);
+    }
+    if options.without_root {
+        args.push("--without-root".into());
+    }
+    match options.sample {
+        Some(SampleAction::Create) => args.push("--sample".into()),
+        Some(SampleAction::Replace) => args.push("--replace-sample".into()),
+        None => {}
+    }
     args
 }
 

@@ -129,14 +129,16 @@ impl LocalFiles {
         if !is_current() {
             return None;
         }
+
         let sorted = scan.and_then(|scan| self.classify(wanted, scan));
         let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
-        is_current().then(|| {
-            sorted.map(|(contents, set)| {
-                *imported = Some(set);
-                contents
-            })
-        })
+        if !is_current() {
+            return None;
+        }
+        Some(sorted.map(|(contents, set)| {
+            *imported = Some(set);
+            contents
+        }))
     }
 
     /// Writes keys and signing requests for these members, or for all if there are none; returns
@@ -184,12 +186,14 @@ impl LocalFiles {
         wanted: &FolderRequest,
         scan: FolderScan,
     ) -> Result<(FolderContents, Set), FolderError> {
-        let (folder, cluster_dir) = (scan.folder.clone(), parse_path(&wanted.cluster_dir));
+        let folder = scan.folder.clone();
+        let cluster_dir = parse_path(&wanted.cluster_dir);
         let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
         let mut passphrases = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
         let SortedFolder { sorted, assignment, request_keys, problems } =
             sort_folder(scan, &cluster_dir, &needs, &*self.prompter, &mut passphrases);
         drop(passphrases);
+
         let cluster_dir = path::absolute(&cluster_dir).unwrap_or(cluster_dir);
         let display_path = |file: &String| match Path::new(file).strip_prefix(&cluster_dir) {
             Ok(rest) => Path::new(&wanted.cluster_dir).join(rest),
@@ -216,38 +220,20 @@ fn save(
     replace_existing: bool,
     own_file: &mut Option<(PathBuf, String)>,
 ) -> Result<PathBuf, SaveError> {
-    let source = resolve_source(answers.etcd.source.clone());
-    let source =
-        source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
-    let etcd = Etcd { source, ..answers.etcd.clone() };
-    if let Some(name) = missing_archive(&etcd) {
-        return Err(SaveError::Other(format!("The folder under \"Release from\" has no {name}.")));
-    }
-    let describe = |target: &Path, error: &dyn std::fmt::Display| {
-        SaveError::Other(format!("Cannot save {}: {error}.", target.display()))
-    };
+    let etcd = resolve_release(&answers.etcd)?;
     let folder = parse_path(&answers.folder);
-    fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
-    let folder = fs::canonicalize(&folder).map_err(|error| describe(&folder, &error))?;
-    let mut cluster = answers.cluster.clone();
-    if let Source::InPlace(_) = answers.source {
-        cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
-    }
-    for member in &mut cluster.members {
-        complete_paths(&mut member.login);
-    }
-    let (used_for, firewall) = (answers.used_for, answers.firewall.clone());
-    let spec = Spec { firewall, used_for, is_lab: answers.is_lab, ..Spec::new(cluster, etcd) };
-    let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
-    let is_draft = |existing: &str| {
-        own_file
-            .as_ref()
-            .is_some_and(|(own_path, content)| *own_path == path && content == existing)
-            && !cluster_lock::lock_path(&path).exists()
-    };
-    let is_own_draft =
-        read_text(&path, FileKind::CLUSTER).is_ok_and(|existing| is_draft(&existing));
-    match read_text(&path, FileKind::CLUSTER) {
+    fs::create_dir_all(&folder).map_err(|error| cannot_save(&folder, &error))?;
+    let folder = fs::canonicalize(&folder).map_err(|error| cannot_save(&folder, &error))?;
+    let path = folder.join(CLUSTER_FILE);
+    let text = to_spec(answers, etcd).to_toml();
+
+    let existing = read_text(&path, FileKind::CLUSTER);
+    let is_unedited = matches!(
+        (&*own_file, &existing),
+        (Some((own_path, content)), Ok(existing)) if *own_path == path && content == existing
+    );
+    let is_own_draft = is_unedited && !cluster_lock::lock_path(&path).exists();
+    match existing {
         Ok(existing) if existing == text => {
             return save_certificates(answers, imported, &folder, is_own_draft).map(|()| path);
         }
@@ -255,14 +241,47 @@ fn save(
         Ok(_) if !replace_existing => {
             return Err(SaveError::Exists { file: path.display().to_string() });
         }
-        Ok(_) => drop(move_aside(&path).map_err(|error| describe(&path, &error))?),
+        Ok(_) => drop(move_aside(&path).map_err(|error| cannot_save(&path, &error))?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(describe(&path, &error)),
+        Err(error) => return Err(cannot_save(&path, &error)),
     }
+
     save_certificates(answers, imported, &folder, is_own_draft)?;
-    atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
+    atomic_file::write(&path, text.as_bytes()).map_err(|error| cannot_save(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
+}
+
+fn cannot_save(path: &Path, error: &io::Error) -> SaveError {
+    SaveError::Other(format!("Cannot save {}: {error}.", path.display()))
+}
+
+/// Makes a release folder absolute, and checks that it has the archive.
+fn resolve_release(etcd: &Etcd) -> Result<Etcd, SaveError> {
+    let source = resolve_source(etcd.source.clone())
+        .map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
+    let etcd = Etcd { source, ..etcd.clone() };
+    if let Some(name) = missing_archive(&etcd) {
+        return Err(SaveError::Other(format!("The folder under \"Release from\" has no {name}.")));
+    }
+    Ok(etcd)
+}
+
+fn to_spec(answers: &NewCluster, etcd: Etcd) -> Spec {
+    let mut cluster = answers.cluster.clone();
+    if let Source::InPlace(_) = answers.source {
+        cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
+    }
+    for member in &mut cluster.members {
+        complete_paths(&mut member.login);
+    }
+
+    Spec {
+        firewall: answers.firewall.clone(),
+        used_for: answers.used_for,
+        is_lab: answers.is_lab,
+        ..Spec::new(cluster, etcd)
+    }
 }
 
 /// Turns the paths of a pasted login into those that the cluster file needs.
@@ -348,7 +367,8 @@ mod tests {
 
     #[test]
     fn the_wizard_updates_its_own_file_until_it_is_edited_or_used() {
-        let (dir, mut own_file) = (tempfile::tempdir().unwrap(), None);
+        let dir = tempfile::tempdir().unwrap();
+        let mut own_file = None;
         let mut save = |token| save(&answers(dir.path(), token), None, false, &mut own_file);
         save("first").unwrap();
         let path = save("second").unwrap();

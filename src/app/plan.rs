@@ -66,13 +66,17 @@ impl PlanFiles {
             Ok(vault) => vault,
             Err(error) => return Self::without_vault(loaded, error),
         };
-        let renewal = may_renew.then(|| renewal::add_extra_names(loaded, &vault)).flatten();
-        if !may_renew {
+
+        let renewal = if may_renew {
+            renewal::add_extra_names(loaded, &vault)
+        } else {
             if let Err(error) = keys::require_all(loaded) {
                 return Self::without_vault(loaded, error.into());
             }
             require_client_addresses(loaded, &vault)?;
-        }
+            None
+        };
+
         if renewal.is_some() {
             vault = open_renewed_vault(loaded, renewal.as_slice())?;
         }
@@ -163,8 +167,10 @@ pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Resul
         }
         .into());
     }
+
     keys::require_all(loaded)?;
-    let (vault, surveys) = (open_vault(loaded)?, assumed_surveys(loaded, release));
+    let vault = open_vault(loaded)?;
+    let surveys = assumed_surveys(loaded, release);
     require_client_addresses(loaded, &vault)?;
     let nodes: Vec<_> = NodeContext::all(cluster, vault.node_files(), &surveys).collect();
     Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
@@ -182,8 +188,9 @@ pub(crate) fn survey_nodes(
     files: &PlanFiles,
     connector: &SshConnector,
 ) -> Result<(BTreeMap<MemberName, SurveyedNode>, AssessedNodes)> {
-    let (node_files, vault, lock) =
-        (&files.node_files, files.vault.as_deref(), lock_file::open(loaded)?);
+    let node_files = &files.node_files;
+    let vault = files.vault.as_deref();
+    let lock = lock_file::open(loaded)?;
     let known = lock.as_ref().and_then(|lock| lock.read());
     let surveys =
         observe::survey_all(&loaded.cluster, node_files, vault, connector, known.as_ref());
@@ -192,6 +199,7 @@ pub(crate) fn survey_nodes(
         summary,
         findings: for_cluster(findings, &loaded.argument()),
     })?;
+
     let inputs = Inputs {
         cluster: &loaded.cluster,
         firewall: loaded.firewall.as_ref(),

@@ -25,6 +25,8 @@ pub(crate) fn resolve_source(source: Source) -> Result<Source> {
 pub(crate) fn missing_archive(etcd: &Etcd) -> Option<String> {
     let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else { return None };
     let names = ARCHITECTURES.map(|(arch, _)| archive_name(version, arch));
-    let is_missing = !names.iter().any(|name| folder.join(name).is_file());
-    names.into_iter().next().filter(|_| is_missing)
+    if names.iter().any(|name| folder.join(name).is_file()) {
+        return None;
+    }
+    names.into_iter().next()
 }

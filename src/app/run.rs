@@ -87,6 +87,7 @@ impl Run {
         let first_ca = (enables_tls && !edits.is_empty()).then(|| FirstCa::new(edits.clone()));
         let creates_first_ca = enables_tls && edits.has_certificates();
         config.approved &= first_ca.is_none();
+
         let failure = if config.approved { edits.write().err() } else { None };
         config.approved &= failure.is_none();
         let has_started = config.approved;
@@ -98,6 +99,7 @@ impl Run {
             gate.refuse(error);
         }
         let commands = gate.clone().spawn(has_started)?;
+
         let (sender, records) = channel();
         let recorder = thread::Builder::new()
             .name("log".to_owned())
@@ -162,9 +164,13 @@ fn record(
     mut first_ca: Option<FirstCa>,
     front_end: &Sender<Record>,
 ) -> Result<(Ended, Option<RunLog>)> {
-    let (mut lock, mut log) = claim.map(|claim| (claim.lock, claim.log)).unzip();
+    let (mut lock, mut log) = match claim {
+        Some(claim) => (claim.lock, Some(claim.log)),
+        None => (None, None),
+    };
     let mut logged = Ok(());
     let mut outcome = Ended::Incomplete;
+
     for record in &engine.events {
         if let Some(log) = &mut log
             && logged.is_ok()
@@ -174,6 +180,7 @@ fn record(
             // The send fails if the run has already ended.
             let _ = engine.commands.send(RunCommand::Stop { at_once: false });
         }
+
         if let Some(first_ca) = &mut first_ca {
             first_ca.observe(&record.event);
         }
@@ -183,9 +190,11 @@ fn record(
             RunEvent::RunEnded { ended } => outcome = ended,
             _ => {}
         }
+
         // The send fails once the screen is closed.
         let _ = front_end.send(record);
     }
+
     engine.join();
     logged.map(|()| (outcome, log))
 }

@@ -51,9 +51,11 @@ pub(crate) fn ssh_command(loaded: &LoadedCluster, member: &Member) -> Result<Com
 
 /// Returns the options with which OpenSSH's client reaches the cluster's network.
 fn ssh_options(loaded: &LoadedCluster) -> Result<Vec<String>> {
-    let Some(dir) = lab_dir(loaded).filter(|_| network(loaded) != Network::Host) else {
+    let Some(dir) = lab_dir(loaded) else { return Ok(Vec::new()) };
+    if network(loaded) == Network::Host {
         return Ok(Vec::new());
-    };
+    }
+
     // ssh expands `%`, and then hands the command to a shell.
     let quote = |path: &Path| {
         shlex::try_quote(&path.to_string_lossy())

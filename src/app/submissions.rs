@@ -95,7 +95,7 @@ impl Listing {
             };
 
             let is_root = entry.depth() == 0;
-            let is_folder = entry.file_type().is_dir() || is_root && root.is_dir();
+            let is_folder = entry.file_type().is_dir() || (is_root && root.is_dir());
             if !is_root && let Some(reason) = skip_reason(&entry.file_name().to_string_lossy()) {
                 if is_folder {
                     entries.skip_current_dir();
@@ -140,6 +140,7 @@ pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
     let bytes = input_file::read_start(path, SIGNATURE_BYTES)?;
     let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
     let is_document = ["docx", "odt", "pages"].contains(&extension.as_str());
+
     Err(match bytes.as_slice() {
         [] => Unreadable::Empty,
         [b'%', b'P', b'D', b'F', ..] => Unreadable::OtherFormat("a PDF"),

@@ -18,17 +18,19 @@ pub(crate) fn parse_path(text: &str) -> PathBuf {
     if literal.exists() {
         return literal;
     }
+
     let text = text.trim();
     // A shell escapes no letters or digits, so a backslash before one is from Windows.
     let is_windows =
         text.split('\\').skip(1).any(|part| part.starts_with(|c: char| c.is_ascii_alphanumeric()));
-    let is_shell_word = text.starts_with(['"', '\''])
-        || text.contains('\\') && !text.contains(":\\") && !is_windows;
-    let words = shlex::split(text).filter(|_| is_shell_word);
+    let has_escapes = text.contains('\\') && !text.contains(":\\") && !is_windows;
+    let is_shell_word = text.starts_with(['"', '\'']) || has_escapes;
+    let words = if is_shell_word { shlex::split(text) } else { None };
     let path = match words.as_deref() {
         Some([word]) => word.as_str(),
         _ => text.strip_prefix(QUOTES).and_then(|rest| rest.strip_suffix(QUOTES)).unwrap_or(text),
     };
+
     match path.strip_prefix("file://") {
         Some(url) => percent_decode(url.strip_prefix("localhost").unwrap_or(url)).into(),
         None => expand_tilde(path),
@@ -54,6 +56,7 @@ pub(crate) fn near_match(missing: &Path) -> Option<String> {
     let missing = std::path::absolute(missing).ok()?;
     let wanted = missing.file_name()?.to_str()?.to_lowercase();
     let (stem, extension) = wanted.rsplit_once('.')?;
+
     let entries = fs::read_dir(missing.parent()?).ok()?.flatten();
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
     let scored = names.filter_map(|name| {

@@ -30,11 +30,14 @@ enum RenewedBy {
 
 /// Lists the certificates of `quorate connect`, and those that `certs issue` has put beside the CA.
 pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>> {
-    let connected = connections::read(&loaded.file)?.into_iter().filter_map(|known| {
-        let (label, command) = (known.client.label(), known.client.command(&loaded.argument()));
-        let renewed_by = RenewedBy::Connect(command);
-        Some(ClientCertificate { label, end_unix: known.expires_unix?, renewed_by })
+    let connected = connections::read(&loaded.file)?.into_iter().filter_map(|connection| {
+        Some(ClientCertificate {
+            label: connection.client.label(),
+            end_unix: connection.expires_unix?,
+            renewed_by: RenewedBy::Connect(connection.client.command(&loaded.argument())),
+        })
     });
+
     let cluster = &loaded.cluster;
     let clients = Client::ALL.map(|client| (client.file(), client.pair(cluster), RenewedBy::Renew));
     let root = (root_user::FILE, root_user::pair(cluster), RenewedBy::IssueRootUser);
@@ -65,30 +68,38 @@ pub(crate) fn warnings(
             )];
         }
     };
+
     let cluster = loaded.argument();
-    let warning = |ClientCertificate { label, end_unix, renewed_by }| {
-        let expiry = Some(Expiry { end_unix, now_unix }).filter(|expiry| expiry.is_within(SOON))?;
-        let fix = match renewed_by {
-            RenewedBy::Connect(_) => Fix::Connect,
-            RenewedBy::Renew => Fix::Renew,
-            RenewedBy::IssueRootUser => Fix::RootUser,
-        };
-        let (key, command) = match renewed_by {
-            RenewedBy::Connect(command) => (Key::CLIENT_CERTIFICATE_EXPIRING, command),
-            _ if members_are_due => return None,
-            RenewedBy::Renew => (
-                Key::CLIENT_CERTIFICATE_EXPIRING_BESIDE_CA,
-                format!("quorate certs renew {cluster}"),
-            ),
-            RenewedBy::IssueRootUser => (
-                Key::CLIENT_CERTIFICATE_EXPIRING_BESIDE_CA,
-                format!("quorate certs issue {cluster} --root-user && quorate up {cluster}"),
-            ),
-        };
-        Some(
-            found(key, None, values!(client = label, expiry = expiry, command = command))
-                .with_fix(fix),
-        )
+    let mut warnings = Vec::new();
+    for certificate in certificates {
+        let expiry = Expiry { end_unix: certificate.end_unix, now_unix };
+        let is_renewed_with_members = !matches!(certificate.renewed_by, RenewedBy::Connect(_));
+        let is_covered = members_are_due && is_renewed_with_members;
+        if expiry.is_within(SOON) && !is_covered {
+            warnings.push(expiry_warning(certificate, expiry, &cluster));
+        }
+    }
+    warnings
+}
+
+fn expiry_warning(certificate: ClientCertificate, expiry: Expiry, cluster: &str) -> Diagnosis {
+    let client = certificate.label;
+    let warning = |key, command: String, fix| {
+        found(key, None, values!(client = client, expiry = expiry, command = command)).with_fix(fix)
     };
-    certificates.into_iter().filter_map(warning).collect()
+
+    match certificate.renewed_by {
+        RenewedBy::Connect(command) => {
+            warning(Key::CLIENT_CERTIFICATE_EXPIRING, command, Fix::Connect)
+        }
+        RenewedBy::Renew => {
+            let command = Fix::Renew.command(cluster);
+            warning(Key::CLIENT_CERTIFICATE_EXPIRING_BESIDE_CA, command, Fix::Renew)
+        }
+        RenewedBy::IssueRootUser => {
+            let command =
+                format!("{} && {}", Fix::RootUser.command(cluster), Fix::Up.command(cluster));
+            warning(Key::CLIENT_CERTIFICATE_EXPIRING_BESIDE_CA, command, Fix::RootUser)
+        }
+    }
 }

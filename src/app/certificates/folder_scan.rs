@@ -56,80 +56,93 @@ pub(crate) fn read(folder: &Path) -> Result<FolderScan, UnreadableFolder> {
     read_limited(folder, MAX_FILES)
 }
 
-fn read_limited(folder: &Path, max_files: usize) -> Result<FolderScan, UnreadableFolder> {
-    let mut scan = FolderScan { folder: folder.to_owned(), ..FolderScan::default() };
-    let unreadable = |error| UnreadableFolder { folder: folder.to_owned(), error };
-    let root = fs::metadata(folder).map_err(unreadable)?;
-    if let Some(name) = folder.file_name().filter(|_| !root.is_dir()) {
+fn read_limited(path: &Path, max_files: usize) -> Result<FolderScan, UnreadableFolder> {
+    let mut scan = FolderScan { folder: path.to_owned(), ..FolderScan::default() };
+    let unreadable = |error| UnreadableFolder { folder: path.to_owned(), error };
+    let root = fs::metadata(path).map_err(unreadable)?;
+
+    if !root.is_dir()
+        && let Some(name) = path.file_name()
+    {
         scan.folder.pop();
-        match input_file::open(folder, FileKind::CERTIFICATE) {
-            Ok(_) => scan.add_file(folder, Path::new(name), &root),
+        match input_file::open(path, FileKind::CERTIFICATE) {
+            Ok(_) => scan.add_file(path, Path::new(name), &root),
             Err(error) => scan.skip_unreadable(Path::new(name), &error),
         }
-        return Ok(scan);
-    }
-    let (mut seen, mut file_count) = (HashSet::from([(root.dev(), root.ino())]), 0);
-    // Breadth-first, so that a file with several names is listed under the shallowest.
-    let mut folders = VecDeque::from([(PathBuf::new(), 0)]);
-    while let Some((subdir, depth)) = folders.pop_front() {
-        let listing = fs::read_dir(folder.join(&subdir)).and_then(|entries| {
-            entries.map(|entry| entry.map(|entry| entry.path())).collect::<io::Result<Vec<_>>>()
-        });
-        let mut entries = match listing {
-            Ok(entries) => entries,
-            Err(error) if subdir.as_os_str().is_empty() => {
-                return Err(unreadable(error));
-            }
-            Err(error) => {
-                scan.skip_unreadable(&subdir, &error);
-                continue;
-            }
-        };
-        entries.sort();
-        for path in entries {
-            let Some(name) = path.file_name().map(|name| subdir.join(name)) else { continue };
-            let display_name = name.display().to_string();
-            let sanitized = sanitize::truncated_line(&display_name, 255);
-            if sanitized != display_name {
-                // The sanitized name would no longer resolve to this file.
-                let message = "has characters in its name that cannot be shown; rename it";
-                scan.skip(Path::new(&sanitized), message);
-                continue;
-            }
-            let metadata = match fs::metadata(&path) {
-                Ok(metadata) => metadata,
-                Err(error) => {
-                    scan.skip_unreadable(&name, &error);
-                    continue;
-                }
-            };
-            if !seen.insert((metadata.dev(), metadata.ino())) {
-                continue;
-            }
-            if metadata.is_dir() && depth < MAX_DEPTH {
-                folders.push_back((name, depth + 1));
-            } else if metadata.is_dir() {
-                scan.skip(&name, "was skipped: it is too many folders down");
-            } else if metadata.is_file() {
-                file_count += 1;
-                if file_count > max_files {
-                    let message = format!("was skipped: there are more than {max_files} files");
-                    scan.skip(&name, &message);
-                    return Ok(scan);
-                }
-                scan.add_file(&path, &name, &metadata);
-            }
-        }
+    } else {
+        scan.walk(&root, max_files).map_err(unreadable)?;
     }
     Ok(scan)
 }
 
+fn sorted_entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let entries = fs::read_dir(folder)?.map(|entry| entry.map(|entry| entry.path()));
+    let mut paths = entries.collect::<io::Result<Vec<_>>>()?;
+    paths.sort();
+    Ok(paths)
+}
+
 impl FolderScan {
+    /// Fails only if the folder itself cannot be listed. Goes breadth-first, so that a file with
+    /// several names is listed under the shallowest.
+    fn walk(&mut self, root: &fs::Metadata, max_files: usize) -> io::Result<()> {
+        let mut seen = HashSet::from([(root.dev(), root.ino())]);
+        let mut file_count = 0;
+        let mut folders = VecDeque::from([(PathBuf::new(), 0)]);
+
+        while let Some((subdir, depth)) = folders.pop_front() {
+            let entries = match sorted_entries(&self.folder.join(&subdir)) {
+                Ok(entries) => entries,
+                Err(error) if depth == 0 => return Err(error),
+                Err(error) => {
+                    self.skip_unreadable(&subdir, &error);
+                    continue;
+                }
+            };
+
+            for path in entries {
+                let Some(name) = path.file_name().map(|name| subdir.join(name)) else { continue };
+                let Some(metadata) = self.metadata_or_skip(&path, &name) else { continue };
+                if !seen.insert((metadata.dev(), metadata.ino())) {
+                    continue;
+                }
+
+                if metadata.is_dir() && depth < MAX_DEPTH {
+                    folders.push_back((name, depth + 1));
+                } else if metadata.is_dir() {
+                    self.skip(&name, "was skipped: it is too many folders down");
+                } else if metadata.is_file() {
+                    file_count += 1;
+                    if file_count > max_files {
+                        let message = format!("was skipped: there are more than {max_files} files");
+                        self.skip(&name, &message);
+                        return Ok(());
+                    }
+                    self.add_file(&path, &name, &metadata);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn metadata_or_skip(&mut self, path: &Path, name: &Path) -> Option<fs::Metadata> {
+        let display_name = name.display().to_string();
+        let sanitized = sanitize::truncated_line(&display_name, 255);
+        if sanitized != display_name {
+            // The sanitized name would no longer resolve to this file.
+            let message = "has characters in its name that cannot be shown; rename it";
+            self.skip(Path::new(&sanitized), message);
+            return None;
+        }
+
+        fs::metadata(path).inspect_err(|error| self.skip_unreadable(name, error)).ok()
+    }
+
     fn add_file(&mut self, path: &Path, name: &Path, metadata: &fs::Metadata) {
         match content(path) {
             Ok(None) => {
                 let extension = name.extension().unwrap_or_default();
-                if EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known)) {
+                if EXTENSIONS.iter().any(|usual| extension.eq_ignore_ascii_case(usual)) {
                     self.skip(name, "was skipped: it contains no certificate or key");
                 }
             }
@@ -189,15 +202,15 @@ pub(crate) fn next_request_dir(cluster_dir: &Path) -> Result<PathBuf, Certificat
 /// Reads the keys of earlier signing requests, named by their absolute paths.
 pub(crate) fn read_request_keys(cluster_dir: &Path) -> Vec<File> {
     let Ok(cluster_dir) = std::path::absolute(cluster_dir) else { return Vec::new() };
-    let read =
-        request_dirs(&cluster_dir).filter_map(|folder| Some((read(&folder).ok()?.files, folder)));
-    read.flat_map(|(files, folder)| {
-        files.into_iter().map(move |file| {
-            let name = folder.join(&file.name).display().to_string();
-            File { name, ..file }
-        })
-    })
-    .collect()
+
+    let mut keys = Vec::new();
+    for folder in request_dirs(&cluster_dir) {
+        let Ok(scan) = read(&folder) else { continue };
+        for file in scan.files {
+            keys.push(File { name: folder.join(&file.name).display().to_string(), ..file });
+        }
+    }
+    keys
 }
 
 /// Explains in one sentence why a folder cannot be read.
@@ -208,14 +221,12 @@ pub(crate) fn describe_read_error(folder: &Path, error: &io::Error) -> String {
             format!("No folder {folder}. Separate folders with /, not with a backslash.")
         }
         io::ErrorKind::NotFound => format!("No folder {folder}."),
-        io::ErrorKind::NotADirectory => format!(
-            "{folder} is not a folder; give the folder it is \
-                                                 in."
-        ),
-        io::ErrorKind::PermissionDenied => format!(
-            "The folder {folder} cannot be read: \
-                                                    permission denied."
-        ),
+        io::ErrorKind::NotADirectory => {
+            format!("{folder} is not a folder; give the folder it is in.")
+        }
+        io::ErrorKind::PermissionDenied => {
+            format!("The folder {folder} cannot be read: permission denied.")
+        }
         _ => format!("The folder {folder} cannot be read: {error}."),
     }
 }
@@ -226,6 +237,7 @@ pub(crate) fn collapse_repeats(problems: &[(String, String)]) -> Vec<(String, St
     for (_, message) in problems {
         *totals.entry(message).or_default() += 1;
     }
+
     let mut counts: HashMap<&str, usize> = HashMap::new();
     let entries = problems.iter().filter_map(|(file, message)| {
         let count = counts.entry(message).or_default();
@@ -274,6 +286,7 @@ mod tests {
         symlink(dir.path(), path("up")).unwrap();
         symlink("loop", path("loop")).unwrap();
         symlink("nowhere", path("gone.key")).unwrap();
+
         let scan = read(dir.path()).unwrap();
         assert_eq!(names(&scan), ["again.pem", "b.der", "a/b/deep.pem"]);
         let entries: Vec<_> = scan.skipped.iter().map(|(f, s)| format!("{f} {s}")).collect();

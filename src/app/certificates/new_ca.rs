@@ -45,26 +45,30 @@ pub(crate) fn issue(
     days: u32,
     replaces_members_ca: bool,
 ) -> Result<Renewal, RenewalError> {
-    let (ca, client_ca) = (&*loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
+    let ca = &*loaded.cluster.tls.ca;
+    let client_ca = loaded.etcd.client_ca.as_deref();
     let folder = ca.parent().unwrap_or(Path::new("."));
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
+
+    let is_due = |path: &Path| {
+        let is_replaceable =
+            || path == ca || ca_key::is_own(path) || Authority::read(path, now).is_ok();
+        (replaces_members_ca && is_replaceable())
+            || has_expired(path, now + i64::from(SOON) * DAY_SECS)
+            || (path == ca && is_postdated(loaded, now))
+    };
+    let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
+    old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));
 
     // The loss of the clients' key must not cost the members their company's CA.
     let is_only_for_clients = replaces_members_ca
         && client_ca.is_some_and(|ca| ca_key::is_own(ca) && ca_key::is_missing(ca))
         && !ca_key::is_own(ca)
         && ca_key::is_missing(ca);
-    let is_due = |path: &Path| {
-        replaces_members_ca
-            && (path == ca || ca_key::is_own(path) || Authority::read(path, now).is_ok())
-            || has_expired(path, now + i64::from(SOON) * DAY_SECS)
-            || path == ca && is_postdated(loaded, now)
-    };
-    let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
-    old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));
     if is_only_for_clients {
-        let (tls, members) = (&loaded.cluster.tls, &loaded.cluster.members);
+        let tls = &loaded.cluster.tls;
+        let members = &loaded.cluster.members;
         old.retain(|path| path != ca && members.iter().all(|m| tls.cert_of(&m.name) != *path));
     }
 
@@ -171,7 +175,8 @@ mod tests {
         let long_ago = jiff::Timestamp::now().as_second() - 20 * 365 * DAY_SECS;
         let set = issue_for(&loaded.cluster, Pairs::Shared, long_ago, 365).unwrap();
         set.write_set(dir.path()).unwrap();
-        let (tls, member) = (&loaded.cluster.tls, &loaded.cluster.members[0]);
+        let tls = &loaded.cluster.tls;
+        let member = &loaded.cluster.members[0];
         let old_ca = fs::read(&tls.ca).unwrap();
         assert!(is_needed(&loaded) && !are_usable(tls, member));
 

@@ -127,7 +127,8 @@ pub(crate) fn replace_ca(set: Set, folder: &Path) -> Result<()> {
 /// A year, or the days that the members' certificates have left: a renewal must not shorten their
 /// life unasked.
 pub(crate) fn default_days(loaded: &LoadedCluster) -> u32 {
-    let (tls, now) = (&loaded.cluster.tls, jiff::Timestamp::now().as_second());
+    let tls = &loaded.cluster.tls;
+    let now = jiff::Timestamp::now().as_second();
     // A clone may lack the keys.
     let read = |path: &Path| pem::certificates(&files::read(path).ok()?).ok();
     let bundles = loaded.cluster.members.iter().filter_map(|member| {
@@ -185,17 +186,24 @@ pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<R
 }
 
 fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {
-    let (ca, client_ca) = (&loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
+    let ca = &loaded.cluster.tls.ca;
+    let client_ca = loaded.etcd.client_ca.as_deref();
     let folder = ca.parent().unwrap_or(Path::new("."));
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
-    let [operator, _] = Client::Operator.pair(&loaded.cluster);
-    let is_replaced = |member: &Member| replaces(&loaded.cluster.tls.cert_of(&member.name));
-    let members_ca = loaded.cluster.members.iter().any(is_replaced).then_some(ca.as_path());
+
     // A renewal must never create a CA in place of one that is missing.
-    for ca in [members_ca, client_ca.filter(|_| replaces(&operator))].into_iter().flatten() {
+    let is_replaced = |member: &Member| replaces(&loaded.cluster.tls.cert_of(&member.name));
+    if loaded.cluster.members.iter().any(is_replaced) {
         Authority::read(ca, now)?;
     }
+    let [operator, _] = Client::Operator.pair(&loaded.cluster);
+    if let Some(client_ca) = client_ca
+        && replaces(&operator)
+    {
+        Authority::read(client_ca, now)?;
+    }
+
     let [mut certificates, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
     certificates.retain(|path| replaces(path));
     let set = wanted

@@ -16,10 +16,12 @@ use crate::{
 /// 30 more days, and moves any other aside.
 pub(crate) fn issue(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
     let signer = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
-    let (paths, now) = (root_user::pair(&loaded.cluster), jiff::Timestamp::now().as_second());
+    let paths = root_user::pair(&loaded.cluster);
+    let now = jiff::Timestamp::now().as_second();
     if is_usable(&paths, signer, now) {
         return Ok(Vec::new());
     }
+
     let issued = Authority::read(signer, now)
         .and_then(|ca| Ok(ca.issue_client(root_user::NAME, now, days)?));
     let pair = issued.map_err(|error| match error {
@@ -28,6 +30,7 @@ pub(crate) fn issue(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
         }
         error => CertificateError::issue(loaded, error),
     })?;
+
     let [cert, key] =
         paths.each_ref().map(|path| path.file_name().unwrap_or_default().to_string_lossy());
     let set = Set::default().with(&cert, pair.cert_pem).with_key(&key, pair.key_pem);

@@ -97,12 +97,13 @@ pub(crate) fn sort_folder(
     let mut sorted = unlock_and_sort(&scan.files, &scan.folder, prompter, passphrases);
     let request_keys = sorted.take_keys(&read_request_keys(cluster_dir));
     let assignment = sorted.serve(needs);
+
     let mut problems = collect_problems(&sorted, scan.skipped);
-    problems.extend(assignment.missing_root().map(|root| {
+    if let Some(root) = assignment.missing_root() {
         let message =
             format!("lacks the root CA, {root}: etcd works without it, but Patroni does not");
-        ("The folder".to_owned(), message)
-    }));
+        problems.push(("The folder".to_owned(), message));
+    }
     SortedFolder { sorted, assignment, request_keys, problems }
 }
 

@@ -63,9 +63,11 @@ fn exercise_folders(root: &Path) -> Result<Vec<String>, CourseError> {
         Err(missing) if missing.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries.and_then(Iterator::collect::<io::Result<Vec<_>>>),
     };
+
     let mut folders = Vec::new();
     for entry in entries.map_err(|cause| error(format!("cannot be read: {cause}")))? {
-        let (name, path) = (entry.file_name().to_string_lossy().into_owned(), entry.path());
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let path = entry.path();
         if is_clutter(&name) {
             continue;
         }
@@ -77,6 +79,7 @@ fn exercise_folders(root: &Path) -> Result<Vec<String>, CourseError> {
             return Err(Location::whole(&format!("{EXERCISES}/{name}")).error(problem));
         }
     }
+
     if folders.len() > MAX_EXERCISES {
         return Err(error(format!(
             "found {} exercises; the limit is {MAX_EXERCISES}",
@@ -96,7 +99,8 @@ fn read_folder(
     let mut files = Vec::new();
     for (index, name) in names.iter().enumerate() {
         let file = format!("{prefix}{name}");
-        let (path, location) = (root.join(&file), Location::whole(&file));
+        let path = root.join(&file);
+        let location = Location::whole(&file);
         if path.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             match near_match(&path).filter(|similar| !is_clutter(similar)) {
                 Some(similar) => {
@@ -111,6 +115,7 @@ fn read_folder(
                 None => return Err(location.error("not found; add it, or remove its folder")),
             }
         }
+
         let text = read_file(root, &path).map_err(|problem| location.error(problem.to_string()))?;
         files.push((file, text));
     }
@@ -147,24 +152,27 @@ pub(crate) fn create(folder: &Path) -> Result<()> {
     if folder.symlink_metadata().is_ok() {
         return Err(CourseRequestError::Exists(folder.to_owned()).into());
     }
-    let write = || -> io::Result<()> {
-        let folder = std::path::absolute(folder)?;
-        let parent = folder.parent().unwrap_or(&folder);
-        fs::create_dir_all(parent)?;
-        let mut builder = tempfile::Builder::new();
-        let draft = builder
-            .prefix(".course.")
-            .permissions(Permissions::from_mode(0o777))
-            .tempdir_in(parent)?;
-        for (name, text) in Course::built_in().files.iter() {
-            let path = draft.path().join(name);
-            path.parent().map(fs::create_dir_all).transpose()?;
-            atomic_file::write_new(&path, text.as_bytes())?;
+    write_built_in(folder).failed_to(format!("write {}", folder.display()))
+}
+
+fn write_built_in(folder: &Path) -> io::Result<()> {
+    let folder = std::path::absolute(folder)?;
+    let parent = folder.parent().unwrap_or(&folder);
+    fs::create_dir_all(parent)?;
+
+    let mut builder = tempfile::Builder::new();
+    let draft =
+        builder.prefix(".course.").permissions(Permissions::from_mode(0o777)).tempdir_in(parent)?;
+    for (name, text) in Course::built_in().files.iter() {
+        let path = draft.path().join(name);
+        if let Some(subfolder) = path.parent() {
+            fs::create_dir_all(subfolder)?;
         }
-        // This fails if a file, or a folder with files, has taken the name meanwhile.
-        fs::rename(draft.path(), &folder)
-    };
-    write().failed_to(format!("write {}", folder.display()))
+        atomic_file::write_new(&path, text.as_bytes())?;
+    }
+
+    // This fails if a file, or a folder with files, has taken the name meanwhile.
+    fs::rename(draft.path(), &folder)
 }
 
 #[cfg(test)]
@@ -237,6 +245,7 @@ mod tests {
                 "setup.sh: a link leads out of the course's folder",
             ),
         ];
+
         for (change, expected) in cases {
             let error = read_after(change).unwrap_err();
             assert!(error.contains(expected), "{error}");

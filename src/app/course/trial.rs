@@ -42,7 +42,7 @@ use crate::{
 };
 
 /// How long a command, a fault or a repair has to show its effect.
-const PATIENCE: Duration = Duration::from_mins(1);
+const EFFECT_TIMEOUT: Duration = Duration::from_mins(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A part of a test. It returns whether the machines are fit for the next exercise.
@@ -110,6 +110,7 @@ pub(crate) fn run(
     let set_up = |has_predictions| -> Work {
         Box::new(move |trial| trial.set_up_cluster(has_predictions).map(|()| true))
     };
+
     let mut is_intact = carry_out(set_up(has_predictions))?;
     for exercise in exercises {
         if stop.load(Ordering::SeqCst) {
@@ -137,6 +138,7 @@ fn in_background(
     let status = status_reader(&loaded, open_vault(&loaded)?, Some(Arc::clone(&connector) as _));
     let trial = Trial { course, loaded, connector, status: Arc::new(status), outcomes };
     let worker = thread::Builder::new().name("trial".to_owned()).spawn(move || work(&trial))?;
+
     while !stop.load(Ordering::SeqCst) {
         match received.recv_timeout(POLL_INTERVAL) {
             Ok(outcome) => report(outcome),
@@ -162,9 +164,9 @@ impl Trial {
     }
 }
 
-/// Whether `condition` comes true within [`PATIENCE`].
+/// Whether `condition` comes true within [`EFFECT_TIMEOUT`].
 fn eventually(mut condition: impl FnMut() -> bool) -> bool {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + EFFECT_TIMEOUT;
     while !condition() {
         if Instant::now() >= deadline {
             return false;

@@ -32,10 +32,12 @@ impl PracticeMachines {
         exam: &Exam,
         attempt: Attempt<'_>,
     ) -> Result<(), ExerciseError> {
-        let (cluster, started_at) = (&self.loaded.cluster, Instant::now());
+        let cluster = &self.loaded.cluster;
+        let started_at = Instant::now();
         if cluster.members.len() < exam.members {
             return Err(ExerciseError::TooFewMachines(exam.members));
         }
+
         let scripts = cluster
             .members
             .iter()
@@ -46,6 +48,7 @@ impl PracticeMachines {
             let connect = Exam::connect_script(&outputs);
             self.run_on_all(exam.nodes(cluster).iter().map(|member| (member, connect.clone())))
         });
+
         if result.is_err() {
             // The first error is the cause. A node that stays set aside is reported by the next run.
             drop(self.bring_lab_back(attempt));
@@ -70,31 +73,39 @@ impl PracticeMachines {
     }
 
     fn first_failure(&self, Attempt { exercise, .. }: Attempt<'_>) -> Result<Progress, NodeError> {
-        let (cluster, mut nodes) = (&self.loaded.cluster, Vec::new());
+        let cluster = &self.loaded.cluster;
+        let mut nodes = Vec::new();
         for member in exercise.exam.iter().flat_map(|exam| exam.nodes(cluster)) {
             let checks = exercise.checks(cluster, member, 0);
             nodes.push((Node::connect(&*self.connector, member)?, checks));
         }
+
         for (index, step) in exercise.steps.iter().enumerate() {
-            let mut failures = Vec::new();
-            for (node, checks) in &mut nodes {
-                let Some((_, check)) = checks.get(index) else { continue };
-                match (run_check(node, index, check)?, step.any_node) {
-                    (Some(failure), true) => failures.push(failure),
-                    (Some(failure), false) => return Ok(failure),
-                    (None, true) => {
-                        failures.clear();
-                        break;
-                    }
-                    (None, false) => {}
-                }
-            }
-            if let Some(failure) =
-                failures.into_iter().min_by_key(|failure| failure.finding.is_none())
-            {
+            if let Some(failure) = check_step(&mut nodes, index, step.any_node)? {
                 return Ok(failure);
             }
         }
         Ok(Progress { passed: exercise.steps.len(), finding: None })
     }
+}
+
+/// Runs the check of one step on the `nodes`, each with its checks. With `any_node`, one node that
+/// passes is enough. `None` if the step passes.
+fn check_step(
+    nodes: &mut [(Node, Vec<(usize, Script)>)],
+    index: usize,
+    any_node: bool,
+) -> Result<Option<Progress>, NodeError> {
+    let mut failures = Vec::new();
+    for (node, checks) in nodes {
+        let Some((_, check)) = checks.get(index) else { continue };
+        match run_check(node, index, check)? {
+            Some(failure) if any_node => failures.push(failure),
+            Some(failure) => return Ok(Some(failure)),
+            None if any_node => return Ok(None),
+            None => {}
+        }
+    }
+    // Prefer a failure that gives its reason.
+    Ok(failures.into_iter().min_by_key(|failure| failure.finding.is_none()))
 }

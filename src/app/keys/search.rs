@@ -82,6 +82,7 @@ impl KeySearch {
         let certificate = file_name(&key.pair.certificate);
         let nobody = if sentences.is_empty() { "No node" } else { "No other node" };
         sentences.push(format!("{nobody} has the key of {certificate}."));
+
         let is_other = |pair: &InstalledPair| {
             pair.role == Some(key.pair.role) && should_have(&pair.member.name)
         };

@@ -20,7 +20,7 @@ pub(crate) struct Claim {
     /// `None` for a read-only run.
     pub(super) lock: Option<RunLock>,
     pub(super) log: RunLog,
-    /// [`LoadedCluster::argument`], now that the cluster is known by its name.
+    /// The CLUSTER argument for suggested commands.
     pub(super) argument: String,
 }
 
@@ -37,8 +37,12 @@ impl Claim {
         known::remember(name, &loaded.file).failed_to(format!(
             "save the cluster in {state_path}; use {STATE_DIR_ENV} to choose another folder"
         ))?;
-        let lock = config.is_mutating().then(|| lock::acquire(name));
-        let lock = lock.transpose().map_err(LaunchError::Locked)?;
+
+        let lock = if config.is_mutating() {
+            Some(lock::acquire(name).map_err(LaunchError::Locked)?)
+        } else {
+            None
+        };
         let log = match earlier_log {
             Some(log) => log,
             None => RunLog::create(name, &config.started_at).failed_to("create the log")?,

@@ -1,6 +1,6 @@
 //! Tab completion for folder paths.
 
-use std::fs;
+use std::{fs, io, path::Path};
 
 use super::parse_path;
 use crate::{app::certificates::folder_scan::describe_read_error, base::sanitize};
@@ -21,30 +21,17 @@ const MAX_MESSAGE_LEN: usize = 76;
 pub(crate) fn complete(input: &str) -> Completion {
     let text = input.trim_start();
     let (folder, prefix) = text.rfind('/').map_or(("", text), |slash| text.split_at(slash + 1));
-    if matches!(prefix, "~" | "..") && (folder.is_empty() || prefix == "..") {
+    if prefix == ".." || (prefix == "~" && folder.is_empty()) {
         return Completion { suffix: "/".to_owned(), message: None };
     }
+
     let dir = if folder.is_empty() { ".".into() } else { parse_path(folder) };
     let message = |message| Completion { message: Some(message), ..Completion::default() };
-    let entries = match fs::read_dir(&dir) {
-        Ok(entries) => entries.flatten(),
+    let (folders, files) = match find_matches(&dir, prefix) {
+        Ok(matches) => matches,
         Err(error) => return message(describe_read_error(&dir, &error)),
     };
-    let mut folders = Vec::new();
-    let mut files = 0;
-    for entry in entries {
-        // Names that are not UTF-8 cannot be typed.
-        let Some(name) = entry.file_name().to_str().map(str::to_owned) else { continue };
-        let hidden = name.starts_with('.') && !prefix.starts_with('.');
-        if hidden || !name.starts_with(prefix) || sanitize::line(name.as_bytes()) != name {
-            continue;
-        }
-        let is_folder = entry
-            .file_type()
-            .is_ok_and(|kind| kind.is_dir() || kind.is_symlink() && entry.path().is_dir());
-        if is_folder { folders.push(name) } else { files += 1 }
-    }
-    folders.sort();
+
     let rest = |name: &str| name.get(prefix.len()..).unwrap_or_default().to_owned();
     match folders.as_slice() {
         [] => message(no_match_message(text, files)),
@@ -55,6 +42,28 @@ pub(crate) fn complete(input: &str) -> Completion {
             Completion { suffix: rest(shared), message: Some(format_matches(&folders)) }
         }
     }
+}
+
+/// The sorted names of the folders in `dir` that begin with `prefix`, and the number of such files.
+fn find_matches(dir: &Path, prefix: &str) -> io::Result<(Vec<String>, usize)> {
+    let mut folders = Vec::new();
+    let mut files = 0;
+    for entry in fs::read_dir(dir)?.flatten() {
+        // Names that are not UTF-8 cannot be typed.
+        let Some(name) = entry.file_name().to_str().map(str::to_owned) else { continue };
+        let hidden = name.starts_with('.') && !prefix.starts_with('.');
+        if hidden || !name.starts_with(prefix) || sanitize::line(name.as_bytes()) != name {
+            continue;
+        }
+
+        let is_folder = entry
+            .file_type()
+            .is_ok_and(|kind| kind.is_dir() || (kind.is_symlink() && entry.path().is_dir()));
+        if is_folder { folders.push(name) } else { files += 1 }
+    }
+
+    folders.sort();
+    Ok((folders, files))
 }
 
 /// Explains that no folder matches, and how many files do.
@@ -119,6 +128,7 @@ mod tests {
         }
         symlink(path("icc-lab"), path("linked")).unwrap();
         symlink(path("loop"), path("loop")).unwrap();
+
         let base = dir.path().display();
         let no_folder = format!("No folder starts with {base}/z, but a file does.");
         let missing = format!("No folder {base}/nobody/.");

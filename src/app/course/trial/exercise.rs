@@ -56,9 +56,11 @@ impl Trial {
             self.report(exercise.name, Verdict::Skipped(reason));
             return true;
         }
+
         let all = &self.loaded.cluster.members;
         let members = all.get(..exercise.node_count()).unwrap_or(all);
-        let (name, is_tutorial) = (exercise.name.to_owned(), !exercise.is_fault());
+        let name = exercise.name.to_owned();
+        let is_tutorial = !exercise.is_fault();
         let id = ExerciseId { name, is_surprise: false, is_tutorial };
         let nodes = members.iter().map(|member| member.name.clone()).collect();
         let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, jiff::Timestamp::now());
@@ -66,6 +68,7 @@ impl Trial {
         let machines =
             PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), mpsc::channel().0);
         let test = Test { trial: self, exercise, members, record, machines, version };
+
         let result = match &exercise.exam {
             Some(exam) => test.exam(exam),
             None if exercise.is_fault() => test.fault(),
@@ -85,18 +88,21 @@ impl Test<'_> {
     /// An exam is graded as a whole. On bare nodes, a check such as "no port is open" passes.
     fn exam(&self, exam: &Exam) -> TestResult {
         self.set_up()?;
-        let (cluster, steps) = (&self.trial.loaded.cluster, self.exercise.steps.len());
+        let cluster = &self.trial.loaded.cluster;
+        let steps = self.exercise.steps.len();
         let grade = || {
             let progress = self.machines.grade(self.attempt());
             progress
                 .map_err(|error| self.error("exam", format!("the checks do not finish: {error}")))
         };
+
         if grade()?.passed == steps {
             return Err(
                 self.check_error(0, "all checks pass on the bare nodes; make one fail there")
             );
         }
         self.pass("the bare nodes fail the exam".to_owned());
+
         if let Some(first) = self.members.first() {
             Node::connect(&*self.trial.connector, first)
                 .and_then(|mut node| node.run(&exam.solution_script(cluster, first)))
@@ -104,6 +110,7 @@ impl Test<'_> {
                     self.error("exam.solution", format!("the solution fails {error}"))
                 })?;
         }
+
         let progress = grade()?;
         if progress.passed < steps {
             let finding = progress.finding.map(|(node, finding)| format!("; on {node}: {finding}"));
@@ -118,48 +125,67 @@ impl Test<'_> {
     fn fault(&self) -> TestResult {
         let has_commands = self.exercise.steps.iter().all(|step| step.command.is_some());
         if has_commands {
-            let failing = self.cause_fault()?;
-            self.pass("the setup takes a member down".to_owned());
-            for (member, failing) in self.members.iter().zip(failing) {
-                self.type_commands(member, &failing)?;
-            }
-            self.require_healthy("fault", "after the commands; add the step that is missing")?;
-            self.pass("the commands make the cluster healthy".to_owned());
-            self.clean_up()?;
+            self.repair_with_commands()?;
         }
-        let Some(repair) = self.exercise.repair() else { return Ok(()) };
+        match self.exercise.repair() {
+            Some(repair) => self.repair_with_quorate(repair, has_commands),
+            None => Ok(()),
+        }
+    }
+
+    fn repair_with_commands(&self) -> TestResult {
+        let failing = self.cause_fault()?;
+        self.pass("the setup takes a member down".to_owned());
+
+        for (member, failing) in self.members.iter().zip(failing) {
+            self.type_commands(member, &failing)?;
+        }
+        self.require_healthy("fault", "after the commands; add the step that is missing")?;
+        self.pass("the commands make the cluster healthy".to_owned());
+        self.clean_up()
+    }
+
+    /// With `has_commands`, the setup and the checks have been tested already.
+    fn repair_with_quorate(&self, repair: Repair, has_commands: bool) -> TestResult {
         let request = match repair {
             Repair::Up => Request::default(),
             Repair::Restore => self
                 .restore_request()
                 .map_err(|error| self.error("fault.repair", error.to_string()))?,
         };
+
         let failing = self.cause_fault()?;
         if !has_commands {
             self.pass("the setup takes a member down".to_owned());
             let never_fails = |index: &usize| failing.iter().any(|steps| !steps.contains(index));
-            (0..self.exercise.steps.len())
-                .find(never_fails)
-                .map_or(Ok(()), |index| Err(self.passes_early(index)))?;
+            if let Some(index) = (0..self.exercise.steps.len()).find(never_fails) {
+                return Err(self.passes_early(index));
+            }
         }
-        let repaired = self.trial.run(request, &[]);
-        repaired.map_err(|reason| {
+
+        self.trial.run(request, &[]).map_err(|reason| {
             self.error("fault.repair", format!("quorate cannot repair this fault: {reason}"))
         })?;
         self.require_healthy("fault.repair", "after quorate's repair; remove `repair`")?;
         // Commands can leave other traces than a repair does, such as a file in another place.
-        for (index, _) in self.exercise.steps.iter().enumerate().filter(|_| !has_commands) {
+        if !has_commands {
+            self.require_steps_after_repair()?;
+        }
+        self.pass("quorate's repair makes the cluster healthy".to_owned());
+        self.clean_up()
+    }
+
+    fn require_steps_after_repair(&self) -> TestResult {
+        for index in 0..self.exercise.steps.len() {
             for member in self.members {
                 if !eventually(|| self.passes(member, index).unwrap_or(false)) {
-                    return Err(
-                        self.check_error(index, "the check still fails after quorate's repair")
-                    );
+                    let problem = "the check still fails after quorate's repair";
+                    return Err(self.check_error(index, problem));
                 }
             }
             self.pass_step(index, "the repair");
         }
-        self.pass("quorate's repair makes the cluster healthy".to_owned());
-        self.clean_up()
+        Ok(())
     }
 
     fn restore_request(&self) -> crate::app::Result<Request> {
@@ -180,6 +206,7 @@ impl Test<'_> {
                 "the cluster stays healthy; a fault has to take a member down",
             ));
         }
+
         let failing_on = |member| {
             let steps = 0..self.exercise.steps.len();
             let results = steps.map(|index| Ok((!self.passes(member, index)?).then_some(index)));
@@ -196,10 +223,12 @@ impl Test<'_> {
         let all = &self.trial.loaded.cluster.members;
         let all: Vec<_> = all.iter().map(|member| (&member.name, member.address)).collect();
         let placeholders = Placeholders::new(&member.name, &all, self.version);
+
         for (index, step) in self.exercise.steps.iter().enumerate() {
             if !has_failed.contains(&index) && self.passes(member, index)? {
                 return Err(self.passes_early(index));
             }
+
             shell.enter(&placeholders.fill(step.command.as_deref().unwrap_or_default()));
             if !eventually(|| self.passes(member, index).unwrap_or(false)) {
                 let evidence = match self.failure(member, index)?.filter(|line| !line.is_empty()) {
@@ -210,6 +239,7 @@ impl Test<'_> {
                     format!("the check still fails a minute after its command; {evidence}");
                 return Err(self.check_error(index, problem));
             }
+
             self.require_earlier_steps(member, index)?;
             if self.members.last().is_some_and(|last| last.name == member.name) {
                 self.pass_step(index, "its command");
@@ -274,8 +304,10 @@ impl Test<'_> {
 
     /// `when` completes the error.
     fn require_healthy(&self, key: &str, when: &str) -> TestResult {
-        let problem = || self.error(key, format!("the cluster is not healthy {when}"));
-        self.trial.becomes_healthy().then_some(()).ok_or_else(problem)
+        if self.trial.becomes_healthy() {
+            return Ok(());
+        }
+        Err(self.error(key, format!("the cluster is not healthy {when}")))
     }
 
     fn pass(&self, proved: String) {

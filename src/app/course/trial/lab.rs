@@ -42,17 +42,20 @@ impl TestLab {
     /// Takes the folder, and deletes what a test that was killed has left there. Needs root.
     pub(crate) fn claim(options: Options) -> Result<Self> {
         practice::ensure_manageable(&options)?;
-        let (dir, path) = (&options.dir, options.dir.join(MARKER));
+        let dir = &options.dir;
+        let path = options.dir.join(MARKER);
         let lock = || -> Result<File> {
             let marker = fs::create_dir_all(dir).and_then(|()| File::create(&path));
             let marker = marker.failed_to(format!("create {}", dir.display()))?;
             marker.try_lock().map_err(|_| CourseRequestError::TestRunning(dir.clone()))?;
             Ok(marker)
         };
+
         if path.exists() {
             let _leftover = lock()?;
             practice::delete(&options).failed_to("delete the machines of an earlier test")?;
         }
+
         let is_empty = !fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
         let has_only_an_image = practice::is_practice_dir(dir)
             && !dir.join(CLUSTER_FILE).exists()

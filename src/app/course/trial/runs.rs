@@ -58,6 +58,7 @@ impl Trial {
             Run::start_unlogged(&loaded, config, Arc::clone(&self.connector) as _)?;
         let nodes: Vec<_> =
             self.loaded.cluster.members.iter().map(|member| member.name.clone()).collect();
+
         let mut view = RunView::default();
         for record in records {
             view.apply(&record);
@@ -72,6 +73,7 @@ impl Trial {
             let until = |step: &Step| RunCommand::RunUntil { nodes: nodes.clone(), step: *step };
             run.send(pauses.first().map_or(RunCommand::Go, until));
         }
+
         match (run.finish()?.ended, view.findings.last()) {
             (Ended::Well | Ended::WithFindings, _) => Ok(()),
             (_, Some(finding)) => Err(RunError::Found(Box::new(finding.clone()))),
@@ -104,6 +106,7 @@ impl Trial {
         let output = Node::connect(&*self.connector, member)
             .and_then(|mut node| node.run(&script(text, members.len())))
             .map_err(PredictionError::Failed)?;
+
         let mut lines = output.trim().lines();
         let answer = lines.next().unwrap_or_default().to_owned();
         if !question.answers.contains(&answer) {

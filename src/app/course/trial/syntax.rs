@@ -2,6 +2,8 @@
 
 use std::process::Command;
 
+use itertools::Itertools;
+
 use crate::logic::training::course::{Course, CourseError, Location};
 
 /// Fails at the first script with a syntax error.
@@ -28,8 +30,7 @@ fn parse_error(stderr: &str) -> (Option<usize>, String) {
     let message = stderr.lines().next().unwrap_or_default();
     let mut parts = message.split(": ");
     let line = parts.find_map(|part| part.trim_start_matches("line ").parse().ok());
-    let problem =
-        if line.is_some() { parts.collect::<Vec<_>>().join(": ") } else { message.to_owned() };
+    let problem = if line.is_some() { parts.join(": ") } else { message.to_owned() };
     (line, problem)
 }
 
