@@ -73,6 +73,7 @@ impl Authority {
         let certs = read(ca).map_err(|source| unreadable(ca.to_owned(), source))?;
         let certs = pem::certificates(&certs)
             .map_err(|source| BadAuthority::Pem { path: ca.to_owned(), source })?;
+
         let keys = candidate_key_paths(ca);
         for path in &keys {
             let key = match read(path) {
@@ -81,6 +82,7 @@ impl Authority {
             };
             let key = pem::private_key(&key)
                 .map_err(|source| BadAuthority::Pem { path: path.clone(), source })?;
+
             // The key may belong to another CA in the same directory.
             let Some(cert) = certs.iter().find(|cert| matches_key(cert, &key)) else { continue };
             let now = Asn1Time::from_unix(now_unix).map_err(IssueError::from)?;
@@ -89,6 +91,7 @@ impl Authority {
             }
             return Ok(Self::from_parts(cert.clone(), key));
         }
+
         let [key, ..] = keys;
         Err(BadAuthority::NoKey { ca: ca.to_owned(), key })
     }

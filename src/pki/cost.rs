@@ -35,13 +35,14 @@ pub(super) fn too_high_in_pem(text: &[u8]) -> bool {
 
 fn exceeds_limit(mut der: &[u8], depth: usize) -> bool {
     let mut after_salt = false;
-    while let Some((tag, content, rest)) = split_element(der) {
+    while let Some(Element { tag, content, rest }) = split_element(der) {
         if tag == INTEGER && after_salt && parse_uint(content) > MAX_ITERATIONS {
             return true;
         }
-        after_salt = tag == OCTET_STRING || after_salt && tag == INTEGER;
-        let is_nested =
-            tag & CONSTRUCTED != 0 || tag == OCTET_STRING && content.first() == Some(&SEQUENCE);
+        after_salt = tag == OCTET_STRING || (after_salt && tag == INTEGER);
+
+        let wraps_sequence = tag == OCTET_STRING && content.first() == Some(&SEQUENCE);
+        let is_nested = tag & CONSTRUCTED != 0 || wraps_sequence;
         if is_nested && depth < MAX_DEPTH && exceeds_limit(content, depth + 1) {
             return true;
         }
@@ -50,8 +51,16 @@ fn exceeds_limit(mut der: &[u8], depth: usize) -> bool {
     false
 }
 
-/// Returns the first element's tag and content, and the remaining bytes (X.690, 8.1).
-pub(super) fn split_element(der: &[u8]) -> Option<(u8, &[u8], &[u8])> {
+/// One DER element (X.690, 8.1).
+pub(super) struct Element<'a> {
+    tag: u8,
+    content: &'a [u8],
+    /// The bytes after the element.
+    pub(super) rest: &'a [u8],
+}
+
+/// Reads the first element.
+pub(super) fn split_element(der: &[u8]) -> Option<Element<'_>> {
     let (&tag, rest) = der.split_first()?;
     let (&length, rest) = rest.split_first()?;
     let (length, rest) = match length {
@@ -64,7 +73,7 @@ pub(super) fn split_element(der: &[u8]) -> Option<(u8, &[u8], &[u8])> {
         }
     };
     let (content, rest) = rest.split_at(length.min(rest.len()));
-    Some((tag, content, rest))
+    Some(Element { tag, content, rest })
 }
 
 fn parse_uint(digits: &[u8]) -> u64 {

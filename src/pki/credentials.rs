@@ -95,26 +95,14 @@ impl Request<'_> {
         let ca = normalize(&content(self.ca)?);
         let signer = self.client_ca.unwrap_or(self.ca);
         let accepted = content(signer)?;
-        let judge = |pair| Candidate::new(pair, &accepted, self.now_unix);
+
         let paths = ["crt", "key"].map(|end| self.folder.join(format!("{}.{end}", self.stem)));
-        let old = read_pair(&paths).map(judge);
-        // A file that cannot be read, such as another user's key, must not look like a missing one.
+        let old = read_pair(&paths).map(|pair| Candidate::new(pair, &accepted, self.now_unix));
         if old.is_none() {
-            for path in &paths {
-                if let Err(error) = read(path).map(Secret::new)
-                    && error.kind() != io::ErrorKind::NotFound
-                {
-                    return Err(unreadable(path.clone(), error));
-                }
-            }
+            require_readable_or_absent(&paths)?;
         }
-        let replacement = |old: Option<&Candidate>| {
-            let spare = self.spare.as_ref().filter(|_| self.renewal != Renewal::Always);
-            match spare.and_then(read_pair).map(judge).filter(|spare| spare.end_unix.is_ok()) {
-                Some(spare) if !spare.is_due => Ok(spare),
-                spare => self.issue(signer, old).map(judge).or_else(|error| spare.ok_or(error)),
-            }
-        };
+
+        let replacement = |old: Option<&Candidate>| self.replacement(signer, &accepted, old);
         let (chosen, origin) = match old {
             None => (replacement(None)?, Origin::New),
             Some(old) if !self.replaces(&old) => (old, Origin::Kept),
@@ -126,10 +114,27 @@ impl Request<'_> {
                 _ => (old, Origin::Kept),
             },
         };
+
         let Candidate { pair, end_unix, is_due } = chosen;
         let [path, _] = paths;
         let end_unix = end_unix.map_err(|says| BadAuthority::BadPair { path, says })?;
         Ok(Credentials { ca, pair, origin, end_unix, is_due })
+    }
+
+    /// The spare pair unless it is due, or else a new one, or else the spare one after all.
+    /// `accepted` is the content of the `signer`'s file.
+    fn replacement(
+        &self,
+        signer: &Path,
+        accepted: &[u8],
+        old: Option<&Candidate>,
+    ) -> Result<Candidate, BadAuthority> {
+        let judge = |pair| Candidate::new(pair, accepted, self.now_unix);
+        let spare = if self.renewal == Renewal::Always { None } else { self.spare.as_ref() };
+        match spare.and_then(read_pair).map(judge).filter(|spare| spare.end_unix.is_ok()) {
+            Some(spare) if !spare.is_due => Ok(spare),
+            spare => self.issue(signer, old).map(judge).or_else(|error| spare.ok_or(error)),
+        }
     }
 
     fn replaces(&self, old: &Candidate) -> bool {
@@ -152,6 +157,18 @@ impl Request<'_> {
             None => ca.issue_anonymous(self.stem, self.now_unix, self.days)?,
         })
     }
+}
+
+/// A file that cannot be read, such as another user's key, must not look like a missing one.
+fn require_readable_or_absent(paths: &[PathBuf]) -> Result<(), BadAuthority> {
+    for path in paths {
+        if let Err(error) = read(path).map(Secret::new)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(unreadable(path.clone(), error));
+        }
+    }
+    Ok(())
 }
 
 impl Credentials {

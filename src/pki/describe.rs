@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use itertools::Itertools;
 use openssl::{
     hash::MessageDigest,
     nid::Nid,
@@ -43,17 +44,17 @@ pub fn issuer(cert: &X509) -> String {
 }
 
 fn in_words(name: &X509NameRef) -> String {
-    let text = |entries: &mut dyn Iterator<Item = String>| entries.collect::<Vec<_>>().join(", ");
-    let common = text(
-        &mut name.entries_by_nid(Nid::COMMONNAME).map(|entry| printable(entry.data().as_slice())),
-    );
+    let common_names = name.entries_by_nid(Nid::COMMONNAME);
+    let common = common_names.map(|entry| printable(entry.data().as_slice())).join(", ");
     if !common.is_empty() {
         return common;
     }
-    let all = text(&mut name.entries().map(|entry| {
+
+    let mut parts = name.entries().map(|entry| {
         let key = entry.object().nid().short_name().unwrap_or("?");
         format!("{key}={}", printable(entry.data().as_slice()))
-    }));
+    });
+    let all = parts.join(", ");
     if all.is_empty() { "(no name)".to_owned() } else { all }
 }
 
@@ -78,9 +79,7 @@ pub fn same(one: &X509NameRef, other: &X509NameRef) -> bool {
 #[must_use]
 pub fn fingerprint(cert: &X509) -> String {
     let digest = cert.digest(MessageDigest::sha256());
-    let bytes: Vec<_> =
-        digest.iter().flat_map(|d| d.iter()).map(|byte| format!("{byte:02X}")).collect();
-    bytes.join(":")
+    digest.iter().flat_map(|bytes| bytes.iter()).map(|byte| format!("{byte:02X}")).join(":")
 }
 
 /// The start of the fingerprint: enough to tell two CAs with the same name apart.

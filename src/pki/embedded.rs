@@ -21,7 +21,7 @@ pub(super) fn extract(raw: &[u8]) -> Vec<Secret> {
     let (mut items, outside) = split_blocks(&text);
     for bytes in outside.into_iter().flat_map(decode_base64_runs) {
         if bytes.first() == Some(&SEQUENCE) {
-            let len = cost::split_element(&bytes).map(|(_, _, rest)| bytes.len() - rest.len());
+            let len = cost::split_element(&bytes).map(|element| bytes.len() - element.rest.len());
             // Random base64 can start with this tag too, but its length will not match.
             let len = len.filter(|len| *len > bytes.len() / 2);
             items.extend(len.map(|len| Secret::new(bytes[..len].to_vec())));

@@ -41,7 +41,8 @@ pub(crate) fn lost(old_pem: &[u8], new_pem: &[u8]) -> Vec<String> {
         let leaf = pem::certificates(cert_pem).into_iter().flatten().next();
         leaf.as_ref().map(describe::names).unwrap_or_default()
     };
-    let (old, new) = (names(old_pem), names(new_pem));
+    let old = names(old_pem);
+    let new = names(new_pem);
     let dns = old.dns.into_iter().filter(|dns| !new.dns.iter().any(|pattern| covers(pattern, dns)));
     let ips = old.ips.iter().filter(|ip| !new.ips.contains(ip));
     dns.chain(ips.map(ToString::to_string)).collect()

@@ -69,7 +69,8 @@ pub fn inspect_files(
 pub(crate) fn read_bundle(tls: &TlsPaths, member: &Member) -> Result<Bundle, BadFiles> {
     let content =
         |path: PathBuf| read(&path).map_err(|source| BadFiles::Unreadable { path, source });
-    let (ca, cert) = (content(tls.ca.clone())?, content(tls.cert_of(&member.name))?);
+    let ca = content(tls.ca.clone())?;
+    let cert = content(tls.cert_of(&member.name))?;
     let key = Secret::new(content(tls.key_of(&member.name))?);
     Ok(Bundle::read(&ca, &cert, &key)?)
 }
@@ -89,7 +90,8 @@ mod tests {
     #[test]
     fn a_file_that_is_not_pem_is_refused_with_its_format() {
         let ca = crate::pki::Authority::new("Lab CA", 1_795_000_000, 30).unwrap();
-        let (cert, key) = (ca.cert_pem().unwrap(), ca.key_pem().unwrap());
+        let cert = ca.cert_pem().unwrap();
+        let key = ca.key_pem().unwrap();
         let der = openssl::x509::X509::from_pem(&cert).unwrap().to_der().unwrap();
         let utf16 = key.reveal().iter().flat_map(|byte| [*byte, 0]).collect();
         let file = tempfile::NamedTempFile::new().unwrap();

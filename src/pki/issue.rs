@@ -56,6 +56,19 @@ pub struct Subject {
     pub ips: Vec<IpAddr>,
 }
 
+impl Subject {
+    pub(super) fn alt_names(&self) -> SubjectAlternativeName {
+        let mut names = SubjectAlternativeName::new();
+        for dns in &self.dns {
+            names.dns(dns);
+        }
+        for ip in &self.ips {
+            names.ip(&ip.to_string());
+        }
+        names
+    }
+}
+
 /// A certificate and its private key.
 pub struct Pair {
     /// The certificate, followed by any intermediates.
@@ -184,20 +197,15 @@ impl Authority {
         let end = if *requested_end > *ca_end { ca_end } else { &requested_end };
         let mut cert = base_builder(name, key, now, end)?;
         cert.set_issuer_name(self.cert.subject_name())?;
+
         cert.append_extension(BasicConstraints::new().critical().build()?)?;
         cert.append_extension(KeyUsage::new().critical().digital_signature().build()?)?;
         cert.append_extension(usage)?;
-        let mut names = SubjectAlternativeName::new();
-        for dns in &subject.dns {
-            names.dns(dns);
-        }
-        for ip in &subject.ips {
-            names.ip(&ip.to_string());
-        }
-        if !(subject.dns.is_empty() && subject.ips.is_empty()) {
-            let names = names.build(&cert.x509v3_context(Some(&self.cert), None))?;
+        if !subject.dns.is_empty() || !subject.ips.is_empty() {
+            let names = subject.alt_names().build(&cert.x509v3_context(Some(&self.cert), None))?;
             cert.append_extension(names)?;
         }
+
         let id = SubjectKeyIdentifier::new().build(&cert.x509v3_context(None, None))?;
         cert.append_extension(id)?;
         // A version 1 CA, as `openssl x509 -req -signkey` makes it, has no key identifier.
@@ -206,6 +214,7 @@ impl Authority {
             let id = AuthorityKeyIdentifier::new().keyid(true).build(&context)?;
             cert.append_extension(id)?;
         }
+
         // Ed25519 has its own hash.
         let has_own_hash = self.key.id() == Id::ED25519;
         cert.sign(

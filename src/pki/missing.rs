@@ -7,6 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use itertools::Itertools;
 use openssl::x509::X509;
 
 use super::{
@@ -144,38 +145,33 @@ impl<'a> Wanted<'a> {
         days: u32,
     ) -> Result<Issued, BadAuthority> {
         let all = self.all();
-        let places = || all.iter().flat_map(|s| s.pairs.iter().map(|(_, p)| p).chain([&s.ca]));
-        let file_names: Vec<_> = places().flat_map(|place| self.own_names(place)).collect();
-        // Files with the same name would overwrite each other.
-        let distinct = file_names.iter().collect::<BTreeSet<_>>().len() == file_names.len();
+        let has_distinct_names = self.has_distinct_names(&all);
         let names = |place: &Place| {
-            if distinct { self.own_names(place) } else { place.standard_names() }
+            if has_distinct_names { self.own_names(place) } else { place.standard_names() }
         };
+        let is_old = |name: &String| old.0.contains_key(&self.folder.join(name));
+
         let mut issued = Issued::default();
         for Signed { title, ca, pairs } in &all {
-            let has = |name: &String| {
-                let path = self.folder.join(name);
-                path.exists() && !old.0.contains_key(&path)
-            };
-            let (there, missing): (Vec<_>, Vec<_>) = pairs
+            let (kept, missing): (Vec<_>, Vec<_>) = pairs
                 .iter()
                 .map(|(owner, place)| (owner, names(place)))
                 // The root user's pair is optional, so it is only ever renewed here.
-                .filter(|(owner, [cert, _])| {
-                    !matches!(owner, Owner::RootUser) || old.0.contains_key(&self.folder.join(cert))
-                })
+                .filter(|(owner, [cert, _])| !matches!(owner, Owner::RootUser) || is_old(cert))
                 // A certificate without its key is in use elsewhere: a clone has no keys.
-                .partition(|(_, [cert, _])| has(cert));
+                .partition(|(_, [cert, _])| self.folder.join(cert).exists() && !is_old(cert));
             if missing.is_empty() {
                 continue;
             }
-            let new = there.is_empty().then_some(title.as_str());
-            let ca = match (names(ca), new) {
-                (names, Some(title)) if old.0.contains_key(&self.folder.join(&names[0])) => {
-                    new_authority(title, names, &mut issued, now_unix, days)?
-                }
-                (names, _) => self.authority(ca, names, new, &mut issued, now_unix, days)?,
+
+            let ca_names = names(ca);
+            let ca = if kept.is_empty() && is_old(&ca_names[0]) {
+                new_authority(title, ca_names, &mut issued, now_unix, days)?
+            } else {
+                let new_title = kept.is_empty().then_some(title.as_str());
+                self.authority(ca, ca_names, new_title, &mut issued, now_unix, days)?
             };
+
             for (owner, [cert, key]) in missing {
                 let old = old.0.get(&self.folder.join(&cert)).and_then(Option::as_ref);
                 let pair = owner.issue(&ca, old, extra_names, now_unix, days)?;
@@ -184,6 +180,13 @@ impl<'a> Wanted<'a> {
             }
         }
         Ok(issued)
+    }
+
+    /// Files with the same name would overwrite each other.
+    fn has_distinct_names(&self, all: &[Signed<'_>]) -> bool {
+        let pairs = all.iter().flat_map(|signed| &signed.pairs).map(|(_, place)| place);
+        let places = pairs.chain(all.iter().map(|signed| &signed.ca));
+        places.flat_map(|place| self.own_names(place)).all_unique()
     }
 
     /// The existing files of members and clients, certificates before keys. `None` if any of them
@@ -226,45 +229,44 @@ impl<'a> Wanted<'a> {
 
     fn all(&self) -> Vec<Signed<'a>> {
         let cluster = self.cluster;
-        let tls = &self.cluster.tls;
-        let pair =
-            |owner, paths, standard: &str| (owner, Place { paths, standard: standard.to_owned() });
-        let members: Vec<_> = if tls.per_member() {
-            let of = |member: &'a Member| {
-                let paths = [tls.cert_of(&member.name), tls.key_of(&member.name)];
-                let name = member.name.as_str();
-                pair(Owner::Members(name, vec![member]), paths, name)
-            };
-            cluster.members.iter().map(of).collect()
-        } else {
-            let all = Owner::Members("kubernetes", cluster.members.iter().collect());
-            vec![pair(all, [tls.cert.clone(), tls.key.clone()], "kubernetes")]
-        };
-        let clients = Client::ALL.map(|client| {
-            let paths = client.pair(cluster);
-            pair(Owner::Client(client), paths, client.file())
-        });
-        let root_user = pair(Owner::RootUser, root_user::pair(cluster), root_user::FILE);
-        let ca = |path: &Path, standard: &str| Place {
-            paths: [path.to_owned(), key_beside(path)],
-            standard: standard.to_owned(),
-        };
+        let clients = Client::ALL
+            .map(|client| (Owner::Client(client), Place::new(client.pair(cluster), client.file())));
+        let root_user = (Owner::RootUser, Place::new(root_user::pair(cluster), root_user::FILE));
         // A common name has 64 characters at most.
-        let title = format!("{:.50} CA", cluster.name);
-        let mut cluster_ca = Signed { title, ca: ca(&tls.ca, "ca"), pairs: members };
-        match self.client_ca {
-            Some(path) => {
-                let title = format!("{:.50} client CA", cluster.name);
-                let pairs = clients.into_iter().chain([root_user]).collect();
-                return vec![cluster_ca, Signed { title, ca: ca(path, "client-ca"), pairs }];
-            }
-            None if tls.per_member() => cluster_ca.pairs.extend(clients),
-            None => cluster_ca
-                .pairs
-                .extend(clients.into_iter().filter(|(_, place)| place.paths[0].exists())),
+        let mut cluster_ca = Signed {
+            title: format!("{:.50} CA", cluster.name),
+            ca: Place::of_ca(&cluster.tls.ca, "ca"),
+            pairs: self.member_pairs(),
+        };
+
+        if let Some(path) = self.client_ca {
+            let client_ca = Signed {
+                title: format!("{:.50} client CA", cluster.name),
+                ca: Place::of_ca(path, "client-ca"),
+                pairs: clients.into_iter().chain([root_user]).collect(),
+            };
+            return vec![cluster_ca, client_ca];
         }
+
+        let is_wanted = |place: &Place| cluster.tls.per_member() || place.paths[0].exists();
+        cluster_ca.pairs.extend(clients.into_iter().filter(|(_, place)| is_wanted(place)));
         cluster_ca.pairs.push(root_user);
         vec![cluster_ca]
+    }
+
+    fn member_pairs(&self) -> Vec<(Owner<'a>, Place)> {
+        let Cluster { members, tls, .. } = self.cluster;
+        if !tls.per_member() {
+            let all = Owner::Members("kubernetes", members.iter().collect());
+            return vec![(all, Place::new([tls.cert.clone(), tls.key.clone()], "kubernetes"))];
+        }
+
+        let pairs = members.iter().map(|member| {
+            let paths = [tls.cert_of(&member.name), tls.key_of(&member.name)];
+            let name = member.name.as_str();
+            (Owner::Members(name, vec![member]), Place::new(paths, name))
+        });
+        pairs.collect()
     }
 
     /// The file names: from the cluster file if it points into the folder, otherwise bare names.
@@ -278,6 +280,14 @@ impl<'a> Wanted<'a> {
 }
 
 impl Place {
+    fn new(paths: [PathBuf; 2], standard: &str) -> Self {
+        Self { paths, standard: standard.to_owned() }
+    }
+
+    fn of_ca(certificate: &Path, standard: &str) -> Self {
+        Self::new([certificate.to_owned(), key_beside(certificate)], standard)
+    }
+
     fn standard_names(&self) -> [String; 2] {
         ["", "-key"].map(|end| format!("{}{end}.pem", self.standard))
     }

@@ -69,6 +69,7 @@ pub(crate) fn foreign_format(raw: &[u8]) -> Option<&'static str> {
     let is_begin = |line: &[u8]| line.starts_with(b"-----BEGIN ") && !contains(line, b"-----END ");
     let lines = || text.split(|b| *b == b'\n');
     let is_marker = |line: &[u8]| contains(line, b"-----BEGIN ") || contains(line, b"-----END ");
+
     if lines().any(|line| is_marker(line) && line.contains(&b'`')) {
         Some("in a code fence")
     } else if lines().any(is_begin) {
@@ -94,11 +95,13 @@ pub fn parse(bytes: &Secret, passphrases: &[Secret]) -> Contents {
         let trouble = Some("is an archive; unpack it first".to_owned());
         return Contents { trouble, ..Contents::default() };
     }
+
     let direct = parse_pem_or_der(raw, passphrases);
     let items = embedded::extract(raw);
     if items.len() <= direct.item_count() {
         return direct;
     }
+
     let mut recovered = Contents::default();
     for item in items {
         let contents = parse_pem_or_der(item.reveal(), passphrases);
@@ -107,6 +110,7 @@ pub fn parse(bytes: &Secret, passphrases: &[Secret]) -> Contents {
         recovered.locked |= contents.locked;
         recovered.trouble = recovered.trouble.or(contents.trouble);
     }
+
     if direct.nothing() || recovered.item_count() > direct.item_count() {
         recovered
     } else {
@@ -132,19 +136,7 @@ fn parse_pem(raw: &[u8], passphrases: &[Secret]) -> Contents {
     for block in pem_blocks(&text) {
         let label = block.split(|b| *b == b'\n').next().unwrap_or_default();
         if contains(label, b"PRIVATE KEY") {
-            if cost::too_high_in_pem(block) {
-                contents.plain = false;
-                contents.trouble = Some(cost::TOO_COSTLY_MESSAGE.to_owned());
-                continue;
-            }
-            match parse_pem_key(block, passphrases) {
-                ParsedKey::Decoded(key, was_encrypted) => {
-                    contents.keys.push(key);
-                    contents.plain &= !was_encrypted;
-                }
-                ParsedKey::Locked => (contents.locked, contents.plain) = (true, false),
-                ParsedKey::Damaged => mark_damaged(&mut contents, "private key"),
-            }
+            add_pem_key(&mut contents, block, passphrases);
         } else if contains(label, b"CERTIFICATE REQUEST") {
             // Skip signing requests, whose label would match the next branch.
         } else if let Some(bundle) = pkcs7_in_pem(block) {
@@ -160,6 +152,26 @@ fn parse_pem(raw: &[u8], passphrases: &[Secret]) -> Contents {
         }
     }
     contents
+}
+
+fn add_pem_key(contents: &mut Contents, block: &[u8], passphrases: &[Secret]) {
+    if cost::too_high_in_pem(block) {
+        contents.plain = false;
+        contents.trouble = Some(cost::TOO_COSTLY_MESSAGE.to_owned());
+        return;
+    }
+
+    match parse_pem_key(block, passphrases) {
+        ParsedKey::Decoded { key, was_encrypted } => {
+            contents.keys.push(key);
+            contents.plain &= !was_encrypted;
+        }
+        ParsedKey::Locked => {
+            contents.locked = true;
+            contents.plain = false;
+        }
+        ParsedKey::Damaged => mark_damaged(contents, "private key"),
+    }
 }
 
 /// Reads a PKCS#7 bundle under any of its labels: `PKCS7`, `CMS`, or `CERTIFICATE` (RFC 7468, 8).
@@ -197,7 +209,7 @@ fn pem_blocks(text: &[u8]) -> Vec<&[u8]> {
 }
 
 enum ParsedKey {
-    Decoded(PKey<Private>, bool),
+    Decoded { key: PKey<Private>, was_encrypted: bool },
     Locked,
     Damaged,
 }
@@ -210,12 +222,12 @@ fn parse_pem_key(block: &[u8], passphrases: &[Secret]) -> ParsedKey {
         Ok(0)
     });
     match key {
-        Ok(key) => ParsedKey::Decoded(key, false),
+        Ok(key) => ParsedKey::Decoded { key, was_encrypted: false },
         Err(_) if !needs_passphrase.get() => ParsedKey::Damaged,
         Err(_) => passphrases
             .iter()
             .find_map(|p| PKey::private_key_from_pem_passphrase(block, p.reveal()).ok())
-            .map_or(ParsedKey::Locked, |key| ParsedKey::Decoded(key, true)),
+            .map_or(ParsedKey::Locked, |key| ParsedKey::Decoded { key, was_encrypted: true }),
     }
 }
 

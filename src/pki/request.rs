@@ -10,7 +10,7 @@ use openssl::{
     stack::Stack,
     x509::{
         X509NameBuilder, X509ReqBuilder,
-        extension::{ExtendedKeyUsage, KeyUsage, SubjectAlternativeName},
+        extension::{ExtendedKeyUsage, KeyUsage},
     },
 };
 
@@ -62,6 +62,7 @@ pub(crate) fn request_with_names(
 fn create_csr(subject: &Subject) -> Result<(Vec<u8>, Secret), ErrorStack> {
     let group = EcGroup::from_curve_name(Nid::X9_62_PRIME256V1)?;
     let key = PKey::from_ec_key(EcKey::generate(&group)?)?;
+
     let mut name = X509NameBuilder::new()?;
     name.append_entry_by_nid(Nid::COMMONNAME, &subject.common_name)?;
     let mut request = X509ReqBuilder::new()?;
@@ -69,18 +70,13 @@ fn create_csr(subject: &Subject) -> Result<(Vec<u8>, Secret), ErrorStack> {
     request.set_version(0)?;
     request.set_subject_name(&name.build())?;
     request.set_pubkey(&key)?;
-    let mut names = SubjectAlternativeName::new();
-    for dns in &subject.dns {
-        names.dns(dns);
-    }
-    for ip in &subject.ips {
-        names.ip(&ip.to_string());
-    }
+
     let mut extensions = Stack::new()?;
-    extensions.push(names.build(&request.x509v3_context(None))?)?;
+    extensions.push(subject.alt_names().build(&request.x509v3_context(None))?)?;
     extensions.push(KeyUsage::new().critical().digital_signature().build()?)?;
     extensions.push(ExtendedKeyUsage::new().server_auth().client_auth().build()?)?;
     request.add_extensions(&extensions)?;
+
     request.sign(&key, MessageDigest::sha256())?;
     Ok((request.build().to_pem()?, Secret::new(key.private_key_to_pem_pkcs8()?)))
 }
@@ -102,6 +98,7 @@ fn cover_letter(cluster: &str, subjects: &[Subject], problems: &[String]) -> Str
         lines.push(format!("  {}.csr", subject.common_name));
         lines.push(format!("      {}", format_alt_names(subject)));
     }
+
     lines.extend(
         [
             "",
@@ -119,6 +116,7 @@ fn cover_letter(cluster: &str, subjects: &[Subject], problems: &[String]) -> Str
         ]
         .map(str::to_owned),
     );
+
     if !problems.is_empty() {
         lines.extend(["", "Problems with our current certificates:", ""].map(str::to_owned));
         lines.extend(problems.iter().map(|says| format!("  - {says}")));

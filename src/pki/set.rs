@@ -8,6 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use itertools::Itertools;
 use zeroize::Zeroizing;
 
 use super::{
@@ -90,7 +91,7 @@ pub(super) fn subject(common_name: &str, members: &[&Member]) -> Subject {
 pub(super) fn format_alt_names(subject: &Subject) -> String {
     let dns = subject.dns.iter().map(|dns| format!("DNS:{dns}"));
     let ips = subject.ips.iter().map(|ip| format!("IP:{ip}"));
-    dns.chain(ips).collect::<Vec<_>>().join(", ")
+    dns.chain(ips).join(", ")
 }
 
 impl Set {
@@ -159,6 +160,7 @@ impl Set {
         if let Some((path, ..)) = files.iter().find(|(path, ..)| path.symlink_metadata().is_ok()) {
             return Err(WriteError::Exists(path.clone()));
         }
+
         let mut written = Vec::new();
         for (path, pem, mode) in files {
             if let Err(error) = write_new(&path, pem, mode, &mut written) {

@@ -59,38 +59,49 @@ impl Sorted {
         let mut sorted = Self::default();
         for file in files {
             let contents = parse(&file.bytes, passphrases);
-            if contents.nothing() {
-                continue;
+            if !contents.nothing() {
+                sorted.note_troubles(file, &contents);
+                sorted.add(file, contents);
             }
-            if contents.locked {
-                sorted.locked.push(file.name.clone());
-            }
-            if let Some(trouble) = &contents.trouble {
-                sorted.troubles.push((file.name.clone(), trouble.clone()));
-            }
-            if file.open_to_others && !contents.keys.is_empty() {
-                let message =
-                    "contains a private key that others can read; run chmod 600 on it".to_owned();
-                sorted.troubles.push((file.name.clone(), message));
-            }
-            for cert in &contents.certs {
-                let kind = match (is_ca(cert), describe::self_issued(cert)) {
-                    (true, true) => &mut sorted.roots,
-                    (true, false) => &mut sorted.intermediates,
-                    (false, _) => &mut sorted.leaves,
-                };
-                if !kind.iter().any(|known| same_cert(known, cert)) {
-                    kind.push(cert.clone());
-                }
-            }
-            for key in &contents.keys {
-                if !sorted.keys.iter().any(|known| known.public_eq(key)) {
-                    sorted.keys.push(key.clone());
-                }
-            }
-            sorted.files.push((file.name.clone(), contents));
         }
         sorted
+    }
+
+    fn note_troubles(&mut self, file: &File, contents: &Contents) {
+        if contents.locked {
+            self.locked.push(file.name.clone());
+        }
+        if let Some(trouble) = &contents.trouble {
+            self.troubles.push((file.name.clone(), trouble.clone()));
+        }
+        if file.open_to_others && !contents.keys.is_empty() {
+            let message = "contains a private key that others can read; run chmod 600 on it";
+            self.troubles.push((file.name.clone(), message.to_owned()));
+        }
+    }
+
+    fn add(&mut self, file: &File, contents: Contents) {
+        for cert in &contents.certs {
+            let kind = match (is_ca(cert), describe::self_issued(cert)) {
+                (true, true) => &mut self.roots,
+                (true, false) => &mut self.intermediates,
+                (false, _) => &mut self.leaves,
+            };
+            if !kind.iter().any(|seen| same_cert(seen, cert)) {
+                kind.push(cert.clone());
+            }
+        }
+
+        for key in &contents.keys {
+            if !self.has_key(key) {
+                self.keys.push(key.clone());
+            }
+        }
+        self.files.push((file.name.clone(), contents));
+    }
+
+    fn has_key(&self, key: &PKey<Private>) -> bool {
+        self.keys.iter().any(|seen| seen.public_eq(key))
     }
 
     /// Adds keys from `elsewhere` for certificates that lack one. Returns the names of the files
@@ -103,8 +114,7 @@ impl Sorted {
             contents.keys.retain(|key| {
                 let matches_key =
                     |leaf: &X509| leaf.public_key().is_ok_and(|public| public.public_eq(key));
-                self.leaves.iter().any(matches_key)
-                    && !self.keys.iter().any(|known| known.public_eq(key))
+                self.leaves.iter().any(matches_key) && !self.has_key(key)
             });
             if !contents.keys.is_empty() {
                 self.keys.extend(contents.keys.iter().cloned());

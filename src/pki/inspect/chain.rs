@@ -1,5 +1,6 @@
 //! Checks the signatures and validity periods of a certificate chain.
 
+use itertools::Itertools;
 use openssl::{
     asn1::{Asn1Time, Asn1TimeRef},
     error::ErrorStack,
@@ -16,7 +17,6 @@ use crate::pki::{IssueError, describe};
 
 impl Bundle {
     pub(super) fn check_chain(&self) -> CheckResult {
-        let fail = |message, remedy: String| CheckResult::problem(Verdict::Wrong, message, remedy);
         let refusal = match self.verify() {
             Ok(None) => {
                 return CheckResult::ok(format!("signed by {}", describe::issuer(&self.leaf)));
@@ -24,70 +24,38 @@ impl Bundle {
             Ok(Some(refusal)) => refusal,
             Err(error) => IssueError::from(error).to_string(),
         };
+
         let top = self.top_of_chain();
-        let issuer = describe::issuer(top);
-        let same_name_root =
-            self.roots.iter().find(|r| describe::same(r.subject_name(), top.issuer_name()));
-        if let Some(root) = same_name_root {
-            let signed = root.public_key().is_ok_and(|key| top.verify(&key).unwrap_or(false));
-            // Without key identifiers, OpenSSL takes such a certificate for a self-signed one.
-            return if signed && top != root && describe::self_issued(top) {
-                fail(
-                    format!(
-                        "has the same subject as its CA, {issuer}, so clients that use OpenSSL \
-                         take it for self-signed"
-                    ),
-                    "Issue it again with another common name (CN) than the CA's.".to_owned(),
-                )
-            } else if signed && refusal.contains("path length") {
-                fail(
-                    format!("signed through more intermediate CAs than {issuer} allows: {refusal}"),
-                    format!(
-                        "Have {issuer} sign it directly, or use a CA with a larger path length."
-                    ),
-                )
-            } else if signed && !refusal.contains("CA") && !refusal.contains("key usage") {
-                fail(
-                    format!("signed by {issuer}, but OpenSSL refuses it: {refusal}"),
-                    "Give that reason to whoever issued it, and ask for a new one.".to_owned(),
-                )
-            } else if signed {
-                fail(
-                    format!("signed by {issuer}, which is not allowed to sign it: {refusal}"),
-                    "Use a CA certificate with CA:TRUE and Certificate Sign.".to_owned(),
-                )
-            } else {
-                fail(
-                    format!(
-                        "signed by another CA with the same name, {issuer}; the fingerprint of \
-                         the one in the CA file starts with {}",
-                        describe::short_fingerprint(root)
-                    ),
-                    "Use the CA file of the CA that signed it; compare the SHA-256 fingerprints."
-                        .to_owned(),
-                )
-            };
+        let is_issuer = |root: &&X509| describe::same(root.subject_name(), top.issuer_name());
+        match self.roots.iter().find(is_issuer) {
+            Some(root) => explain_refusal(top, root, &refusal),
+            None => self.explain_unknown_issuer(top),
         }
+    }
+
+    /// The CA file has no certificate with the name of the issuer of `top`.
+    fn explain_unknown_issuer(&self, top: &X509) -> CheckResult {
+        let issuer = describe::issuer(top);
         if self.roots.is_empty() {
-            return fail(
+            return wrong(
                 format!("signed by {issuer}, but there is no CA certificate"),
                 format!("Add the CA certificate of {issuer}."),
             );
         }
-        let known: Vec<_> = self.roots.iter().map(describe::subject).collect();
-        let known = known.join(", ");
+
+        let roots = self.roots.iter().map(describe::subject).join(", ");
         // A root with a path length of 0 rules out a missing intermediate.
         let forbids_intermediates = self.roots.iter().all(|root| root.pathlen() == Some(0));
         if describe::self_issued(top) || forbids_intermediates {
-            fail(
-                format!("signed by the wrong CA: {issuer}, but the CA file contains {known}"),
-                format!("Use the CA file with {issuer}, or have {known} sign it."),
+            wrong(
+                format!("signed by the wrong CA: {issuer}, but the CA file contains {roots}"),
+                format!("Use the CA file with {issuer}, or have {roots} sign it."),
             )
         } else {
-            fail(
+            wrong(
                 format!(
                     "signed by {issuer}, which is missing from both its own file and the CA file \
-                     ({known})"
+                     ({roots})"
                 ),
                 format!(
                     "Restore the CA file if it was replaced. If {issuer} is an intermediate CA, add \
@@ -124,6 +92,7 @@ impl Bundle {
             store.add_cert(root.clone())?;
         }
         let store = store.build();
+
         let mut intermediates = Stack::new()?;
         for cert in &self.intermediates {
             intermediates.push(cert.clone())?;
@@ -175,6 +144,7 @@ impl Bundle {
             );
         };
         let now: &Asn1TimeRef = &clock;
+
         if let Some(cert) = chain.iter().rfind(|cert| *cert.not_before() > *now) {
             let action = if **cert == self.leaf { "issue it again" } else { "replace the CA" };
             return CheckResult::problem(
@@ -187,17 +157,23 @@ impl Bundle {
             .about(describe::subject(cert))
             .brief("not yet");
         }
+
         let first_to_expire =
             chain.into_iter().min_by_key(|cert| days_until(now, cert.not_after()));
-        let first_to_expire = first_to_expire.unwrap_or(&self.leaf);
-        let name = describe::subject(first_to_expire);
-        let end = first_to_expire.not_after();
-        let is_ca = *first_to_expire != self.leaf;
+        self.check_expiry(first_to_expire.unwrap_or(&self.leaf), now, soon_days)
+    }
+
+    fn check_expiry(&self, cert: &X509, now: &Asn1TimeRef, soon_days: i32) -> CheckResult {
+        let name = describe::subject(cert);
+        let is_ca = *cert != self.leaf;
         let name = if is_ca { format!("the CA {name}") } else { name };
         let action = if is_ca { "Replace the CA" } else { "Issue it again" };
+
+        let end = cert.not_after();
         let left = days_until(now, end);
         let brief = format!("{left} d");
         let days = if left == 1 { "day" } else { "days" };
+
         if *end < *now {
             let message = format!("expired at {end}; the node's clock says {now}");
             let remedy =
@@ -211,6 +187,52 @@ impl Bundle {
         } else {
             CheckResult::ok(format!("valid for {left} {days}, until {end}")).brief(brief)
         }
+    }
+}
+
+fn wrong(message: String, remedy: impl Into<String>) -> CheckResult {
+    CheckResult::problem(Verdict::Wrong, message, remedy)
+}
+
+/// Why OpenSSL refuses `top`, although `root` has the name of its issuer.
+fn explain_refusal(top: &X509, root: &X509, refusal: &str) -> CheckResult {
+    let issuer = describe::issuer(top);
+    let is_signed = root.public_key().is_ok_and(|key| top.verify(&key).unwrap_or(false));
+    if !is_signed {
+        return wrong(
+            format!(
+                "signed by another CA with the same name, {issuer}; the fingerprint of the one in \
+                 the CA file starts with {}",
+                describe::short_fingerprint(root)
+            ),
+            "Use the CA file of the CA that signed it; compare the SHA-256 fingerprints.",
+        );
+    }
+
+    // Without key identifiers, OpenSSL takes such a certificate for a self-signed one.
+    if top != root && describe::self_issued(top) {
+        wrong(
+            format!(
+                "has the same subject as its CA, {issuer}, so clients that use OpenSSL take it for \
+                 self-signed"
+            ),
+            "Issue it again with another common name (CN) than the CA's.",
+        )
+    } else if refusal.contains("path length") {
+        wrong(
+            format!("signed through more intermediate CAs than {issuer} allows: {refusal}"),
+            format!("Have {issuer} sign it directly, or use a CA with a larger path length."),
+        )
+    } else if refusal.contains("CA") || refusal.contains("key usage") {
+        wrong(
+            format!("signed by {issuer}, which is not allowed to sign it: {refusal}"),
+            "Use a CA certificate with CA:TRUE and Certificate Sign.",
+        )
+    } else {
+        wrong(
+            format!("signed by {issuer}, but OpenSSL refuses it: {refusal}"),
+            "Give that reason to whoever issued it, and ask for a new one.",
+        )
     }
 }
 

@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use openssl::{
     nid::Nid,
-    pkey::Id,
+    pkey::{Id, PKey, Public},
     x509::{X509, X509ExtendedKeyUsage},
 };
 
@@ -13,6 +13,8 @@ use crate::pki::describe;
 
 /// OpenSSL's security level 2 and most auditors reject shorter keys.
 const MIN_RSA_BITS: u32 = 2048;
+const WEAK_SIGNATURES: [Nid; 3] =
+    [Nid::SHA1WITHRSAENCRYPTION, Nid::MD5WITHRSAENCRYPTION, Nid::ECDSA_WITH_SHA1];
 
 /// The result for a key whose certificate has `position` others before it in the file.
 pub(super) fn misplaced(position: usize) -> CheckResult {
@@ -66,19 +68,18 @@ impl Bundle {
     pub(super) fn check_address(&self, need: &Need) -> CheckResult {
         let names = describe::names(&self.leaf);
         let Need { name, address, .. } = need;
-        let remedy = format!("Issue it again with the names DNS:{name} and IP:{address}.");
         if names.ips.contains(address) {
             if names.dns.iter().any(|dns| matches_name(dns, name.as_str())) {
                 return CheckResult::ok(format!("valid for {name} and {address}"));
             }
-            let message = format!(
-                "valid for {address}, but not for {name}; etcd needs only the \
-                                address"
-            );
+            let message =
+                format!("valid for {address}, but not for {name}; etcd needs only the address");
             let remedy =
                 format!("If clients connect by that name, issue it again with DNS:{name}.");
             return CheckResult::problem(Verdict::Look, message, remedy);
         }
+
+        let remedy = format!("Issue it again with the names DNS:{name} and IP:{address}.");
         if names.dns.contains(&address.to_string()) {
             let message =
                 format!("{address} is listed as a DNS name; it must be an IP address entry");
@@ -93,12 +94,14 @@ impl Bundle {
 
     pub(super) fn check_loopback(&self) -> CheckResult {
         let names = describe::names(&self.leaf);
-        let address = names.ips.contains(&IpAddr::from(Ipv4Addr::LOCALHOST));
-        let missing: Vec<_> =
-            [("localhost", names.dns.iter().any(|n| n == "localhost")), ("127.0.0.1", address)]
-                .iter()
-                .filter_map(|(name, present)| (!present).then_some(*name))
-                .collect();
+        let mut missing = Vec::new();
+        if !names.dns.iter().any(|name| name == "localhost") {
+            missing.push("localhost");
+        }
+        if !names.ips.contains(&IpAddr::from(Ipv4Addr::LOCALHOST)) {
+            missing.push("127.0.0.1");
+        }
+
         if missing.is_empty() {
             return CheckResult::ok("valid for localhost and 127.0.0.1");
         }
@@ -149,47 +152,50 @@ impl Bundle {
             )
             .brief(brief)
         };
+
         let Ok(key) = self.leaf.public_key() else {
             return fail("its public key cannot be read".to_owned(), "other");
         };
-        let bits = key.bits();
-        let (brief, acceptable) = match key.id() {
-            Id::RSA => (format!("RSA {bits}"), bits >= MIN_RSA_BITS),
-            Id::EC => {
-                let curve = key.ec_key().ok().and_then(|key| key.group().curve_name());
-                match curve {
-                    Some(Nid::X9_62_PRIME256V1) => ("P-256".to_owned(), true),
-                    Some(Nid::SECP384R1) => ("P-384".to_owned(), true),
-                    Some(Nid::SECP521R1) => ("P-521".to_owned(), true),
-                    _ => ("EC".to_owned(), false),
-                }
-            }
-            Id::ED25519 => ("Ed25519".to_owned(), true),
-            _ => ("other".to_owned(), false),
-        };
-        if !acceptable {
+        let (brief, is_acceptable) = classify_key(&key);
+        if !is_acceptable {
+            let bits = key.bits();
             return fail(
                 format!("the key ({brief}, {bits} bits) is too weak, or etcd does not support it"),
                 &brief,
             );
         }
-        // The signature of an anchor is not checked.
-        let is_anchor = |cert: &X509| self.roots.iter().any(|root| root == cert);
-        let below = self
-            .intermediates
-            .iter()
-            .filter(|cert| !is_anchor(cert) && !describe::self_issued(cert));
-        for cert in std::iter::once(&self.leaf).chain(below) {
+
+        if let Some(cert) = self.first_with_weak_signature() {
             let signature = cert.signature_algorithm().object().nid();
-            if [Nid::SHA1WITHRSAENCRYPTION, Nid::MD5WITHRSAENCRYPTION, Nid::ECDSA_WITH_SHA1]
-                .contains(&signature)
-            {
-                let name = signature.long_name().unwrap_or("a broken hash");
-                let message = format!("is signed with {name}, which etcd rejects");
-                return fail(message, &brief).about(describe::subject(cert));
-            }
+            let name = signature.long_name().unwrap_or("a broken hash");
+            let message = format!("is signed with {name}, which etcd rejects");
+            return fail(message, &brief).about(describe::subject(cert));
         }
         CheckResult::ok(format!("{brief} is strong enough")).brief(brief)
+    }
+
+    fn first_with_weak_signature(&self) -> Option<&X509> {
+        // The signature of an anchor is not checked.
+        let is_anchor = |cert: &X509| self.roots.contains(cert) || describe::self_issued(cert);
+        let below_anchor = self.intermediates.iter().filter(|cert| !is_anchor(cert));
+        std::iter::once(&self.leaf)
+            .chain(below_anchor)
+            .find(|cert| WEAK_SIGNATURES.contains(&cert.signature_algorithm().object().nid()))
+    }
+}
+
+/// The key's type in a word, and whether it is strong enough and supported by etcd.
+fn classify_key(key: &PKey<Public>) -> (String, bool) {
+    match key.id() {
+        Id::RSA => (format!("RSA {}", key.bits()), key.bits() >= MIN_RSA_BITS),
+        Id::EC => match key.ec_key().ok().and_then(|key| key.group().curve_name()) {
+            Some(Nid::X9_62_PRIME256V1) => ("P-256".to_owned(), true),
+            Some(Nid::SECP384R1) => ("P-384".to_owned(), true),
+            Some(Nid::SECP521R1) => ("P-521".to_owned(), true),
+            _ => ("EC".to_owned(), false),
+        },
+        Id::ED25519 => ("Ed25519".to_owned(), true),
+        _ => ("other".to_owned(), false),
     }
 }
 

@@ -88,6 +88,7 @@ impl CertSpec<'_> {
         let mut name = X509Name::builder().unwrap();
         name.append_entry_by_nid(Nid::COMMONNAME, self.name).unwrap();
         let name = name.build();
+
         let mut cert = X509::builder().unwrap();
         let serial = Asn1Integer::from_bn(&BigNum::from_u32(7).unwrap()).unwrap();
         let at = |days: i64| Asn1Time::from_unix(NOW + days * DAY).unwrap();
@@ -98,6 +99,7 @@ impl CertSpec<'_> {
         cert.set_pubkey(&self.key).unwrap();
         cert.set_not_before(&at(self.days.0)).unwrap();
         cert.set_not_after(&at(self.days.1)).unwrap();
+
         if let Some(ca) = self.ca {
             let mut basic = BasicConstraints::new();
             // Non-critical, as in old CAs.
@@ -122,6 +124,7 @@ impl CertSpec<'_> {
             let names = names.build(&cert.x509v3_context(None, None)).unwrap();
             cert.append_extension(names).unwrap();
         }
+
         let key = self.issuer.map_or(&self.key, |issuer| &issuer.key);
         cert.sign(key, self.hash).unwrap();
         TestCert { cert: cert.build(), key: self.key }
@@ -306,6 +309,7 @@ fn each_leaf_fault_fails_only_its_own_checks() {
             "which etcd rejects",
         ),
     ];
+
     for (what, spec, want, message) in cases {
         let issued = spec.build();
         assert_problems(what, &inspect_pem(&ca.pem(), &issued.pem(), &issued.key()), want, message);

@@ -7,7 +7,7 @@ use openssl::{
     x509::{X509, X509ExtendedKeyUsage},
 };
 
-use super::{Sorted, compare_times, same_cert};
+use super::{Contents, Sorted, compare_times, same_cert};
 use crate::{
     cluster::{MemberName, Secret, TlsPaths},
     pki::{
@@ -75,10 +75,24 @@ impl Sorted {
     /// leftover certificate that names no member.
     #[must_use]
     pub fn serve(&self, needs: &[Need]) -> Serves {
-        let mut chosen: Vec<Option<&X509>> =
-            needs.iter().map(|need| self.best_match(need)).collect();
-        let unmatched: Vec<usize> =
-            (0..needs.len()).filter(|index| chosen[*index].is_none()).collect();
+        let mut roots = Vec::new();
+        let mut members = Vec::new();
+        for (need, leaf) in needs.iter().zip(self.choose_leaves(needs)) {
+            let credentials = leaf.map(|leaf| self.credentials(leaf, &mut roots));
+            members.push((need.clone(), credentials));
+        }
+
+        if roots.is_empty() {
+            roots.clone_from(&self.roots);
+        }
+        Serves { roots, members }
+    }
+
+    /// The certificate for each of the `needs`.
+    fn choose_leaves(&self, needs: &[Need]) -> Vec<Option<&X509>> {
+        let mut chosen: Vec<_> = needs.iter().map(|need| self.best_match(need)).collect();
+
+        let unmatched: Vec<_> = (0..needs.len()).filter(|index| chosen[*index].is_none()).collect();
         let unused: Vec<_> = self
             .leaves
             .iter()
@@ -91,30 +105,19 @@ impl Sorted {
             (all, [leaf]) if all.len() == needs.len() => chosen.fill(Some(leaf)),
             _ => {}
         }
-        let mut roots: Vec<X509> = Vec::new();
-        let members = needs.iter().cloned().zip(chosen);
-        let members: Vec<_> = members
-            .map(|(need, leaf)| {
-                let credentials = leaf.map(|leaf| {
-                    let (mut intermediates, root) = self.build_chain(leaf);
-                    // If the root is missing, trust the topmost intermediate.
-                    let top = root.or_else(|| intermediates.pop());
-                    if let Some(top) = top.filter(|top| !roots.iter().any(|r| same_cert(r, top))) {
-                        roots.push(top);
-                    }
-                    Credentials {
-                        leaf: leaf.clone(),
-                        intermediates,
-                        key: self.key_of(leaf).cloned(),
-                    }
-                });
-                (need, credentials)
-            })
-            .collect();
-        if roots.is_empty() {
-            roots.clone_from(&self.roots);
+        chosen
+    }
+
+    /// Finds the chain and the key of `leaf`, and adds its root to `roots`.
+    fn credentials(&self, leaf: &X509, roots: &mut Vec<X509>) -> Credentials {
+        let (mut intermediates, root) = self.build_chain(leaf);
+        // If the root is missing, trust the topmost intermediate.
+        if let Some(top) = root.or_else(|| intermediates.pop())
+            && !roots.iter().any(|root| same_cert(root, &top))
+        {
+            roots.push(top);
         }
-        Serves { roots, members }
+        Credentials { leaf: leaf.clone(), intermediates, key: self.key_of(leaf).cloned() }
     }
 
     fn best_match(&self, need: &Need) -> Option<&X509> {
@@ -190,36 +193,42 @@ impl Sorted {
     /// plain PEM with no extra content, and either shared or named after their member.
     #[must_use]
     pub fn in_place(&self, serves: &Serves, folder: &Path) -> Option<TlsPaths> {
-        let plain = || {
-            self.files.iter().filter(|(_, contents)| contents.plain && contents.trouble.is_none())
-        };
-        let same_certs = |one: &[X509], other: &[X509]| {
-            one.len() == other.len() && one.iter().zip(other).all(|(a, b)| same_cert(a, b))
-        };
-        let ca = plain()
-            .find(|(_, file)| file.keys.is_empty() && same_certs(&file.certs, &serves.roots))?;
+        let ca = self.file_with_only_certs(&serves.roots)?;
+
         let mut certs = Vec::new();
         let mut keys = Vec::new();
         for (need, credentials) in &serves.members {
             let Credentials { leaf, intermediates, key } = credentials.as_ref()?;
             let chain: Vec<_> = std::iter::once(leaf).chain(intermediates).cloned().collect();
-            let is_match = |file: &&(String, super::Contents)| {
-                file.1.keys.is_empty() && same_certs(&file.1.certs, &chain)
-            };
-            certs.push((&need.name, &plain().find(is_match)?.0));
-            let is_match = |file: &&(String, super::Contents)| match file.1.keys.as_slice() {
-                [only] => {
-                    file.1.certs.is_empty() && key.as_ref().is_some_and(|k| k.public_eq(only))
-                }
-                _ => false,
-            };
-            keys.push((&need.name, &plain().find(is_match)?.0));
+            certs.push((&need.name, self.file_with_only_certs(&chain)?));
+            keys.push((&need.name, self.file_with_only_key(key.as_ref()?)?));
         }
+
         Some(TlsPaths {
-            ca: folder.join(&ca.0),
+            ca: folder.join(ca),
             cert: folder.join(path_pattern(&certs)?),
             key: folder.join(path_pattern(&keys)?),
         })
+    }
+
+    fn file_with_only_certs(&self, certs: &[X509]) -> Option<&String> {
+        self.find_plain_file(|file| {
+            file.keys.is_empty()
+                && file.certs.len() == certs.len()
+                && file.certs.iter().zip(certs).all(|(a, b)| same_cert(a, b))
+        })
+    }
+
+    fn file_with_only_key(&self, key: &PKey<Private>) -> Option<&String> {
+        self.find_plain_file(|file| {
+            file.certs.is_empty() && matches!(file.keys.as_slice(), [only] if key.public_eq(only))
+        })
+    }
+
+    /// The name of the first matching file that etcd can read as it is.
+    fn find_plain_file(&self, is_match: impl Fn(&Contents) -> bool) -> Option<&String> {
+        let mut plain = self.files.iter().filter(|(_, file)| file.plain && file.trouble.is_none());
+        plain.find(|(_, file)| is_match(file)).map(|(name, _)| name)
     }
 }
 
@@ -279,6 +288,7 @@ impl Serves {
         };
         let mut set = Set::default();
         set.public.push(("ca.pem".to_owned(), to_pem(&mut self.roots.iter())?));
+
         let count = if self.shared() { 1 } else { self.members.len() };
         for (need, credentials) in self.members.iter().take(count) {
             let Some(Credentials { leaf, intermediates, key: Some(key) }) = credentials else {
@@ -317,6 +327,7 @@ fn facts(leaf: &X509) -> Facts {
     let names = describe::names(leaf);
     let dns = names.dns.iter().map(|dns| format!("DNS:{dns}"));
     let ips = names.ips.iter().map(|ip| format!("IP:{ip}"));
+
     let usage = leaf.extended_key_usage();
     let kinds = [
         (X509ExtendedKeyUsage::SSL_SERVER, "TLS Web Server Authentication"),

@@ -68,19 +68,23 @@ fn messy_files(passphrase: &str) -> Vec<File> {
     let [one, two, three, four, five]: [Pair; 5] = pairs(&root).try_into().ok().unwrap();
     let root_pem = root.cert_pem().unwrap();
     let root_der = X509::from_pem(&root_pem).unwrap().to_der().unwrap();
+
     let mut store = Pkcs12::builder();
-    let (four_key, four_cert) = (key(&four), leaf(&four));
+    let four_key = key(&four);
+    let four_cert = leaf(&four);
     store.pkey(&four_key).cert(&four_cert);
     let mut others = Stack::new().unwrap();
     others.push(X509::from_pem(&root_pem).unwrap()).unwrap();
     store.ca(others);
     let store = store.build2(passphrase).unwrap().to_der().unwrap();
+
     // Encrypted as by `openssl ec -aes256`, with Windows line endings.
     let locked = key(&five).ec_key().unwrap();
     let locked =
         locked.private_key_to_pem_passphrase(Cipher::aes_256_cbc(), passphrase.as_bytes()).unwrap();
     let locked = String::from_utf8(locked).unwrap().replace('\n', "\r\n");
     assert!(locked.contains("Proc-Type: 4,ENCRYPTED\r\n"));
+
     let combined = [&one.cert_pem, one.key_pem.reveal(), &root_pem].map(<[u8]>::to_vec).concat();
     let windows = String::from_utf8(two.cert_pem.clone()).unwrap().replace('\n', "\r\n");
     vec![
@@ -122,7 +126,8 @@ fn files_are_classified_by_content() {
     let paths = serves.paths();
     for member in lab().members {
         let read = |path: std::path::PathBuf| std::fs::read(written.path().join(path)).unwrap();
-        let (ca, cert) = (read(paths.ca.clone()), read(paths.cert_of(&member.name)));
+        let ca = read(paths.ca.clone());
+        let cert = read(paths.cert_of(&member.name));
         let key = Secret::new(read(paths.key_of(&member.name)));
         let bundle = crate::pki::Bundle::read(&ca, &cert, &key).unwrap();
         let need = Need::member(member.name, member.address.ip());
@@ -219,8 +224,8 @@ fn missing_and_ambiguous_certificates_are_handled() {
     // The newer of two certificates wins.
     let member = &lab().members[0];
     let subject = subject("icc-etcd-1", &[member]);
-    let (old, new) =
-        (root.issue(&subject, NOW, 10).unwrap(), root.issue(&subject, NOW, 365).unwrap());
+    let old = root.issue(&subject, NOW, 10).unwrap();
+    let new = root.issue(&subject, NOW, 365).unwrap();
     let files = [
         file("new", new.cert_pem),
         file("newk", new.key_pem.reveal()),
