@@ -38,11 +38,13 @@ pub(crate) fn generate() -> Result<String> {
     }
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     paths.sort();
+
     let mut entries = Vec::new();
     for path in paths {
         let parsed = parse_file(&fs::read_to_string(&path)?);
         entries.extend(parsed.map_err(|error| format!("{}: {error}", path.display()))?);
     }
+
     let mut catalog = Catalog::default();
     catalog.placeholders.extend(AUTOMATIC.into_iter().chain(NOT_IN_MESSAGES).map(str::to_owned));
     for mut entry in entries.clone() {
@@ -83,6 +85,7 @@ impl Catalog {
         self.ids.insert(id.to_owned());
         // The general messages also have what the patterns capture.
         self.placeholders.extend(needed_values(&[Some(entry)]));
+
         let report = entry.get("report");
         self.add_constant("Key", id, id, needed_values(&[report, Some(entry)]))?;
         for (name, variant) in entry.get("variants").and_then(Value::as_table).into_iter().flatten()
@@ -115,13 +118,18 @@ impl Catalog {
     }
 
     fn code(&self) -> Result<String> {
+        Ok([self.id_code(), self.placeholder_code()?, self.constant_code()?].concat())
+    }
+
+    fn id_code(&self) -> String {
         let ids = |line: fn(&str, &str) -> String| -> String {
             self.ids.iter().map(|id| line(id, &camel_case(id))).collect()
         };
         let variants = ids(|_, name| format!("{name},\n"));
         let all = ids(|_, name| format!("Self::{name},\n"));
         let texts = ids(|id, _| format!("{id:?},\n"));
-        let mut code = format!(
+
+        format!(
             "/// The ID of an entry, whatever its variant.
             #[derive(Clone, Copy, Debug, PartialEq, Eq)]
             pub enum FindingId {{ {variants} }}
@@ -130,10 +138,15 @@ impl Catalog {
                 const ALL: &[Self] = &[{all}];
                 /// The ID as the log stores it, and as `quorate explain` takes it.
                 pub const fn as_str(self) -> &'static str {{ ID_TEXTS[self as usize] }}
-            }}
-            /// A type for each placeholder in the catalog.
+            }}\n"
+        )
+    }
+
+    fn placeholder_code(&self) -> Result<String> {
+        let mut code = String::from(
+            "/// A type for each placeholder in the catalog.
             #[expect(non_camel_case_types, reason = \"spelled as in the catalog\")]
-            pub mod placeholder {{\n"
+            pub mod placeholder {\n",
         );
         for name in &self.placeholders {
             writeln!(code, "pub struct {name};")?;
@@ -143,6 +156,11 @@ impl Catalog {
             )?;
         }
         code.push_str("}\n");
+        Ok(code)
+    }
+
+    fn constant_code(&self) -> Result<String> {
+        let mut code = String::new();
         for ((kind, needed), constants) in &self.constants {
             let bounds = needed.iter().map(|name| format!("V: Has<placeholder::{name}>, "));
             writeln!(

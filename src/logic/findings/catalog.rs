@@ -119,6 +119,22 @@ impl Templates {
         let Self { remedy, remedy_owner, fixes, conditional_fixes, .. } = lookup(lender, true)?;
         Some(Self { remedy, remedy_owner, fixes, conditional_fixes, ..self })
     }
+
+    /// Applies the entry's `report`, or the variant with this name.
+    fn overridden_by(self, layer: &'static Overrides, name: Option<&'static str>) -> Option<Self> {
+        let mut templates = self.borrowing(layer.remedy_of.as_deref())?;
+        if let Some(remedy) = &layer.remedy {
+            templates.remedy = remedy;
+            templates.remedy_owner = (self.entry.id.as_str(), name);
+            templates.conditional_fixes = &layer.conditional_fixes;
+        }
+
+        templates.says = layer.says.as_deref().unwrap_or(templates.says);
+        templates.cause = layer.cause.as_deref().unwrap_or(templates.cause);
+        templates.short = layer.short.as_deref().or(templates.short);
+        templates.fixes = layer.fixes.as_deref().unwrap_or(templates.fixes);
+        Some(templates)
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -179,6 +195,7 @@ pub fn explain(id: &str) -> Option<Explanation> {
     for text in [&mut entry.says, &mut entry.cause, &mut entry.means] {
         *text = pattern::fill(text, &on_node("a node"));
     }
+
     let mut values = Vec::from(on_node("NODE"));
     values.push((CLUSTER_VALUE.to_owned(), UNKNOWN_CLUSTER.to_owned()));
     let up = Fix::Up.command(UNKNOWN_CLUSTER);
@@ -212,46 +229,44 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let entry = entry(parts.next()?)?;
     let Explanation { id, says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. } =
         entry;
-    let (short, remedy_owner) = (short.as_deref(), (id.as_str(), None));
-    let mut templates =
-        Templates { entry, says, cause, remedy, remedy_owner, short, fixes, conditional_fixes }
-            .borrowing(remedy_of.as_deref())?;
+    let mut templates = Templates {
+        entry,
+        says,
+        cause,
+        remedy,
+        remedy_owner: (id.as_str(), None),
+        short: short.as_deref(),
+        fixes,
+        conditional_fixes,
+    }
+    .borrowing(remedy_of.as_deref())?;
     if !fixes.is_empty() {
         templates.fixes = fixes;
     }
-    let variants = parts.map(|name| {
+
+    if is_report {
+        templates = templates.overridden_by(&entry.report, None)?;
+    }
+    for name in parts {
         let (name, variant) = entry.variants.get_key_value(name)?;
-        Some((Some(name.as_str()), variant))
-    });
-    for layer in is_report.then_some(Some((None, &entry.report))).into_iter().chain(variants) {
-        let (
-            name,
-            Overrides { says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. },
-        ) = layer?;
-        templates = templates.borrowing(remedy_of.as_deref())?;
-        if let Some(remedy) = remedy {
-            (templates.remedy, templates.remedy_owner) = (remedy.as_str(), (id.as_str(), name));
-            templates.conditional_fixes = conditional_fixes;
-        }
-        templates.says = says.as_deref().unwrap_or(templates.says);
-        templates.cause = cause.as_deref().unwrap_or(templates.cause);
-        templates.short = short.as_deref().or(templates.short);
-        templates.fixes = fixes.as_deref().unwrap_or(templates.fixes);
+        templates = templates.overridden_by(variant, Some(name))?;
     }
     Some(templates)
 }
 
 /// Suggests a known ID for a misspelled one.
 pub fn nearest(id: &str) -> Option<&'static str> {
-    let similarity = |known: &&str| strsim::jaro_winkler(id, known);
+    let similarity = |candidate: &&str| strsim::jaro_winkler(id, candidate);
     ids()
         .into_iter()
-        .filter(|known| similarity(known) > 0.75)
+        .filter(|candidate| similarity(candidate) > 0.75)
         .max_by(|one, other| similarity(one).total_cmp(&similarity(other)))
 }
 
 #[cfg(test)]
 pub(crate) mod tests {
+    use itertools::Itertools;
+
     use super::*;
     use crate::{
         cluster::MemberName,
@@ -273,7 +288,7 @@ pub(crate) mod tests {
         for text in overrides.chain([short]).flatten().chain([says, cause, means, remedy]) {
             let mut is_name = false;
             let reword = |c: char| {
-                is_name = c == '{' || is_name && c != '}';
+                is_name = c == '{' || (is_name && c != '}');
                 if is_name || c == '}' { c } else { 'x' }
             };
             *text = text.chars().map(reword).collect();
@@ -311,8 +326,8 @@ pub(crate) mod tests {
         let general = entries().map(|entry| sample(&entry.id, &node, Wording::LogLine));
         let mut commands = Vec::new();
         for diagnosis in general.chain(every_diagnosis(&node)) {
-            let (key, remedy) =
-                (diagnosis.key.clone(), diagnosis.for_cluster(cluster).finding().remedy);
+            let key = diagnosis.key.clone();
+            let remedy = diagnosis.for_cluster(cluster).finding().remedy;
             let quoted = remedy.split('`').skip(1).step_by(2);
             let last = remedy.rsplit_once(": ").map(|(_, last)| last);
             let own = quoted.chain(last).filter(|command| command.starts_with("quorate "));
@@ -386,7 +401,7 @@ pub(crate) mod tests {
     fn without_arguments(command: &str) -> String {
         let verbs = if command.starts_with("quorate certs") { 2 } else { 1 };
         let flags = command.split(' ').filter(|word| word.starts_with("--"));
-        command.split(' ').skip(1).take(verbs).chain(flags).collect::<Vec<_>>().join(" ")
+        command.split(' ').skip(1).take(verbs).chain(flags).join(" ")
     }
 
     #[test]

@@ -107,7 +107,7 @@ impl Diagnosis {
         self.key.split_once('/').map_or(&self.key, |(id, _)| id)
     }
 
-    /// Whether it is the entry of `key`, with the variant that `key` may name.
+    /// Whether this diagnosis has `key`, or a variant of it.
     pub fn is(&self, key: Key) -> bool {
         let rest = self.key.strip_prefix(key.as_str());
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
@@ -126,7 +126,7 @@ impl Diagnosis {
     }
 
     fn value_by_name(&self, name: &str) -> Option<&str> {
-        self.values.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+        self.values.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     /// Whether both have the same key, and the same values in their headlines.
@@ -220,6 +220,7 @@ impl Diagnosis {
             pattern::fill(template, values)
         };
         let mut values = self.placeholders();
+
         let mut says = self.id().to_owned();
         let mut cause = String::new();
         let mut remedy = String::new();
@@ -231,6 +232,7 @@ impl Diagnosis {
                 cause = format!("{cause} {}", fill(&templates.entry.means, &values));
             }
         }
+
         if let Some(Lead { node, source, description }) = &self.lead {
             let of_lead = values!(difference = description, source = source, remedy = remedy);
             Finding { cause, remedy, .. } = found(Key::NODE_DIFFERS, Some(node), of_lead).finding();
@@ -241,19 +243,19 @@ impl Diagnosis {
         if let Some(other) = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true)) {
             remedy = fill(other.remedy, &values);
         }
-        says.extend((self.wording != Wording::Correction).then_some('.'));
+
+        says.push_str(self.headline_end());
         if let Some(effect) = &self.effect {
             cause = std::mem::replace(&mut says, effect.finding().says);
         }
-        let Self { node, severity, evidence, .. } = self;
-        let id = self.id().to_owned();
+
         Finding {
-            id,
-            node: node.clone(),
-            severity: *severity,
+            id: self.id().to_owned(),
+            node: self.node.clone(),
+            severity: self.severity,
             says,
             cause,
-            evidence: evidence.clone(),
+            evidence: self.evidence.clone(),
             remedy,
         }
     }
@@ -267,10 +269,12 @@ impl Diagnosis {
     /// The headline without " on NODE", for a page that is about that node.
     pub fn local_headline(&self) -> String {
         let template = self.templates().map_or(self.id(), |templates| templates.says);
-        let mut headline =
-            pattern::fill(&template.replacen(" on {node}", "", 1), &self.placeholders());
-        headline.extend((self.wording != Wording::Correction).then_some('.'));
-        headline
+        let headline = pattern::fill(&template.replacen(" on {node}", "", 1), &self.placeholders());
+        headline + self.headline_end()
+    }
+
+    fn headline_end(&self) -> &'static str {
+        if self.wording == Wording::Correction { "" } else { "." }
     }
 
     /// The problem as a clause without a period, for a row that already names the node.

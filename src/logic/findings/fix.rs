@@ -101,7 +101,7 @@ impl FixKind {
         node: Option<&MemberName>,
         values: &[(String, String)],
     ) -> Option<Fix> {
-        let value = |name| values.iter().find(|(known, _)| known == name).map(|(_, value)| value);
+        let value = |name| values.iter().find(|(key, _)| key == name).map(|(_, value)| value);
         // A refusal belongs to the whole cluster, and names its node as the subject.
         let node = node.cloned().or_else(|| value("subject")?.parse().ok());
         let nodes = node.iter().cloned().collect();
@@ -252,6 +252,8 @@ impl Fix {
 
 pub(super) fn repeat_flag(flag: &str, nodes: &[impl ToString]) -> String {
     let mut names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-    names.extend(nodes.is_empty().then(|| "NODE".to_owned()));
+    if names.is_empty() {
+        names.push("NODE".to_owned());
+    }
     format!(" {flag} {}", names.join(&format!(" {flag} ")))
 }

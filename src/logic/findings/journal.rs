@@ -1,5 +1,6 @@
 //! Matches output from journald, apt and systemctl against the catalog's patterns.
 
+use itertools::Itertools;
 use serde_json::Value;
 
 use super::{
@@ -18,25 +19,14 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let mut found: Vec<(usize, Diagnosis)> = Vec::new();
     let last_of_etcd = lines.iter().rposition(|line| !is_from_systemd(line));
     for (index, line) in lines.iter().enumerate() {
-        let text = message(line);
         let is_last = last_of_etcd.is_none_or(|last| index >= last);
-        let first = entries().enumerate().find_map(|(rank, entry)| {
-            let captures = entry.patterns.iter().find_map(|p| pattern::find(p, &text))?;
-            let is_exempt = entry.unless.iter().any(|exception| text.contains(exception))
-                || entry.only_as_last_line && !is_last;
-            (!is_exempt).then(|| (rank, finding(node, entry, captures, &text)))
-        });
-        let Some((rank, new)) = first else { continue };
+        let Some((rank, new)) = first_match(node, &message(line), is_last) else { continue };
         match found.iter_mut().find(|(_, old)| old.is_same_problem(&new)) {
-            Some((_, old)) if old.evidence.len() < MAX_EVIDENCE_LINES => {
-                let fresh = new.evidence.into_iter().filter(|line| !old.evidence.contains(line));
-                let fresh: Vec<_> = fresh.collect();
-                old.evidence.extend(fresh);
-            }
-            Some(_) => {}
+            Some((_, old)) => add_evidence(old, new.evidence),
             None => found.push((rank, new)),
         }
     }
+
     found.sort_by_key(|(rank, _)| *rank);
     let mut distinct: Vec<Diagnosis> = Vec::new();
     for (_, finding) in found {
@@ -45,6 +35,26 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
         }
     }
     distinct
+}
+
+/// The first entry that matches a line's `text`, with its position in the catalog.
+fn first_match(node: &MemberName, text: &str, is_last_line: bool) -> Option<(usize, Diagnosis)> {
+    entries().enumerate().find_map(|(rank, entry)| {
+        let captures = entry.patterns.iter().find_map(|p| pattern::find(p, text))?;
+        let has_other_cause = entry.unless.iter().any(|exception| text.contains(exception));
+        if has_other_cause || (entry.only_as_last_line && !is_last_line) {
+            return None;
+        }
+        Some((rank, finding(node, entry, captures, text)))
+    })
+}
+
+fn add_evidence(diagnosis: &mut Diagnosis, lines: Vec<String>) {
+    for line in lines {
+        if diagnosis.evidence.len() < MAX_EVIDENCE_LINES && !diagnosis.evidence.contains(&line) {
+            diagnosis.evidence.push(line);
+        }
+    }
 }
 
 fn is_from_systemd(line: &str) -> bool {
@@ -104,7 +114,7 @@ pub fn message(line: &str) -> String {
                     !matches!(key.as_str(), "msg" | "level" | "ts" | "caller" | "stacktrace")
                 })
                 .filter_map(|(_, value)| value.as_str());
-            first.into_iter().chain(details).collect::<Vec<_>>().join(": ")
+            first.into_iter().chain(details).join(": ")
         }
         // Truncated JSON does not parse, but still contains escaped quotes.
         _ => line.replace("\\\"", "\""),
@@ -290,6 +300,7 @@ mod tests {
             ("cannot download https://m/a: 403  Forbidden [IP: 10.0.0.1 443]", "release-forbidden"),
             ("context deadline exceeded", "deadline"),
         ];
+
         for (line, expected) in cases {
             let found = journal(&node(), &[line]);
             let ids: Vec<_> = found.iter().map(|finding| finding.id.as_str()).collect();

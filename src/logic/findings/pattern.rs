@@ -32,7 +32,7 @@ pub(super) fn fill(text: &str, captures: &[(String, String)]) -> String {
     let mut filled = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let (name, literal) = piece.split_once('}').unwrap_or((piece, ""));
-        let value = captures.iter().find(|(known, _)| known == name).map(|(_, value)| value);
+        let value = captures.iter().find(|(key, _)| key == name).map(|(_, value)| value);
         filled.push_str(value.map_or("…", String::as_str));
         filled.push_str(literal);
     }
@@ -46,7 +46,7 @@ pub(super) fn names(text: &str) -> impl Iterator<Item = &str> {
 
 /// Whether `captures` has a value for every capture in `text`.
 pub(super) fn can_fill(text: &str, captures: &[(String, String)]) -> bool {
-    names(text).all(|name| captures.iter().any(|(known, _)| known == name))
+    names(text).all(|name| captures.iter().any(|(key, _)| key == name))
 }
 
 #[cfg(test)]

@@ -92,7 +92,8 @@ impl ShellContext<'_> {
     /// Whether `lines` contain this cluster's `member list`, as a table or as plain lines.
     pub fn lists_all_members(&self, lines: &[&str]) -> bool {
         self.members.iter().all(|member| {
-            let (id, url) = (member.id.to_string(), member.address.peer_url());
+            let id = member.id.to_string();
+            let url = member.address.peer_url();
             let cells = [id.as_str(), " started", url.as_str()];
             lines.iter().any(|line| cells.iter().all(|cell| line.contains(cell)))
         })
