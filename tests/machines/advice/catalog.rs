@@ -57,6 +57,7 @@ fn read() -> Vec<Wording> {
         let file: Table = text.parse().expect("TOML");
         wordings.extend(file["finding"].as_array().expect("entries").iter().flat_map(of_entry));
     }
+
     for wording in wordings.clone() {
         // The first wording of a key is its report, which is the one that is lent.
         let borrows = |other: &&mut Wording| other.owner == wording.key && other.remedy.is_empty();
@@ -65,6 +66,7 @@ fn read() -> Vec<Wording> {
             .filter(borrows)
             .for_each(|other| other.remedy.clone_from(&wording.remedy));
     }
+
     wordings.sort_by(|one, other| one.key.cmp(&other.key));
     wordings
 }
@@ -72,26 +74,15 @@ fn read() -> Vec<Wording> {
 fn of_entry(entry: &Value) -> Vec<Wording> {
     let id = entry["id"].as_str().expect("an ID");
     let report = entry.get("report");
-    let wording = |key: String, layers: &[Option<&Value>]| {
-        let message = |field| layers.iter().flatten().find_map(|layer| layer.get(field)?.as_str());
-        let says = message("says").expect("a headline").to_owned();
-        let source = layers.iter().enumerate().find_map(|(depth, layer)| {
-            let text = |field| (*layer)?.get(field)?.as_str();
-            let own = if depth == 0 { key.as_str() } else { id };
-            let borrowed = || text("remedy_of").map(|lender| (lender, ""));
-            text("remedy").map(|remedy| (own, remedy)).or_else(borrowed)
-        });
-        let (owner, remedy) = source.expect("a remedy");
-        let (owner, remedy) = (owner.to_owned(), remedy.to_owned());
-        Wording { key, says, remedy, is_explanation: false, owner }
-    };
-    let mut wordings = vec![wording(id.to_owned(), &[report, Some(entry)])];
+    let mut wordings = vec![of_layers(id, id.to_owned(), &[report, Some(entry)])];
     if report.is_some() {
         let is_explanation = entry["patterns"].as_array().is_some_and(Vec::is_empty);
-        wordings.push(Wording { is_explanation, ..wording(id.to_owned(), &[Some(entry)]) });
+        wordings.push(Wording { is_explanation, ..of_layers(id, id.to_owned(), &[Some(entry)]) });
     }
+
     for (name, variant) in entry.get("variants").and_then(Value::as_table).into_iter().flatten() {
-        let mut wording = wording(format!("{id}/{name}"), &[Some(variant), report, Some(entry)]);
+        let layers = [Some(variant), report, Some(entry)];
+        let mut wording = of_layers(id, format!("{id}/{name}"), &layers);
         // It has the headline of any other variant.
         if variant.get("combines").is_some() && variant.get("says").is_none() {
             wording.says.clear();
@@ -99,4 +90,21 @@ fn of_entry(entry: &Value) -> Vec<Wording> {
         wordings.push(wording);
     }
     wordings
+}
+
+/// Each message comes from the first layer that has it. A borrowed remedy is left empty.
+fn of_layers(id: &str, key: String, layers: &[Option<&Value>]) -> Wording {
+    let says = layers.iter().flatten().find_map(|layer| layer.get("says")?.as_str());
+    let says = says.expect("a headline").to_owned();
+
+    let source = layers.iter().enumerate().find_map(|(depth, layer)| {
+        let text = |field| (*layer)?.get(field)?.as_str();
+        match text("remedy") {
+            Some(remedy) if depth == 0 => Some((key.as_str(), remedy)),
+            Some(remedy) => Some((id, remedy)),
+            None => text("remedy_of").map(|lender| (lender, "")),
+        }
+    });
+    let (owner, remedy) = source.expect("a remedy");
+    Wording { owner: owner.to_owned(), remedy: remedy.to_owned(), key, says, is_explanation: false }
 }

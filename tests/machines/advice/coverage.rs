@@ -22,15 +22,15 @@ pub(crate) fn every_command_of_a_remedy_or_the_manual_is_followed() {
     let mut followers = listed_in_files();
     let mut problems = Vec::new();
     for script in Script::all() {
-        let (followed, neglected) = followed_by(&script);
+        let Coverage { followed, open } = Coverage::of(&script);
         for name in followed {
             if matches!(followers.insert(name.clone(), Ok(script.name.clone())), Some(Err(_))) {
                 problems.push(format!("{name} is followed, and also an exception"));
             }
         }
-        problems
-            .extend(neglected.iter().map(|name| format!("{}: {name} is left open", script.name)));
+        problems.extend(open.iter().map(|name| format!("{}: {name} is left open", script.name)));
     }
+
     let mut exceptions = 0;
     for (name, default) in remedies().into_iter().chain(passages()) {
         match followers.remove(&name).or(default.map(|test| Ok(test.to_owned()))) {
@@ -43,6 +43,7 @@ pub(crate) fn every_command_of_a_remedy_or_the_manual_is_followed() {
         }
     }
     println!("{exceptions} exceptions");
+
     let needless = followers.iter().filter(|(_, follower)| follower.is_err());
     problems.extend(needless.map(|(name, _)| format!("{name} needs no exception")));
     assert!(problems.is_empty(), "{}", problems.join("\n"));
@@ -85,49 +86,80 @@ fn passage_name(passage: &Passage) -> String {
     format!("{} {summary}", passage.page)
 }
 
-/// The advice that a script follows to its end, and the advice that it names but leaves open.
-fn followed_by(script: &Script) -> (Vec<String>, Vec<String>) {
-    let wordings = catalog::wordings();
-    let (mut followed, mut open) = (Vec::new(), Vec::<(String, bool)>::new());
-    // The commands of the current passage that no statement has followed yet.
-    let mut passages = Vec::<(String, Vec<String>)>::new();
-    let mut is_in_passage = false;
-    for statement in script.statements() {
-        match statement.action {
-            Action::Finding { key, .. } => {
-                open.push((owner_of_remedy(&wordings, &key), false));
-                is_in_passage = false;
-            }
-            Action::Advice(text) => {
-                open.push((text, true));
-                is_in_passage = false;
-            }
-            Action::Passage(passage) => {
-                // A row may offer alternatives, and name a command without telling the reader to run it.
-                let due = if passage.kind == PassageKind::Block {
-                    passage.commands()
-                } else {
-                    Vec::new()
-                };
-                passages.push((passage_name(&passage), due));
-                is_in_passage = true;
-            }
-            Action::Follow { start, .. } => match (passages.last_mut(), open.last_mut()) {
-                (Some((_, due)), _) if is_in_passage => {
-                    due.iter()
-                        .position(|command| command.starts_with(&start))
-                        .map(|at| due.remove(at));
-                }
-                (_, Some((_, is_followed))) => *is_followed = true,
-                _ => {}
-            },
-            Action::Resolved(_) => followed
-                .extend(open.pop().filter(|(_, is_followed)| *is_followed).map(|(key, _)| key)),
-            _ => {}
+/// What one script does with the advice that it names.
+struct Coverage {
+    /// The advice that it follows to its end.
+    followed: Vec<String>,
+    /// The advice that it never declares resolved.
+    open: Vec<String>,
+}
+
+struct OpenAdvice {
+    name: String,
+    is_followed: bool,
+}
+
+struct OpenPassage {
+    name: String,
+    /// The commands that no statement has followed yet.
+    due: Vec<String>,
+}
+
+impl OpenPassage {
+    fn new(passage: &Passage) -> Self {
+        // A row may offer alternatives, and name a command without telling the reader to run it.
+        let due = if passage.kind == PassageKind::Block { passage.commands() } else { Vec::new() };
+        Self { name: passage_name(passage), due }
+    }
+
+    fn follow(&mut self, start: &str) {
+        if let Some(index) = self.due.iter().position(|command| command.starts_with(start)) {
+            self.due.remove(index);
         }
     }
-    followed.extend(passages.into_iter().filter(|(_, due)| due.is_empty()).map(|(name, _)| name));
-    (followed, open.into_iter().map(|(key, _)| key).collect())
+}
+
+impl Coverage {
+    fn of(script: &Script) -> Self {
+        let wordings = catalog::wordings();
+        let mut followed = Vec::new();
+        let mut open = Vec::<OpenAdvice>::new();
+        let mut passages = Vec::<OpenPassage>::new();
+        let mut is_in_passage = false;
+
+        for statement in script.statements() {
+            match statement.action {
+                Action::Finding { key, .. } => {
+                    let name = owner_of_remedy(&wordings, &key);
+                    open.push(OpenAdvice { name, is_followed: false });
+                    is_in_passage = false;
+                }
+                Action::Advice(name) => {
+                    open.push(OpenAdvice { name, is_followed: true });
+                    is_in_passage = false;
+                }
+                Action::Passage(passage) => {
+                    passages.push(OpenPassage::new(&passage));
+                    is_in_passage = true;
+                }
+                Action::Follow { start, .. } => match (passages.last_mut(), open.last_mut()) {
+                    (Some(passage), _) if is_in_passage => passage.follow(&start),
+                    (_, Some(advice)) => advice.is_followed = true,
+                    _ => {}
+                },
+                Action::Resolved(_) => {
+                    if let Some(OpenAdvice { name, is_followed: true }) = open.pop() {
+                        followed.push(name);
+                    }
+                }
+                _ => {}
+            }
+        }
+
+        passages.retain(|passage| passage.due.is_empty());
+        followed.extend(passages.into_iter().map(|passage| passage.name));
+        Self { followed, open: open.into_iter().map(|advice| advice.name).collect() }
+    }
 }
 
 /// The key itself, or the one from which it inherits or borrows its remedy.
@@ -146,6 +178,7 @@ fn listed_in_files() -> Followers {
             let entries = file.get(table).and_then(|table| table.as_table()).into_iter().flatten();
             entries.map(|(name, text)| (name.clone(), text.as_str().expect("a text").to_owned()))
         };
+
         for (name, test) in entries("tests") {
             assert!(
                 tests.iter().any(|known| known.starts_with(&test)),

@@ -57,7 +57,7 @@ pub(crate) fn only_inspects(command: &str) -> bool {
         let begins = |start: &&str| {
             part.strip_prefix(start).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
         };
-        WHOLE.contains(&part) || STARTS.iter().any(begins) && !part.starts_with("ip link set")
+        WHOLE.contains(&part) || (STARTS.iter().any(begins) && !part.starts_with("ip link set"))
     })
 }
 
@@ -69,26 +69,28 @@ pub(crate) fn commands_that_inspect_run(lab: &Lab) {
     let node = || Place::Nodes(vec![N1.to_owned()]);
     run(Place::Here, "prepare_cluster").assert_exit(0);
     install_packages_on(lab, N1, &TOOLS);
+
     let commands = catalog::wordings().into_iter().flat_map(|wording| wording.commands());
     let commands: BTreeSet<_> = commands.filter(|command| only_inspects(command)).collect();
     let mut failures = Vec::new();
     for template in &commands {
-        let values = [
-            ("{cluster_name}", "icc-etcd/"),
-            ("{dir}", "/var/lib/etcd"),
-            ("{path}", "/var/lib/etcd"),
-            ("{address}", &workplace.variables["N2"]),
-        ];
-        let command =
-            values.iter().fold(template.clone(), |text, (name, value)| text.replace(name, value));
+        let command = fill(template, &workplace.variables["N2"]);
         let done = if command.starts_with("quorate ") {
             run(Place::Here, &command)
         } else {
             run(node(), &format!("interruptible {}", quorate::logic::script::quote(&command)))
         };
-        if command.contains('{') || done.code != 0 && !done.has_only_load_warnings() {
+        if command.contains('{') || (done.code != 0 && !done.has_only_load_warnings()) {
             failures.push(format!("{command}: exit code {}\n{}", done.code, done.output()));
         }
     }
     assert!(commands.len() > 20 && failures.is_empty(), "{}", failures.join("\n"));
+}
+
+fn fill(template: &str, address: &str) -> String {
+    template
+        .replace("{cluster_name}", "icc-etcd/")
+        .replace("{dir}", "/var/lib/etcd")
+        .replace("{path}", "/var/lib/etcd")
+        .replace("{address}", address)
 }

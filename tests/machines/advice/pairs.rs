@@ -26,6 +26,7 @@ pub(crate) fn every_pair_of_features_is_on_some_cluster() {
     for feature in clusters.iter().flatten() {
         assert!(FEATURES.contains(feature), "{feature} is not one of {FEATURES:?}");
     }
+
     let mut missing = Vec::new();
     for (index, first) in FEATURES.iter().enumerate() {
         for second in &FEATURES[index + 1..] {

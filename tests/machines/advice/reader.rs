@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-const PATIENCE: Duration = Duration::from_mins(1);
+const UNTIL_TIMEOUT: Duration = Duration::from_mins(1);
 
 struct Reader<'a> {
     screen: Screen,
@@ -75,8 +75,10 @@ pub(crate) fn run(lab: &Lab, script: &Script) {
         problems: Vec::new(),
         transcript: Vec::new(),
     };
+
     let compares_verdicts = std::env::var_os("QUORATE_VERDICTS").is_some()
-        || !script.fixture.in_gate && script.name.starts_with("advice::diagnosis::");
+        || (!script.fixture.in_gate && script.name.starts_with("advice::diagnosis::"));
+
     for statement in script.statements() {
         let mut result = reader.perform(&statement);
         if result.is_ok() && compares_verdicts && is_failing_check(&statement) {
@@ -89,6 +91,7 @@ pub(crate) fn run(lab: &Lab, script: &Script) {
             panic!("{transcript}\n{}:{line}: {text}\n{error}", script.path.display());
         }
     }
+
     if std::env::var_os("QUORATE_TRANSCRIPT").is_some() {
         println!("{}\n{}", script.name, reader.transcript.join("\n"));
     }
@@ -115,26 +118,15 @@ impl Reader<'_> {
             }
             Action::Prints(_) | Action::Count { .. } => {}
             Action::Finding { key, is_borrowed } => {
-                let wordings =
-                    catalog::wordings().into_iter().filter(|wording| wording.key == *key);
-                self.note_problem(wordings.map(if *is_borrowed {
-                    Sign::Remedy
-                } else {
-                    Sign::Finding
-                }))?;
+                let sign = if *is_borrowed { Sign::Remedy } else { Sign::Finding };
+                let wordings = catalog::wordings().into_iter();
+                self.note_problem(wordings.filter(|wording| wording.key == *key).map(sign))?;
             }
             Action::Advice(text) => self.note_problem([Sign::Text(self.expand(text))])?,
             Action::Passage(passage) => self.take_advice(&passage.text, passage.commands()),
             Action::Follow { place, start } => self.follow(place, start, exit_codes)?,
             Action::Resolved(shell) => self.check_resolved(shell.as_ref(), exit_codes)?,
-            Action::Agree(state) => {
-                let agreement = verdict::compare(lab, &self.workplace.cluster_file())?;
-                self.transcript.push(agreement.output.clone());
-                self.last_output = agreement.output;
-                if agreement.state != state {
-                    return Err(format!("all agree on {}", agreement.state));
-                }
-            }
+            Action::Agree(state) => self.check_agreement(state)?,
             Action::Off(node) => lab.power_off(node),
             Action::Screen(action) => {
                 let shown = self.screen.perform(action, &self.workplace);
@@ -158,6 +150,18 @@ impl Reader<'_> {
         Ok(())
     }
 
+    /// Checks that `status`, `check` and the screen all show this state.
+    fn check_agreement(&mut self, state: &str) -> Result<(), String> {
+        let agreement = verdict::compare(self.workplace.lab, &self.workplace.cluster_file())?;
+        self.transcript.push(agreement.output.clone());
+        self.last_output = agreement.output;
+        if agreement.state == state {
+            Ok(())
+        } else {
+            Err(format!("all agree on {}", agreement.state))
+        }
+    }
+
     /// Returns the standard output.
     fn run(&mut self, shell: &Shell, exit_codes: &[i32]) -> Result<String, String> {
         let runs = self.workplace.run(shell);
@@ -169,8 +173,9 @@ impl Reader<'_> {
             shell.script,
             self.last_output.trim()
         ));
+
         let is_allowed = |run: &&RunOutput| {
-            exit_codes.contains(&run.code) || exit_codes == [0] && run.has_only_load_warnings()
+            exit_codes.contains(&run.code) || (exit_codes == [0] && run.has_only_load_warnings())
         };
         match runs.iter().find(|run| !is_allowed(run)) {
             Some(run) => Err(format!("exit code {}, not {exit_codes:?}", run.code)),
@@ -179,7 +184,7 @@ impl Reader<'_> {
     }
 
     fn repeat(&mut self, shell: &Shell, exit_codes: &[i32]) -> Result<(), String> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + UNTIL_TIMEOUT;
         loop {
             match self.run(shell, exit_codes) {
                 Err(_) if Instant::now() < deadline => self.transcript.pop(),
@@ -231,6 +236,7 @@ impl Reader<'_> {
         let candidates = self.commands.iter_mut().filter(|(command, _)| command.starts_with(start));
         let (command, has_run) = candidates.min_by_key(|(_, has_run)| *has_run).ok_or(missing)?;
         *has_run = true;
+
         let fill = |command: String, (name, value): (&String, &String)| {
             replace_word(&command, name, value)
         };

@@ -6,7 +6,7 @@ use super::workplace::Workplace;
 use crate::{shared::session::Session, support::lab::program};
 
 /// Longer than any run takes on a busy computer.
-const PATIENCE: Duration = Duration::from_mins(3);
+const WAIT_TIMEOUT: Duration = Duration::from_mins(3);
 const KEYS: [(&str, &str); 7] = [
     ("<enter>", "\r"),
     ("<esc>", "\x1b"),
@@ -115,7 +115,7 @@ impl Screen {
 
     /// Waits for any of the texts.
     fn wait_for(&mut self, texts: &[&str]) -> Result<(), String> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         while !texts.iter().any(|text| self.shows(text)) {
             if Instant::now() > deadline {
                 return Err(format!("{texts:?} is not shown"));

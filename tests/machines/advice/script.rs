@@ -102,22 +102,14 @@ impl Script {
     /// # Panics
     /// If a line is wrong.
     pub(crate) fn statements(&self) -> Vec<Statement> {
-        let mut joined: Vec<(usize, String)> = Vec::new();
-        for (line, number) in self.text.lines().zip(1..) {
-            match (line.strip_prefix("  "), joined.last_mut()) {
-                (Some(rest), Some((_, text))) => text.extend(["\n", rest]),
-                _ if line.is_empty()
-                    || ["#", "fixture ", "needs "].iter().any(|start| line.starts_with(start)) => {}
-                _ => joined.push((number, line.to_owned())),
-            }
-        }
         let mut statements: Vec<Statement> = Vec::new();
-        for (line, text) in joined {
+        for (line, text) in self.joined_lines() {
             if let (Some(codes), Some(last)) = (text.strip_prefix("exit "), statements.last_mut()) {
                 last.exit_codes =
                     codes.split(' ').map(|code| code.parse().expect("a code")).collect();
                 continue;
             }
+
             let action = parse_action(&text);
             let action =
                 action.unwrap_or_else(|error| panic!("{}:{line}: {error}", self.path.display()));
@@ -125,11 +117,27 @@ impl Script {
         }
         statements
     }
+
+    /// The text of each statement with its continuation lines, and its line number.
+    fn joined_lines(&self) -> Vec<(usize, String)> {
+        let mut joined: Vec<(usize, String)> = Vec::new();
+        for (line, number) in self.text.lines().zip(1..) {
+            let is_skipped = line.is_empty()
+                || ["#", "fixture ", "needs "].iter().any(|start| line.starts_with(start));
+            if let (Some(rest), Some((_, text))) = (line.strip_prefix("  "), joined.last_mut()) {
+                text.extend(["\n", rest]);
+            } else if !is_skipped {
+                joined.push((number, line.to_owned()));
+            }
+        }
+        joined
+    }
 }
 
 fn parse_fixture(line: &str) -> Option<Fixture> {
     let mut words = line.split(' ');
-    let (kind, count) = (words.next()?, words.next()?.parse().ok()?);
+    let kind = words.next()?;
+    let count = words.next()?.parse().ok()?;
     let fixture = match kind {
         "cluster" => fixture::cluster(count),
         "installed" => fixture::installed(count),
@@ -153,6 +161,7 @@ fn parse_action(text: &str) -> Result<Action, String> {
     let (verb, rest) = split_word(text);
     let (word, tail) = split_word(rest);
     let owned = str::to_owned;
+
     Ok(match verb {
         "until" => Action::Until(parse_shell(rest)?),
         "let" => Action::Let { name: owned(word), shell: parse_shell(tail)? },

@@ -22,9 +22,12 @@ pub(crate) fn commands(text: &str) -> Vec<String> {
             break;
         }
         let (quoted, after) = quoted.split_once('`').unwrap_or(("", ""));
-        commands.extend(is_command(quoted).then(|| quoted.to_owned()));
+        if is_command(quoted) {
+            commands.push(quoted.to_owned());
+        }
         rest = after;
     }
+
     let is_embedded =
         |name: &&str| text.contains(name) && !commands.iter().any(|c| c.contains(name));
     let embedded: Vec<_> = COMMAND_PLACEHOLDERS.into_iter().filter(is_embedded).collect();

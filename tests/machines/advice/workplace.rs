@@ -43,6 +43,7 @@ impl<'a> Workplace<'a> {
             _ => Folder::with_certificates(&Scenario::file_only(lab, 3)),
         };
         folder.edit("name = \"practice\"", "name = \"icc-etcd\"");
+
         let functions = |name: &str| {
             let files = [script::folder().join(name), topic.join(name)];
             files.iter().filter_map(|file| fs::read_to_string(file).ok()).collect()
@@ -57,6 +58,7 @@ impl<'a> Workplace<'a> {
         ];
         let addresses = (1..=7).map(|n| (format!("N{n}"), lab.address(&format!("icc-etcd-{n}"))));
         let named = named.into_iter().map(|(name, value)| (name.to_owned(), value));
+
         Self {
             lab,
             folder,
@@ -83,6 +85,7 @@ impl<'a> Workplace<'a> {
             Place::Nodes(nodes) => nodes.iter().map(String::as_str).collect(),
             Place::AllNodes => self.lab.nodes(),
         };
+
         let script = self.whole_script(&self.node_functions, script);
         let script = format!("timeout {TIMEOUT_SECS} sh -ec {} </dev/null\n", quote(&script));
         thread::scope(|scope| {
@@ -101,6 +104,7 @@ impl<'a> Workplace<'a> {
         }
         shell.args(["timeout", TIMEOUT_SECS, "sh", "-ec"]);
         shell.arg(self.whole_script(&self.local_functions, script));
+
         let path = env::var("PATH").expect("a path");
         shell.env("PATH", format!("{}:{path}", script::folder().join("bin").display()));
         shell.env("PROGRAM", program()).env("HOME", self.folder.parent());
