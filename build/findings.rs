@@ -5,6 +5,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
     fs,
+    path::PathBuf,
 };
 
 use toml::{Table, Value};
@@ -30,17 +31,30 @@ struct Catalog {
     constants: BTreeMap<(&'static str, Names), String>,
 }
 
-pub(crate) fn generate() -> Result<String> {
-    println!("cargo::rerun-if-changed={FOLDER}");
+/// The catalog's files, sorted by name.
+fn paths() -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for file in fs::read_dir(FOLDER)? {
         paths.push(file?.path());
     }
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     paths.sort();
+    Ok(paths)
+}
 
+/// Returns an expression with the text of each file, so that a new one needs no entry in a list.
+pub(crate) fn embed_files() -> Result<String> {
+    let mut code = String::new();
+    for path in paths()? {
+        writeln!(code, "{:?},", fs::read_to_string(path)?)?;
+    }
+    Ok(format!("&[{code}]"))
+}
+
+pub(crate) fn generate() -> Result<String> {
+    println!("cargo::rerun-if-changed={FOLDER}");
     let mut entries = Vec::new();
-    for path in paths {
+    for path in paths()? {
         let parsed = parse_file(&fs::read_to_string(&path)?);
         entries.extend(parsed.map_err(|error| format!("{}: {error}", path.display()))?);
     }

@@ -12,5 +12,6 @@ fn main() -> Result<()> {
     let out = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(out.join("course.rs"), course::generate()?)?;
     fs::write(out.join("findings.rs"), findings::generate()?)?;
+    fs::write(out.join("finding_files.rs"), findings::embed_files()?)?;
     Ok(())
 }

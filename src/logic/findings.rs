@@ -1,11 +1,12 @@
 //! The catalog of findings, and the matching of log lines against it.
 //!
 //! This module is pure, and independent of steps and SSH. Each finding is a `[[finding]]` entry in
-//! `assets/findings/*.toml`:
+//! `assets/findings/*.toml`. The files are named by subject, and the build finds a new one itself.
 //!
 //! - `says`, `cause`, `means` and `remedy` describe the problem. `quorate explain` prints them, and
 //!   they are reported when a log line matches one of the `patterns`, and contains nothing from
-//!   the optional list `unless`.
+//!   the optional list `unless`. An entry with patterns needs a place in `findings/match_order.rs`.
+//! - A pattern is text with `{captures}`. The entry's messages may use them, and `{node}`.
 //! - `[finding.report]` optionally overrides `says`, `cause` or `remedy` for [`found`], usually to
 //!   add details that only the caller knows.
 //! - `[finding.variants.NAME]` overrides them again for a special case, selected as `ID/NAME`.
@@ -27,6 +28,7 @@ mod fix;
 pub mod journal;
 mod keep;
 mod key;
+mod match_order;
 mod pattern;
 pub mod shell;
 

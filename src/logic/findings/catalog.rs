@@ -11,6 +11,7 @@ use super::{
     AGAIN_VALUE, CONSENTING_VALUE, Fix,
     diagnosis::{CLUSTER_VALUE, UNKNOWN_CLUSTER},
     fix::FixKind,
+    match_order::MATCH_ORDER,
     pattern,
 };
 use crate::event::Severity;
@@ -142,26 +143,8 @@ struct CatalogFile {
     finding: Vec<Explanation>,
 }
 
-/// Log lines are matched in this order, so specific entries come before general ones.
-const FILES: &[&str] = &[
-    include_str!("../../../assets/findings/applications.toml"),
-    include_str!("../../../assets/findings/authentication.toml"),
-    include_str!("../../../assets/findings/backup.toml"),
-    include_str!("../../../assets/findings/etcd.toml"),
-    include_str!("../../../assets/findings/tls.toml"),
-    include_str!("../../../assets/findings/release.toml"),
-    include_str!("../../../assets/findings/machine.toml"),
-    include_str!("../../../assets/findings/shell.toml"),
-    include_str!("../../../assets/findings/seen.toml"),
-    include_str!("../../../assets/findings/firewall.toml"),
-    include_str!("../../../assets/findings/existing.toml"),
-    include_str!("../../../assets/findings/attempt.toml"),
-    include_str!("../../../assets/findings/tls_move.toml"),
-    include_str!("../../../assets/findings/ports.toml"),
-    include_str!("../../../assets/findings/change.toml"),
-    include_str!("../../../assets/findings/diagnosis.toml"),
-    include_str!("../../../assets/findings/refusal.toml"),
-];
+/// The text of each file in `assets/findings`.
+const FILES: &[&str] = include!(concat!(env!("OUT_DIR"), "/finding_files.rs"));
 
 /// Parses a file on first use. A healthy run needs few of them.
 fn file_entries(index: usize) -> &'static [Explanation] {
@@ -175,9 +158,16 @@ fn file_entries(index: usize) -> &'static [Explanation] {
     })
 }
 
-/// Returns all entries, the most specific first.
+/// Returns all entries.
 pub fn entries() -> impl Iterator<Item = &'static Explanation> {
     (0..FILES.len()).flat_map(file_entries)
+}
+
+/// Returns the entries that have patterns, the most specific first.
+pub(super) fn entries_with_patterns() -> &'static [&'static Explanation] {
+    static ENTRIES: LazyLock<Vec<&Explanation>> =
+        LazyLock::new(|| MATCH_ORDER.iter().filter_map(|id| entry(id.as_str())).collect());
+    &ENTRIES
 }
 
 /// Returns all finding IDs, sorted.
@@ -459,10 +449,16 @@ pub(crate) mod tests {
         let mut unique = ids();
         unique.dedup();
         assert_eq!(unique, ids());
-        // A file that is missing from `FILES` would still give keys.
-        let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/assets/findings"));
-        assert_eq!(folder.unwrap().count(), FILES.len());
         assert!(ids().into_iter().all(|id| FindingId::parse(id).is_some_and(|typed| id == typed)));
+    }
+
+    #[test]
+    fn the_match_order_has_each_entry_with_patterns_once() {
+        for entry in entries() {
+            let places = MATCH_ORDER.iter().filter(|id| entry.id == **id).count();
+            let expected = usize::from(!entry.patterns.is_empty());
+            assert_eq!(places, expected, "{} in src/logic/findings/match_order.rs", entry.id);
+        }
     }
 
     #[test]

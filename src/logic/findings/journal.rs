@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{
     Diagnosis, Wording,
-    catalog::{Explanation, entries},
+    catalog::{Explanation, entries_with_patterns},
     pattern,
 };
 use crate::cluster::MemberName;
@@ -37,9 +37,9 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     distinct
 }
 
-/// The first entry that matches a line's `text`, with its position in the catalog.
+/// The first entry that matches a line's `text`, with its position in the match order.
 fn first_match(node: &MemberName, text: &str, is_last_line: bool) -> Option<(usize, Diagnosis)> {
-    entries().enumerate().find_map(|(rank, entry)| {
+    entries_with_patterns().iter().enumerate().find_map(|(rank, entry)| {
         let captures = entry.patterns.iter().find_map(|p| pattern::find(p, text))?;
         let has_other_cause = entry.unless.iter().any(|exception| text.contains(exception));
         if has_other_cause || (entry.only_as_last_line && !is_last_line) {
@@ -82,7 +82,8 @@ const SAFE_CAPTURES: [&str; 13] = [
 pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let redact = |found: &Diagnosis| {
         // A terminal's output comes in pieces, so more may follow any line.
-        let entry = entries().find(|entry| entry.id == found.id() && !entry.only_as_last_line)?;
+        let mut entries = entries_with_patterns().iter();
+        let entry = entries.find(|entry| entry.id == found.id() && !entry.only_as_last_line)?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
         captures.retain(|(_, value)| SAFE_CAPTURES.contains(&value.as_str()));

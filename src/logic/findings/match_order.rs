@@ -1,0 +1,77 @@
+//! The order in which a log line is matched against the catalog's patterns.
+
+use super::FindingId;
+
+/// Every entry that has patterns. The first match wins, so specific entries come before general
+/// ones. The findings of a log are also listed in this order.
+pub(super) const MATCH_ORDER: &[FindingId] = &[
+    // From etcd and etcdctl.
+    FindingId::PeerUrlWithoutPort,
+    FindingId::TemplateNotFilled,
+    FindingId::ListenUrlNotAnIp,
+    FindingId::NameQuoted,
+    FindingId::NameNotInCluster,
+    FindingId::AdvertisedUrlDiffers,
+    FindingId::DuplicateUrl,
+    FindingId::AddressNotHere,
+    FindingId::PortTaken,
+    FindingId::ExistingButFresh,
+    FindingId::MemberWasWiped,
+    FindingId::MemberForgotItsLog,
+    FindingId::DamagedData,
+    FindingId::V2Keys,
+    FindingId::ClusterIdMismatch,
+    FindingId::FlagAndVariable,
+    FindingId::DataDiskFull,
+    FindingId::DataDirNotOurs,
+    FindingId::DataDirMode,
+    FindingId::UnsupportedArchitecture,
+    FindingId::DatabaseFull,
+    FindingId::ClockDrift,
+    FindingId::SlowDisk,
+    FindingId::WaitingForQuorum,
+    FindingId::WrongSetting,
+    FindingId::MemberNameForId,
+    FindingId::EtcdctlOtherApi,
+    // From Go's TLS library.
+    FindingId::SanMissesAddress,
+    FindingId::SanMissing,
+    FindingId::SanDnsMismatch,
+    FindingId::ClientUsageMissing,
+    FindingId::OtherCa,
+    FindingId::CertificateExpired,
+    FindingId::CertificateNotYetValid,
+    FindingId::CertificateDates,
+    FindingId::KeyMismatch,
+    FindingId::KeyNotReadable,
+    FindingId::FileMissing,
+    FindingId::HttpAndHttps,
+    FindingId::BadCertificate,
+    FindingId::ListenerFailed,
+    // From the download of a release.
+    FindingId::ReleaseMissing,
+    FindingId::ReleaseProxyRefused,
+    FindingId::ReleaseForbidden,
+    FindingId::ReleaseUnreachable,
+    FindingId::ReleaseDamaged,
+    FindingId::ReleaseDoesNotFit,
+    // From apt and dpkg.
+    FindingId::NoCandidate,
+    FindingId::PackageUnknown,
+    FindingId::AptLockHeld,
+    FindingId::AptLockBusy,
+    FindingId::MorePackagesNeeded,
+    FindingId::NoRouteToMirror,
+    FindingId::AptDiskFull,
+    FindingId::DpkgInterrupted,
+    // From systemd.
+    FindingId::UnitMasked,
+    FindingId::UnitMissing,
+    FindingId::StartTimeout,
+    FindingId::StartLimit,
+    // From the network.
+    FindingId::PeerRefuses,
+    FindingId::PeerUnreachable,
+    FindingId::Deadline,
+    FindingId::SandboxForbidden,
+];
