@@ -192,17 +192,18 @@ pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Req
         super::keys::require_all(loaded)?;
     }
 
-    let mut checks = inspect_files(tls, member, now).map_err(CertificateError::Read)?;
-    let certificate = files::read(&tls.cert_of(&member.name))?;
+    let bundle = files::read_bundle(tls, member).map_err(CertificateError::Read)?;
+    let path = tls.cert_of(&member.name);
+    let need = Need::member(member.name.clone(), member.address.ip());
+    let mut checks = bundle.inspect_at(&path, &need, now);
+
+    let certificate = files::read(&path)?;
     extra_names::require(
         &mut checks,
         &certificate,
         &loaded.certificate_names(member),
         &loaded.argument(),
     );
-    for check in &mut checks {
-        check.name_file(&tls.cert_of(&member.name));
-    }
     Ok(checks)
 }
 

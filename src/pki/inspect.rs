@@ -123,16 +123,8 @@ pub struct Requirement {
     pub remedy: Option<String>,
 }
 
-impl Requirement {
-    /// Completes a remedy whose command ends with the placeholder `FILE`, for the certificate's file.
-    pub(crate) fn name_file(&mut self, path: &Path) {
-        let path = path.to_string_lossy();
-        let command = self.remedy.as_deref().and_then(|remedy| remedy.strip_suffix(" FILE"));
-        if let Some((command, path)) = command.zip(shlex::try_quote(&path).ok()) {
-            self.remedy = Some(format!("{command} {path}"));
-        }
-    }
-}
+/// Stands for the certificate's file in a remedy, if the caller has not named it.
+const UNKNOWN_FILE: &str = "FILE";
 
 /// A [`Requirement`] without its [`Check`].
 struct CheckResult {
@@ -198,12 +190,19 @@ impl Bundle {
     /// Runs every check, even after one fails. `now_unix` is the node's time in Unix seconds.
     #[must_use]
     pub fn inspect(&self, need: &Need, now_unix: i64) -> Vec<Requirement> {
-        requirements(self.run_checks(need, now_unix))
+        requirements(self.run_checks(need, now_unix, UNKNOWN_FILE))
+    }
+
+    /// Like [`Self::inspect`], but the remedies' commands name the certificate's file.
+    pub(crate) fn inspect_at(&self, path: &Path, need: &Need, now_unix: i64) -> Vec<Requirement> {
+        let path = path.to_string_lossy();
+        let file = shlex::try_quote(&path).unwrap_or(UNKNOWN_FILE.into());
+        requirements(self.run_checks(need, now_unix, &file))
     }
 
     /// Like [`Self::inspect`], but each result begins with the member's name.
     pub(crate) fn inspect_by_name(&self, need: &Need, now_unix: i64) -> Vec<Requirement> {
-        let mut rows = self.run_checks(need, now_unix);
+        let mut rows = self.run_checks(need, now_unix, UNKNOWN_FILE);
         let is_member = |subject: &String| subject.starts_with(need.name.as_str());
         for (_, row) in
             rows.iter_mut().filter(|(_, row)| !row.subject.as_ref().is_some_and(is_member))
@@ -213,11 +212,12 @@ impl Bundle {
         requirements(rows)
     }
 
-    fn run_checks(&self, need: &Need, now_unix: i64) -> Vec<(Check, CheckResult)> {
+    /// `file` names the certificate's file in a command.
+    fn run_checks(&self, need: &Need, now_unix: i64, file: &str) -> Vec<(Check, CheckResult)> {
         if let Some((position, sorted)) = self.with_leaf_first() {
-            let mut rows = sorted.run_checks(need, now_unix);
+            let mut rows = sorted.run_checks(need, now_unix, file);
             rows.retain(|(check, _)| *check != Check::Key);
-            rows.insert(1, (Check::Key, leaf::misplaced(position)));
+            rows.insert(1, (Check::Key, leaf::misplaced(position, file)));
             return rows;
         }
         vec![

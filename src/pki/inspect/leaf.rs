@@ -16,12 +16,14 @@ const MIN_RSA_BITS: u32 = 2048;
 const WEAK_SIGNATURES: [Nid; 3] =
     [Nid::SHA1WITHRSAENCRYPTION, Nid::MD5WITHRSAENCRYPTION, Nid::ECDSA_WITH_SHA1];
 
-/// The result for a key whose certificate has `position` others before it in the file.
-pub(super) fn misplaced(position: usize) -> CheckResult {
+/// The result for a key whose certificate has `position` others before it in `file`, which is quoted
+/// for a shell.
+pub(super) fn misplaced(position: usize, file: &str) -> CheckResult {
     let (place, remedy) = if position == 1 {
-        ("second".to_owned(), "Move the first one to the end: sed -i '1,/END CERT/{H;d}; $G' FILE")
+        let command = format!("sed -i '1,/END CERT/{{H;d}}; $G' {file}");
+        ("second".to_owned(), format!("Move the first one to the end: {command}"))
     } else {
-        (format!("number {}", position + 1), "Move it to the top of the file.")
+        (format!("number {}", position + 1), "Move it to the top of the file.".to_owned())
     };
     let message = format!("your certificate is {place} in the file, but must come first");
     CheckResult::problem(Verdict::Wrong, message, remedy)

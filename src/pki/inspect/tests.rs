@@ -394,9 +394,12 @@ fn a_certificate_behind_its_ca_is_one_problem_that_the_remedy_fixes() {
     let inspect = || inspect_pem(&ca.pem(), &std::fs::read(&file).unwrap(), &leaf.key());
     let rows = inspect();
     assert_problems("CA first", &rows, &[(Check::Key, Wrong)], "is second in the file");
+    assert!(rows[1].remedy.as_ref().unwrap().ends_with(" FILE"));
+
+    let bundle = Bundle::read(&ca.pem(), &std::fs::read(&file).unwrap(), &leaf.key()).unwrap();
+    let rows = bundle.inspect_at(file.path(), &need(), NOW);
     let (_, command) = rows[1].remedy.as_ref().unwrap().split_once(": ").unwrap();
-    let command = command.replace("FILE", file.path().to_str().unwrap());
-    assert!(std::process::Command::new("sh").args(["-c", &command]).status().unwrap().success());
+    assert!(std::process::Command::new("sh").args(["-c", command]).status().unwrap().success());
     assert_problems("reordered", &inspect(), &[], "");
 }
 

@@ -5,6 +5,8 @@ mod postdated;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use crate::{
     base::units::{TimeStyle, utc_time},
     cluster::{Member, MemberName},
@@ -25,6 +27,7 @@ pub(super) fn bundles(config: &RunConfig) -> Vec<MemberBundle<'_>> {
         let (files, key) = config.vault.tls(&member.name)?;
         Some((&files.ca, &files.cert, key.reveal()))
     };
+
     let mut parsed: Vec<MemberBundle<'_>> = Vec::new();
     for member in &config.cluster.members {
         let Some((files, key)) = config.vault.tls(&member.name) else { continue };
@@ -47,33 +50,10 @@ pub(super) fn check(
 ) -> Vec<Diagnosis> {
     let ca = postdated::finding(config.started_unix, bundles, surveys)
         .or_else(|| ca_expiry(config, bundles));
-    let mut merged: Vec<(Problem, Vec<&MemberName>)> = Vec::new();
-    for bundle in bundles {
-        let name = &bundle.0.name;
-        let skew_secs = surveys.get(name).map_or(0, |node| node.facts.ahead_ms / 1000);
-        let mut problems = member_problems(config, bundle, config.started_unix + skew_secs);
-        // A new CA brings new certificates. Only an expired one is more urgent than a CA that expires.
-        problems.retain(|problem| {
-            let is_covered = |ca: &Diagnosis| problem.is_warning || ca.severity == Severity::Stop;
-            problem.check != Some(Check::Dates) || !ca.as_ref().is_some_and(is_covered)
-        });
-        for problem in problems {
-            match merged.iter_mut().find(|(known, _)| known.reason == problem.reason) {
-                Some((_, names)) => names.push(name),
-                None => merged.push((problem, vec![name])),
-            }
-        }
-    }
-    let members = merged.into_iter().map(|(problem, names)| {
-        let owners = match names.len() {
-            n if n > 1 && n == config.cluster.members.len() => all(n, "member"),
-            _ => names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", "),
-        };
-        let node = if names.len() == 1 { names.first().copied() } else { None };
-        problem.finding(Usage::Member, node, &owners)
-    });
+    let members = member_findings(config, bundles, surveys, ca.as_ref());
     let client = client_problems(config).into_iter();
     let client = client.map(|problem| problem.finding(Usage::Client, None, ""));
+
     let others = [
         missing_extra_names(config),
         missing_client_addresses(config),
@@ -81,6 +61,39 @@ pub(super) fn check(
     ];
     let others = others.into_iter().flatten().chain(refused_sources(config, bundles, surveys));
     ca.into_iter().chain(members).chain(client).chain(others).collect()
+}
+
+/// One finding for each problem, which names all members that have it. `ca` is the finding about the
+/// CA's dates, if any.
+fn member_findings(
+    config: &RunConfig,
+    bundles: &[MemberBundle<'_>],
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    ca: Option<&Diagnosis>,
+) -> Vec<Diagnosis> {
+    let mut merged: Vec<(Problem, Vec<&MemberName>)> = Vec::new();
+    for bundle @ (Member { name, .. }, _) in bundles {
+        let skew_secs = surveys.get(name).map_or(0, |node| node.facts.ahead_ms / 1000);
+        for problem in member_problems(config, bundle, config.started_unix + skew_secs) {
+            if ca.is_some_and(|ca| problem.is_covered_by(ca)) {
+                continue;
+            }
+            match merged.iter_mut().find(|(earlier, _)| earlier.reason == problem.reason) {
+                Some((_, names)) => names.push(name),
+                None => merged.push((problem, vec![name])),
+            }
+        }
+    }
+
+    let findings = merged.into_iter().map(|(problem, names)| {
+        let owners = match names.len() {
+            n if n > 1 && n == config.cluster.members.len() => all(n, "member"),
+            _ => names.iter().map(|name| name.as_str()).join(", "),
+        };
+        let node = if names.len() == 1 { names.first().copied() } else { None };
+        problem.finding(Usage::Member, node, &owners)
+    });
+    findings.collect()
 }
 
 fn refused_sources(
@@ -140,16 +153,16 @@ fn member_problems(
         Ok(bundle) => bundle,
         Err(error) => return vec![Problem::unreadable(error.to_string())],
     };
+
     let soon_days = config.expiry_warning_days;
     let need = Need { soon_days, ..Need::member(member.name.clone(), member.address.ip()) };
-    let mut requirements = bundle.inspect(&need, now_unix);
+    let path = config.cluster.tls.cert_of(&member.name);
+    let mut requirements = bundle.inspect_at(&path, &need, now_unix);
     // A cluster is healthy without the names that only some clients need.
     requirements.retain(|row| {
         row.verdict == Verdict::Wrong || !matches!(row.check, Check::Address | Check::Loopback)
     });
-    for requirement in &mut requirements {
-        requirement.name_file(&config.cluster.tls.cert_of(&member.name));
-    }
+
     // Use the local clock, so that a wrong clock on a node does not trigger a renewal.
     let is_due = bundle
         .ends()
@@ -214,6 +227,11 @@ impl Problem {
         Self { check: None, reason, remedy: String::new(), is_warning: false, is_due: false }
     }
 
+    /// A new CA brings new certificates. Only an expired one is more urgent than a CA that expires.
+    fn is_covered_by(&self, ca: &Diagnosis) -> bool {
+        self.check == Some(Check::Dates) && (self.is_warning || ca.severity == Severity::Stop)
+    }
+
     /// Only the finding about a member's certificate names the `owners`.
     fn finding(&self, usage: Usage, node: Option<&MemberName>, owners: &str) -> Diagnosis {
         let (member_key, client_key) = match self.check {
@@ -233,6 +251,7 @@ impl Problem {
             Usage::Member => member_key,
             Usage::Client => client_key,
         };
+
         let mut finding =
             found(key, node, values!(owners = owners, reason = self.reason, remedy = self.remedy));
         if self.is_due && self.check == Some(Check::Dates) {
@@ -270,6 +289,7 @@ mod tests {
             Problem::unreadable("it is bad".to_owned()),
             "Run `quorate certs inspect CLUSTER` to see what each file is.",
         );
+
         for (problem, remedy) in failed.into_iter().chain([unreadable]) {
             for (usage, owner, cause) in [
                 (Usage::Member, "n1", "Members use it to prove who they are, in both directions."),
