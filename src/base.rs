@@ -1,8 +1,9 @@
-//! Small tools that know nothing about clusters: files, the platform, units and untrusted text.
+//! Small tools that know nothing about clusters: files, the platform, units, tables and untrusted text.
 
 #[expect(clippy::disallowed_methods, reason = "writes files")]
 pub(crate) mod atomic_file;
 pub(crate) mod bolt;
+pub(crate) mod columns;
 #[expect(clippy::disallowed_methods, reason = "reads files")]
 pub(crate) mod input_file;
 #[expect(clippy::disallowed_methods, reason = "spawns threads")]

@@ -3,6 +3,7 @@
 use super::{Summary, certificate_warning};
 use crate::{
     app::{Exit, status::StatusReport},
+    base::columns::Columns,
     cluster::ClusterName,
     event::observation::MemberSeen,
     logic::{
@@ -47,33 +48,27 @@ pub(super) fn details(report: &StatusReport, summary: &Summary, paint: Paint) ->
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.
 fn table(status: &Status) -> String {
-    let rows = status.members.iter().map(|member| match &member.response {
-        Ok(report) => (member.name.as_str(), Ok(cells(report, member))),
-        Err(error) => {
-            let cause = member.cause.as_ref().map(|cause| format!(": {}", cause.message));
-            (member.name.as_str(), Err(format!("{error}{}", cause.unwrap_or_default())))
-        }
-    });
-    let rows: Vec<_> = rows.collect();
-    let widest = |cells: &mut dyn Iterator<Item = &str>| {
-        cells.map(|cell| cell.chars().count()).max().unwrap_or_default()
-    };
-    let name = widest(&mut rows.iter().map(|(name, _)| *name));
-    let answers = || rows.iter().filter_map(|(_, cells)| cells.as_ref().ok());
-    let widths = [0, 1, 2, 3].map(|column| {
-        widest(&mut answers().filter_map(|cells| cells.get(column)).map(String::as_str))
-    });
-    let line = |(member, cells): &(&str, Result<[String; 4], String>)| {
-        let cells = match cells {
-            Ok(cells) => {
-                let cells = cells.iter().zip(widths);
-                cells.map(|(cell, width)| format!("{cell:width$}")).collect::<Vec<_>>().join("   ")
+    let mut columns = Columns::new(3);
+    let mut rows = Vec::new();
+    for member in &status.members {
+        let mut row = vec![member.name.clone()];
+        match &member.response {
+            Ok(report) => {
+                row.extend(cells(report, member));
+                columns.fit(&row);
             }
-            Err(error) => error.clone(),
-        };
-        format!("  {member:name$}   {}\n", cells.trim_end())
-    };
-    format!("\n{}", rows.iter().map(line).collect::<String>())
+            Err(error) => {
+                // The error spans the other columns, so only the name counts for the widths.
+                columns.fit(&row);
+                let cause = member.cause.as_ref().map(|cause| format!(": {}", cause.message));
+                row.push(format!("{error}{}", cause.unwrap_or_default()));
+            }
+        }
+        rows.push(row);
+    }
+
+    let lines: String = rows.iter().map(|row| format!("  {}\n", columns.format(row))).collect();
+    format!("\n{lines}")
 }
 
 fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {

@@ -6,7 +6,7 @@ use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
 use super::{Relation, Row};
-use crate::event::words::count;
+use crate::{base::columns::Columns, event::words::count};
 
 const COLUMNS: [&str; 9] = [
     "",
@@ -40,24 +40,18 @@ pub fn table(rows: &[Row], max_width: usize) -> String {
 /// If a row would be wider than `max_width`, each file's name goes below its row.
 pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
     let cells: Vec<_> = rows.iter().map(cells).collect();
-    let mut widths = COLUMNS.map(UnicodeWidthStr::width);
-    for row in &cells {
-        for (width, cell) in widths.iter_mut().zip(row) {
-            *width = cell.width().min(MAX_COLUMN_WIDTH).max(*width);
-        }
+    let mut columns = Columns::new(2).with_max_width(MAX_COLUMN_WIDTH);
+    columns.fit(&COLUMNS);
+    for cells in &cells {
+        columns.fit(cells);
     }
-    let line = |cells: &[String]| {
-        let pad = |(cell, width): (&String, usize)| {
-            format!("{cell}{}  ", " ".repeat(width.saturating_sub(cell.width())))
-        };
-        format!("{}\n", cells.iter().zip(widths).map(pad).collect::<String>().trim_end())
-    };
-    let fits = cells.iter().all(|cells| line(cells).trim_end().width() <= max_width);
+    let fits = cells.iter().all(|cells| columns.format(cells).width() <= max_width);
     let shown = COLUMNS.len() - usize::from(!fits);
+
     let courses: BTreeSet<_> = rows.iter().filter_map(course).collect();
-    let mut out = line(&COLUMNS.map(str::to_owned)[..shown]);
+    let mut out = columns.format(&COLUMNS[..shown]) + "\n";
     for (row, cells) in rows.iter().zip(&cells) {
-        out.push_str(&line(&cells[..shown]));
+        let _ = writeln!(out, "{}", columns.format(&cells[..shown]));
         let file = (!fits).then(|| format!("file: {}", row.file));
         let course = course(row)
             .filter(|_| courses.len() > 1 || row.other_course)
