@@ -35,9 +35,9 @@ pub(crate) enum BackupRequestError {
 /// The end of the message about a failed backup. `cluster` names the cluster in a command.
 fn advice(error: &BackupError, cluster: &str) -> String {
     match error {
-        BackupError::Denied(_) => format!(
-            ", or run `quorate certs issue {cluster} --root-user` and then `quorate up {cluster}`"
-        ),
+        BackupError::Denied(_) => {
+            format!(". {}", found(Key::ACCESS_DENIED_BACKUP, None, values!()).remedy_for(cluster))
+        }
         BackupError::RootUserExpired(node) => {
             format!(". {}", expired_root_user(node, cluster).remedy)
         }

@@ -24,6 +24,7 @@ use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster};
 use crate::{
     cluster::{Member, TlsPaths},
     event::words::count,
+    logic::findings::{Key, found, values},
     pki::{
         BadAuthority, BadFiles, Check, Need, Requirement, Set, Verdict, WriteError, extra_names,
         files, gitignore,
@@ -198,12 +199,9 @@ pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Req
     let mut checks = bundle.inspect_at(&path, &need, now);
 
     let certificate = files::read(&path)?;
-    extra_names::require(
-        &mut checks,
-        &certificate,
-        &loaded.certificate_names(member),
-        &loaded.argument(),
-    );
+    let remedy =
+        found(Key::EXTRA_NAMES_MISSING_INSPECTED, None, values!()).remedy_for(&loaded.argument());
+    extra_names::require(&mut checks, &certificate, &loaded.certificate_names(member), remedy);
     Ok(checks)
 }
 

@@ -12,7 +12,10 @@ use super::{Exit, cluster_file::LoadedCluster, lock_file};
 use crate::{
     cluster::{MemberName, Secret},
     event::words::capitalize,
-    logic::survey::endpoint::is_all_plain,
+    logic::{
+        findings::{Key, found, values},
+        survey::endpoint::is_all_plain,
+    },
     pki::{client::Client, files, pem, root_user},
     runtime::{engine::vault::ReadFile, fetch::installed::Role, history::cluster_lock},
 };
@@ -136,7 +139,7 @@ pub(crate) fn require_all(loaded: &LoadedCluster) -> Result<(), KeyError> {
 
 /// The advice for a command that contacts no node.
 pub(crate) fn fetch_advice(loaded: &LoadedCluster) -> String {
-    format!("To copy the keys from the nodes: quorate status {} --copy-keys", loaded.argument())
+    found(Key::KEY_MISSING, None, values!()).remedy_for(&loaded.argument())
 }
 
 fn roles_without_key(loaded: &LoadedCluster, missing: &[MissingKey]) -> Vec<Role> {

@@ -17,7 +17,10 @@ use super::{
 use crate::{
     base::units::{TimeStyle, utc_time},
     event::Intent,
-    logic::steps::Request,
+    logic::{
+        findings::{Key, found, values},
+        steps::Request,
+    },
     pki::{files, inspect::SOON},
     runtime::{
         backup,
@@ -32,9 +35,9 @@ pub(crate) enum LaunchError {
     Release(VaultError),
     #[error("failed to read the certificates: {0}")]
     Certificates(VaultError),
-    /// Such as the certificate of a new member.
-    #[error("failed to read the certificates: {error}; to create what is missing: {command}")]
-    MissingCertificate { error: VaultError, command: String },
+    /// A certificate or a key does not exist, and the `remedy` says how to get it.
+    #[error("failed to read the certificates: {error}. {remedy}")]
+    MissingFile { error: VaultError, remedy: String },
     #[error(
         "failed to read the certificates: {error}. Issuing it needs the CA's key beside its certificate.{advice}"
     )]
@@ -45,12 +48,6 @@ pub(crate) enum LaunchError {
          folder, or get a new folder with `quorate import`"
     )]
     MissingCa(VaultError),
-    /// The folder has no lock, so nothing shows whether the nodes have the key.
-    #[error(
-        "failed to read the certificates: {error}. Get it from the folder in which the certificate was \
-         issued. If the cluster is already set up: quorate status {cluster} --copy-keys"
-    )]
-    MissingKey { error: VaultError, cluster: String },
     #[error(transparent)]
     Locked(LockError),
     #[error("failed to write the certificates: {0}")]
@@ -62,10 +59,9 @@ impl LaunchError {
         match self {
             Self::Release(_)
             | Self::Certificates(_)
-            | Self::MissingCertificate { .. }
+            | Self::MissingFile { .. }
             | Self::CannotIssue { .. }
-            | Self::MissingCa(_)
-            | Self::MissingKey { .. } => Exit::Usage,
+            | Self::MissingCa(_) => Exit::Usage,
             Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
         }
     }
@@ -120,7 +116,9 @@ fn explain_vault_error(
         loaded.cluster.members.iter().any(|member| tls.cert_of(&member.name) == *path);
 
     if missing_keys.iter().any(|key| key.path() == path) {
-        LaunchError::MissingKey { error, cluster: loaded.argument() }
+        // The folder has no lock, so nothing shows whether the nodes have the key.
+        let problem = found(Key::KEY_MISSING_NO_LOCK, None, values!());
+        LaunchError::MissingFile { error, remedy: problem.remedy_for(&loaded.argument()) }
     } else if path.exists() {
         LaunchError::Certificates(error)
     } else if path == ca && keys::is_set_up(loaded) {
@@ -129,8 +127,8 @@ fn explain_vault_error(
         LaunchError::CannotIssue { error, advice: ca_key::advice(ca, &loaded.argument()) }
     } else if ca.exists() {
         let folder = loaded.ca_folder_argument();
-        let command = format!("quorate certs issue {} --into {folder}", loaded.argument());
-        LaunchError::MissingCertificate { error, command }
+        let problem = found(Key::NO_CERTIFICATES_SOME, None, values!(folder = folder));
+        LaunchError::MissingFile { error, remedy: problem.remedy_for(&loaded.argument()) }
     } else {
         // Without the CA, `certs issue` would create another one.
         LaunchError::Certificates(error)

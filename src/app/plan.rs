@@ -16,7 +16,7 @@ use crate::{
     cluster::{ClusterName, Member, MemberName, Release},
     event::Intent,
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Key, found, values},
         plan::Rules,
         reconcile::{Assessment, Inputs},
         render::{
@@ -38,11 +38,8 @@ pub(crate) enum PlanError {
          quorate up {cluster}"
     )]
     ClusterExists { name: ClusterName, cluster: String },
-    #[error(
-        "a member's certificate lacks its client address: {addresses}; with the CA's key, run \
-         `quorate certs renew {cluster}`, or for a company's CA, `quorate certs request {cluster}`"
-    )]
-    Uncertified { addresses: String, cluster: String },
+    #[error("a member's certificate lacks its client address: {addresses}. {remedy}")]
+    Uncertified { addresses: String, remedy: String },
     #[error("not saved: {0}")]
     NotSaved(ArtifactError),
 }
@@ -127,8 +124,9 @@ impl PlanFiles {
             return Vec::new();
         };
         let config = RunConfig { vault, ..config };
-        let (_, found) = evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys));
-        for_cluster(found, &config.argument)
+        let (_, findings) =
+            evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys));
+        for_cluster(findings, &config.argument)
     }
 }
 
@@ -155,7 +153,8 @@ pub(crate) fn assumed_surveys(
 /// An export installs the certificates as they are, and its own checks use only `address`.
 fn require_client_addresses(loaded: &LoadedCluster, vault: &Vault) -> Result<()> {
     let Some(addresses) = vault.uncertified_client_addresses() else { return Ok(()) };
-    Err(PlanError::Uncertified { addresses, cluster: loaded.argument() }.into())
+    let problem = found(Key::CLIENT_ADDRESS_NOT_CERTIFIED, None, values!(addresses = addresses));
+    Err(PlanError::Uncertified { addresses, remedy: problem.remedy_for(&loaded.argument()) }.into())
 }
 
 pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Result<String> {

@@ -433,10 +433,10 @@ fn member_notes(
         notes.push(note.to_owned());
     }
     if was_plain {
+        let remedy = found(Key::NO_TLS, None, values!()).remedy_for(&loaded.argument());
         notes.push(format!(
             "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
-             authentication is on. `quorate enable-tls {}` shows the way to TLS.",
-            loaded.argument()
+             authentication is on. {remedy}"
         ));
     }
 

@@ -49,12 +49,11 @@ pub(crate) fn lost(old_pem: &[u8], new_pem: &[u8]) -> Vec<String> {
 }
 
 /// Turns a passed check of the member's names into a warning, if its certificate lacks extra names.
-/// `cluster` names the cluster in a command.
 pub(crate) fn require(
     checks: &mut [Requirement],
     cert_pem: &[u8],
     names: &[ExtraName],
-    cluster: &str,
+    remedy: String,
 ) {
     let missing: Vec<_> = missing_in(cert_pem, names).iter().map(ToString::to_string).collect();
     let passed =
@@ -64,10 +63,7 @@ pub(crate) fn require(
     {
         row.verdict = Verdict::Look;
         row.says = format!("{}, but not for {}", row.says, missing.join(", "));
-        row.remedy = Some(format!(
-            "With the CA's key, `quorate certs renew {cluster}` adds them. For a company's \
-             CA: quorate certs request {cluster}"
-        ));
+        row.remedy = Some(remedy);
     }
 }
 

@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
-use crate::pki::{Authority, BadAuthority, files, issue::is_own_ca, pem};
+use crate::{
+    logic::findings::{Key, found, values},
+    pki::{Authority, BadAuthority, files, issue::is_own_ca, pem},
+};
 
 pub(crate) fn is_missing(ca: &Path) -> bool {
     let now_unix = jiff::Timestamp::now().as_second();
@@ -26,16 +29,11 @@ pub(crate) fn advice_for_own(error: &BadAuthority, cluster: &str) -> Option<Stri
 
 /// Continues a message that says that the key of `ca` is missing.
 pub(crate) fn advice(ca: &Path, cluster: &str) -> String {
-    let replace = format!("replace the CA: quorate certs renew {cluster} --new-ca");
     if is_own(ca) {
-        format!(
-            "\nThe key is in the original folder, where quorate created this CA; no node has it. \
-             Copy it here, or run this command there.\nIf the key is lost, {replace}"
-        )
+        let finding =
+            found(Key::CA_KEY_MISSING_OWN, None, values!()).for_cluster(cluster).finding();
+        format!("\n{}\n{}", finding.cause, finding.remedy)
     } else {
-        format!(
-            "\nPut the key there, or ask its CA team: quorate certs request {cluster}\n\
-             If nobody has the key, {replace}"
-        )
+        format!("\n{}", found(Key::CA_KEY_MISSING, None, values!()).remedy_for(cluster))
     }
 }

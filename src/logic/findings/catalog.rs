@@ -398,13 +398,15 @@ pub(crate) mod tests {
     fn every_advised_command_that_repairs_has_a_fix() {
         const READ_ONLY: [&str; 6] =
             ["check", "status", "members", "plan --live", "certs inspect", "backup --list"];
-        const EXCEPTIONS: [&str; 6] = [
+        const EXCEPTIONS: [&str; 8] = [
             // The caller adds `Fix::Keep`.
             "earlier-attempt/keep",
             "earlier-attempt/keep-plain",
             // The flag answers a question that the screen asks.
             "start-over-unconfirmed",
             "host-key-unknown/replaced",
+            "key-missing",
+            "key-missing/no-lock",
             // A renewal replaces a CA that is not valid.
             "ca-expired",
             "certificate-postdated/ca",

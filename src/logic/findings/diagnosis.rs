@@ -260,6 +260,12 @@ impl Diagnosis {
         }
     }
 
+    /// The remedy alone, for a message that has described the problem itself. `argument` is as in
+    /// [`Self::for_cluster`].
+    pub fn remedy_for(self, argument: &str) -> String {
+        self.for_cluster(argument).finding().remedy
+    }
+
     /// The headline and the remedy, for an output that has one line for each problem.
     pub fn with_remedy(&self) -> String {
         let Finding { says, remedy, .. } = self.finding();

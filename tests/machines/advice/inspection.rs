@@ -57,7 +57,8 @@ pub(crate) fn only_inspects(command: &str) -> bool {
         let begins = |start: &&str| {
             part.strip_prefix(start).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
         };
-        WHOLE.contains(&part) || (STARTS.iter().any(begins) && !part.starts_with("ip link set"))
+        let has_effect = part.starts_with("ip link set") || part.ends_with(" --copy-keys");
+        WHOLE.contains(&part) || (STARTS.iter().any(begins) && !has_effect)
     })
 }
 
