@@ -99,6 +99,7 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     let server = Server::start();
     let socket = server.file("agent");
     let agent = Agent::start(&socket);
+
     // Give the agent a decrypted copy of the encrypted key.
     let plain = server.file("plain");
     fs::copy(server.file("locked"), &plain).unwrap();
@@ -113,14 +114,17 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     assert!(added.unwrap().success());
     let locked = fs::read_to_string(server.file("locked.pub")).unwrap();
     fs::write(server.file("authorized"), locked).unwrap();
+
     let config = format!("Host *\nIdentityAgent {}\nIdentitiesOnly no\n", socket.display());
     subprocess::with_config("agent::subprocess_with_an_agent", &server, &config);
+
     let only = format!("{config}IdentityFile {}\n", server.file("locked").display());
     subprocess::with_config(
         "agent::subprocess_with_an_agent",
         &server,
         &only.replace("Only no", "Only yes"),
     );
+
     // A frozen agent must not prevent a login with the key file.
     let pid = i32::try_from(agent.0.id()).ok().and_then(Pid::from_raw).unwrap();
     kill_process(pid, Signal::STOP).unwrap();

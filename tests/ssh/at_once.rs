@@ -69,6 +69,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
     // Logins to practice machines ignore the user's ssh configuration.
     let connect = SshConnector::new(Login::default(), Arc::clone(&prompter) as Arc<_>, false)
         .for_practice(true);
+
     let member = |(index, server): (usize, &Server)| Member {
         name: format!("n{index}").parse().unwrap(),
         address: "127.0.0.1".parse().unwrap(),
@@ -81,6 +82,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
         ssh_host: None,
     };
     let members: Vec<_> = servers.iter().enumerate().map(member).collect();
+
     let results: Vec<_> = thread::scope(|scope| {
         let log_in = |member| {
             let connect = &connect;
@@ -89,6 +91,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
         let threads: Vec<_> = members.iter().map(log_in).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).collect()
     });
+
     assert!(results[0].is_ok() && results[1].is_ok());
     let error = results[2].as_ref().err().unwrap();
     assert_eq!(error.finding.id(), "host-key-unknown");

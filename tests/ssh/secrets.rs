@@ -82,6 +82,35 @@ fn screens(cast: &str) -> Vec<String> {
     all
 }
 
+/// Returns the name and the text of every export and report of the run, and of each frame of its cast.
+fn exports(log: &Path, folder: &Path) -> Vec<(String, String)> {
+    let mut exports = Vec::new();
+    for name in ["a.cast", "a.html", "a.svg", "moving.svg", "a.md"] {
+        let out = folder.join(name);
+        let mut export = Command::new(cargo_bin("quorate"));
+        export.arg("export").arg(log).arg(&out);
+        if name.starts_with("moving") {
+            export.arg("--animate");
+        }
+        let output = export.output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        exports.push((name.to_owned(), fs::read_to_string(&out).unwrap()));
+    }
+
+    let report = Command::new(cargo_bin("quorate"))
+        .args(["report", "--commands"])
+        .arg(log)
+        .output()
+        .unwrap();
+    assert!(report.status.success());
+    exports.push(("report".to_owned(), String::from_utf8(report.stdout).unwrap()));
+
+    let frames = screens(&fs::read_to_string(folder.join("a.cast")).unwrap());
+    assert!(frames.len() > 2, "{}", frames.len());
+    exports.extend(frames.into_iter().map(|screen| ("a screen of the cast".to_owned(), screen)));
+    exports
+}
+
 /// Answers the prompt `title`, and asserts that the secret is masked.
 fn type_secret(session: &mut Session, title: &str, secret: &str) {
     session.wait_for(title);
@@ -114,30 +143,10 @@ fn promise_6_no_typed_secret_is_logged_or_exported() {
     let log = log(&state);
     let text = fs::read_to_string(&log).unwrap();
     assert!(text.contains("\"is\":\"connected\""), "the secrets let it in: {text}");
+
     let mut artifacts = vec![("log".to_owned(), text)];
     artifacts.push(("terminal".to_owned(), screen.raw_text()));
-    for name in ["a.cast", "a.html", "a.svg", "moving.svg", "a.md"] {
-        let out = state.join(name);
-        let mut export = Command::new(cargo_bin("quorate"));
-        export.arg("export").arg(&log).arg(&out);
-        if name.starts_with("moving") {
-            export.arg("--animate");
-        }
-        let output = export.output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        artifacts.push((name.to_owned(), fs::read_to_string(&out).unwrap()));
-    }
-    let report = Command::new(cargo_bin("quorate"))
-        .args(["report", "--commands"])
-        .arg(&log)
-        .output()
-        .unwrap();
-    assert!(report.status.success());
-    artifacts.push(("report".to_owned(), String::from_utf8(report.stdout).unwrap()));
-    let cast = artifacts.iter().find(|(name, _)| name == "a.cast").unwrap().1.clone();
-    let frames = screens(&cast);
-    assert!(frames.len() > 2, "{}", frames.len());
-    artifacts.extend(frames.into_iter().map(|screen| ("a screen of the cast".to_owned(), screen)));
+    artifacts.extend(exports(&log, &state));
     for (what, text) in artifacts {
         assert!(!text.is_empty(), "{what}");
         let found: Vec<_> = secrets.iter().filter(|secret| text.contains(*secret)).collect();

@@ -68,7 +68,8 @@ impl Server {
 
         let reserved = ReservedPort::on(ip.parse().unwrap());
         let address = reserved.address;
-        let (port, dir) = (address.port(), folder.path().display());
+        let port = address.port();
+        let dir = folder.path().display();
         let config = format!(
             "{config}\nListenAddress {address}\nHostKey {dir}/host_key\nPidFile none\n\
              UsePAM yes\nAuthorizedKeysFile {dir}/authorized\nStrictModes no\n\

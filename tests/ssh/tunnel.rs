@@ -56,6 +56,7 @@ fn serve_in_group(
     tls.cert_store_mut().add_cert(authority.cert.clone()).unwrap();
     tls.cert_store_mut().set_flags(X509VerifyFlags::PARTIAL_CHAIN).unwrap();
     let tls = tls.build();
+
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {

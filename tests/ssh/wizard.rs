@@ -142,6 +142,7 @@ fn assert_wizard_leaks_nothing(config: &str) {
     // All host keys are prompted for before any secret.
     session.wait_for("Continue (3 keys left)");
     session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
+
     mistype_then_enter(&mut session, "Passphrase", PASSPHRASE);
     mistype_then_enter(&mut session, "Password", PASSWORD);
     mistype_then_enter(&mut session, "sudo password", PASSWORD);
@@ -164,6 +165,7 @@ fn assert_wizard_leaks_nothing(config: &str) {
     let log = run_logs(&state);
     assert_eq!(log.matches("\"is\":\"connected\"").count(), 3, "{log}");
     assert!(kept.len() > 1, "the log and the draft: {kept:?}");
+
     let cluster_file = home.path().join("etcd/cluster.toml");
     let texts = kept.iter().chain([&cluster_file]).map(|file| {
         let bytes = fs::read(file).unwrap();

@@ -89,6 +89,49 @@ impl Offer {
     }
 }
 
+/// The agent's entries for one identity file.
+struct AgentEntries {
+    keys: Vec<Arc<ssh2::PublicKey>>,
+    certificates: Vec<Arc<ssh2::PublicKey>>,
+}
+
+impl AgentEntries {
+    /// Removes the entries for `file` from `agent_keys`.
+    fn take(agent_keys: &mut Vec<Arc<ssh2::PublicKey>>, file: &KeyFile) -> Self {
+        let matching = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
+        let (keys, certificates) =
+            matching.partition(|key| Some(key.blob()) == file.public.as_deref());
+        Self { keys, certificates }
+    }
+
+    /// Certificates come before their key, as in ssh.
+    fn offers(&self, file: &KeyFile, certificate_files: &[PathBuf]) -> Vec<Offer> {
+        let certificate_offer = |certificate, key: &Arc<_>| Offer::Certificate {
+            certificate,
+            key: Arc::clone(key),
+            file: file.path.clone(),
+        };
+        let mut offers = Vec::new();
+        for entry in &self.certificates {
+            offers.push(certificate_offer(entry.blob().to_vec(), entry));
+        }
+
+        for line in file.certificates(certificate_files) {
+            if let Some(key) = self.keys.first()
+                && let Some(certificate) = wire_format(&line)
+                && self.certificates.iter().all(|entry| entry.blob() != certificate)
+            {
+                offers.push(certificate_offer(certificate, key));
+            }
+        }
+
+        for key in &self.keys {
+            offers.push(Offer::Agent(Arc::clone(key), Some(file.path.clone())));
+        }
+        offers
+    }
+}
+
 /// The result of one authentication attempt.
 enum AuthResult {
     Success,
@@ -105,57 +148,75 @@ impl Authenticator<'_> {
     }
 
     fn authenticate(mut self) -> Result<AuthMethod, ConnectError> {
-        let Some(mut methods) = self.first_methods()? else { return Ok(self.auth_method) };
-        if methods.contains("publickey") {
-            let agent = self.agent()?.map(Arc::new);
-            for offer in self.offers(agent.as_deref())? {
-                match self.offer(agent.as_ref(), &offer)? {
-                    AuthResult::Success => return Ok(offer.method()),
-                    AuthResult::Refused => {}
-                    AuthResult::Partial => {
-                        self.auth_method = offer.method();
-                        let Some(rest) = self.methods()? else { return Ok(self.auth_method) };
-                        methods = rest;
-                        if !methods.contains("publickey") {
-                            break;
-                        }
+        if let Some(methods) = self.auth_methods_after_banner()?
+            && let Some(methods) = self.try_keys(methods)?
+        {
+            self.finish_with_prompts(methods)?;
+        }
+        Ok(self.auth_method)
+    }
+
+    /// Returns the methods that the server accepts after the keys; `None` once authenticated.
+    fn try_keys(&mut self, mut methods: String) -> Result<Option<String>, ConnectError> {
+        if !methods.contains("publickey") {
+            return Ok(Some(methods));
+        }
+
+        let agent = self.agent()?.map(Arc::new);
+        for offer in self.offers(agent.as_deref())? {
+            match self.try_offer(agent.as_ref(), &offer)? {
+                AuthResult::Success => {
+                    self.auth_method = offer.method();
+                    return Ok(None);
+                }
+                AuthResult::Refused => {}
+                AuthResult::Partial => {
+                    self.auth_method = offer.method();
+                    let Some(remaining) = self.methods()? else { return Ok(None) };
+                    methods = remaining;
+                    if !methods.contains("publickey") {
+                        break;
                     }
                 }
             }
         }
+        Ok(Some(methods))
+    }
+
+    /// Prompts for each further method that the server requires.
+    fn finish_with_prompts(&mut self, mut methods: String) -> Result<(), ConnectError> {
         for _ in 0..MAX_AUTH_ROUNDS {
-            let (outcome, with) = self.try_prompts(&methods)?;
+            let (outcome, method) = self.try_prompts(&methods)?;
             if self.auth_method == AuthMethod::NotRequired
                 && !matches!(outcome, AuthResult::Refused)
             {
-                self.auth_method = with;
+                self.auth_method = method;
             }
+
             match outcome {
-                AuthResult::Success => return Ok(self.auth_method),
+                AuthResult::Success => return Ok(()),
                 AuthResult::Refused => return Err(self.refused(&methods)),
                 AuthResult::Partial => match self.methods()? {
-                    None => return Ok(self.auth_method),
+                    None => return Ok(()),
                     Some(same) if same == methods => return Err(self.refused(&methods)),
-                    Some(rest) => methods = rest,
+                    Some(remaining) => methods = remaining,
                 },
             }
         }
         Err(self.refused(&methods))
     }
 
-    fn refused(&self, wants: &str) -> ConnectError {
+    fn refused(&self, methods: &str) -> ConnectError {
         let tried =
             if self.tried.is_empty() { "nothing".to_owned() } else { self.tried.join(", ") };
-        let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
-        if self.is_this_computer && wants.contains("publickey") {
+        let user = self.settings.user.clone();
+        let host = self.settings.host.clone();
+
+        if self.is_this_computer && methods.contains("publickey") {
             return ConnectError::RefusedByThisComputer { user, host, tried };
         }
-        ConnectError::LoginRefused {
-            user,
-            host,
-            tried,
-            accepted_methods: sanitize::line(wants.as_bytes()),
-        }
+        let accepted_methods = sanitize::line(methods.as_bytes());
+        ConnectError::LoginRefused { user, host, tried, accepted_methods }
     }
 
     /// The methods that the server accepts next; `None` if already authenticated.
@@ -175,74 +236,62 @@ impl Authenticator<'_> {
     fn offers(&self, agent: Option<&Agent>) -> Result<Vec<Offer>, ConnectError> {
         let agent_keys = agent.and_then(|a| a.identities().ok()).unwrap_or_default();
         let mut agent_keys: Vec<_> = agent_keys.into_iter().map(Arc::new).collect();
-        // Certificates come before their key, as in ssh.
-        let mut take = |file: &KeyFile| {
-            let matching = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
-            let (keys, certified): (Vec<_>, Vec<_>) =
-                matching.partition(|key| Some(key.blob()) == file.public.as_deref());
-            let on_disk = file.certificates(&self.settings.certificates).into_iter();
-            let on_disk = on_disk.filter_map(|line| {
-                let key = Arc::clone(keys.first()?);
-                let file = file.path.clone();
-                let is_new = |blob: &Vec<u8>| certified.iter().all(|known| known.blob() != blob);
-                Some(Offer::Certificate {
-                    certificate: wire_format(&line).filter(is_new)?,
-                    key,
-                    file,
-                })
-            });
-            let offer = |key: &Arc<_>| Offer::Agent(Arc::clone(key), Some(file.path.clone()));
-            let in_agent = certified.iter().map(|key| Offer::Certificate {
-                certificate: key.blob().to_vec(),
-                key: Arc::clone(key),
-                file: file.path.clone(),
-            });
-            let offers = in_agent.chain(on_disk).chain(keys.iter().map(offer));
-            (offers.collect::<Vec<_>>(), !keys.is_empty())
-        };
-        let mut first = Vec::new();
+
+        let mut preferred = Vec::new();
         if let Some(path) = self.configured_key {
             let unusable = |reason| ConnectError::Key { file: path.to_owned(), reason };
             let file = KeyFile::read(path).map_err(|e| unusable(e.to_string()))?;
-            let (offers, is_in_agent) = take(&file);
-            first.extend(offers.into_iter().chain((!is_in_agent).then_some(Offer::File(file))));
+            let in_agent = AgentEntries::take(&mut agent_keys, &file);
+            preferred.extend(in_agent.offers(&file, &self.settings.certificates));
+            if in_agent.keys.is_empty() {
+                preferred.push(Offer::File(file));
+            }
         }
-        let others = self
-            .settings
-            .identities
-            .iter()
-            .filter(|path| Some(path.as_path()) != self.configured_key);
-        let (mut plain, mut locked) = (Vec::new(), Vec::new());
-        for file in others.filter_map(|path| KeyFile::read(path).ok()) {
-            let (offers, is_in_agent) = take(&file);
-            first.extend(offers);
-            // Try keys that need a passphrase last.
-            let later = if file.encrypted { &mut locked } else { &mut plain };
-            later.extend((!is_in_agent).then_some(Offer::File(file)));
+
+        let mut unencrypted = Vec::new();
+        let mut encrypted = Vec::new();
+        for file in self.other_identity_files() {
+            let in_agent = AgentEntries::take(&mut agent_keys, &file);
+            preferred.extend(in_agent.offers(&file, &self.settings.certificates));
+            if in_agent.keys.is_empty() {
+                let group = if file.encrypted { &mut encrypted } else { &mut unencrypted };
+                group.push(Offer::File(file));
+            }
         }
+
         if !self.settings.identities_only {
-            first.extend(agent_keys.into_iter().map(|key| Offer::Agent(key, None)));
+            preferred.extend(agent_keys.into_iter().map(|key| Offer::Agent(key, None)));
         }
-        Ok(first.into_iter().chain(plain).chain(locked).collect())
+        // Try keys that need a passphrase last.
+        Ok(preferred.into_iter().chain(unencrypted).chain(encrypted).collect())
+    }
+
+    /// The identity files that can be read, except the configured key.
+    fn other_identity_files(&self) -> impl Iterator<Item = KeyFile> {
+        let paths = self.settings.identities.iter();
+        paths
+            .filter(|path| Some(path.as_path()) != self.configured_key)
+            .filter_map(|path| KeyFile::read(path).ok())
     }
 
     /// Connects to the agent, if one is configured and responds.
     fn agent(&mut self) -> Result<Option<Agent>, ConnectError> {
         let Some(socket) = self.settings.agent.clone() else { return Ok(None) };
         let cancel = &self.session.cancel;
-        let path = socket.clone();
         let no_response = format!("the agent at {} (does not answer)", socket.display());
-        if !matches!(
-            cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path)),
-            Some(Ok(()))
-        ) {
+
+        let path = socket.clone();
+        let ping = cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path));
+        if !matches!(ping, Some(Ok(()))) {
             self.tried.push(no_response);
             return if cancel.is_cancelled() { Err(ConnectError::Cancelled) } else { Ok(None) };
         }
+
         let Ok(mut agent) = self.session.inner.agent() else { return Ok(None) };
         if agent.set_identity_path(&socket).is_err() {
             return Ok(None);
         }
+
         let listed = cancel.run_detached("agent", AGENT_TIMEOUT, move || {
             let listed = agent.connect().and_then(|()| agent.list_identities());
             listed.map(|()| agent)
@@ -302,62 +351,68 @@ impl Authenticator<'_> {
         if abandoned { Err(self.agent_stalled_error()) } else { Ok(result) }
     }
 
-    fn offer(
+    fn try_offer(
         &mut self,
         agent: Option<&Arc<Agent>>,
         offer: &Offer,
     ) -> Result<AuthResult, ConnectError> {
-        let settings = self.settings;
-        let user = &settings.user;
-        let (name, result) = match (offer, agent) {
-            (Offer::Agent(key, _), Some(agent)) => (
-                format!("the agent's key {}", sanitize::line(key.comment().as_bytes())),
-                self.try_agent_key(agent, key)?,
-            ),
-            (Offer::Agent(..), None) => return Ok(AuthResult::Refused),
-            (Offer::Certificate { certificate, key, file }, _) => {
+        match offer {
+            Offer::Agent(key, _) => {
+                let Some(agent) = agent else { return Ok(AuthResult::Refused) };
+                let name = format!("the agent's key {}", sanitize::line(key.comment().as_bytes()));
+                let result = self.try_agent_key(agent, key)?;
+                self.classify_key_result(name, result)
+            }
+            Offer::Certificate { certificate, key, file } => {
                 let name = format!("the certificate of the key {}", file.display());
                 let Some((agent, listed)) = self.certificate_agent(certificate, key) else {
-                    self.tried.push(format!("{name} (the agent cannot sign for it)"));
-                    return Ok(AuthResult::Refused);
+                    return Ok(self.skip_key(&name, "the agent cannot sign for it"));
                 };
-                (name, self.try_agent_key(&Arc::new(agent), &Arc::new(listed))?)
+                let result = self.try_agent_key(&Arc::new(agent), &Arc::new(listed))?;
+                self.classify_key_result(name, result)
             }
-            (Offer::File(file), _) => {
-                let name = format!("the key {}", file.path.display());
-                if file.is_public_only {
-                    self.tried.push(format!("{name} (only its public half: load it with ssh-add)"));
-                    return Ok(AuthResult::Refused);
-                }
-                if file.is_security_key() {
-                    self.tried.push(format!("{name} (a security key: load it with ssh-add)"));
-                    return Ok(AuthResult::Refused);
-                }
-                let Some(pem) = self.keys.open(file, self.prompter) else {
-                    self.tried.push(format!("{name} (its passphrase was not given)"));
-                    return Ok(AuthResult::Refused);
-                };
-                let Ok(pem) = std::str::from_utf8(pem.reveal()) else {
-                    self.tried.push(format!("{name} (not a key)"));
-                    return Ok(AuthResult::Refused);
-                };
-                let session = self.session;
-                let sign = |certificate: Option<&str>| {
-                    session.with_retry(REQUEST_TIMEOUT, |s| {
-                        s.userauth_pubkey_memory(user, certificate, pem, None)
-                    })
-                };
-                for certificate in file.certificates(&settings.certificates) {
-                    let name = format!("the certificate of {name}");
-                    match self.classify_key_result(name, sign(Some(&certificate)))? {
-                        AuthResult::Refused => {}
-                        accepted => return Ok(accepted),
-                    }
-                }
-                (name, sign(None))
-            }
+            Offer::File(file) => self.try_key_file(file),
+        }
+    }
+
+    /// Tries the key's certificates, and then the key alone.
+    fn try_key_file(&mut self, file: &KeyFile) -> Result<AuthResult, ConnectError> {
+        let name = format!("the key {}", file.path.display());
+        if file.is_public_only {
+            return Ok(self.skip_key(&name, "only its public half: load it with ssh-add"));
+        }
+        if file.is_security_key() {
+            return Ok(self.skip_key(&name, "a security key: load it with ssh-add"));
+        }
+
+        let Some(pem) = self.keys.open(file, self.prompter) else {
+            return Ok(self.skip_key(&name, "its passphrase was not given"));
         };
+        let Ok(pem) = std::str::from_utf8(pem.reveal()) else {
+            return Ok(self.skip_key(&name, "not a key"));
+        };
+
+        for certificate in file.certificates(&self.settings.certificates) {
+            let result = self.try_private_key(pem, Some(&certificate));
+            match self.classify_key_result(format!("the certificate of {name}"), result)? {
+                AuthResult::Refused => {}
+                accepted => return Ok(accepted),
+            }
+        }
+        let result = self.try_private_key(pem, None);
         self.classify_key_result(name, result)
+    }
+
+    fn try_private_key(&self, pem: &str, certificate: Option<&str>) -> Result<(), WaitError> {
+        self.session.with_retry(REQUEST_TIMEOUT, |session| {
+            session.userauth_pubkey_memory(&self.settings.user, certificate, pem, None)
+        })
+    }
+
+    /// Records a key that cannot be offered.
+    fn skip_key(&mut self, name: &str, reason: &str) -> AuthResult {
+        self.tried.push(format!("{name} ({reason})"));
+        AuthResult::Refused
     }
 
     /// After a valid credential, checks whether the server requires another one.
@@ -372,20 +427,15 @@ impl Authenticator<'_> {
         name: String,
         result: Result<(), WaitError>,
     ) -> Result<AuthResult, ConnectError> {
-        let further = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED);
-        match result {
-            Ok(()) => return Ok(self.success_or_partial()),
-            Err(WaitError::Failed(e)) if e.code() == further => {
-                self.tried.push(name);
-                return Ok(AuthResult::Partial);
-            }
-            Err(WaitError::Failed(e)) if !is_disconnected(&e) => self.tried.push(name),
-            Err(stop) => {
-                self.tried.push(name);
-                return Err(self.connect_error(stop));
-            }
+        let Err(error) = result else { return Ok(self.success_or_partial()) };
+        self.tried.push(name);
+
+        let unverified = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED);
+        match error {
+            WaitError::Failed(e) if e.code() == unverified => Ok(AuthResult::Partial),
+            WaitError::Failed(e) if !is_disconnected(&e) => Ok(AuthResult::Refused),
+            stop => Err(self.connect_error(stop)),
         }
-        Ok(AuthResult::Refused)
     }
 
     /// Tries keyboard-interactive before password authentication, as ssh does. Both can use PAM,
@@ -394,16 +444,17 @@ impl Authenticator<'_> {
         let accepts = |method: &str| methods.split(',').any(|m| m == method);
         if accepts("keyboard-interactive") {
             let (outcome, prompted) = self.try_keyboard_interactive()?;
-            let with = if prompted == PromptKind::Password {
+            let method = if prompted == PromptKind::Password {
                 AuthMethod::Password
             } else {
                 AuthMethod::KeyboardInteractive
             };
             // If the server sent no prompts, password authentication may still work.
             if prompted != PromptKind::Nothing || !matches!(outcome, AuthResult::Refused) {
-                return Ok((outcome, with));
+                return Ok((outcome, method));
             }
         }
+
         if accepts("password") {
             return Ok((self.try_password()?, AuthMethod::Password));
         }
@@ -411,43 +462,51 @@ impl Authenticator<'_> {
     }
 
     fn try_password(&mut self) -> Result<AuthResult, ConnectError> {
-        let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
         for attempt in 0..MAX_PASSWORD_ATTEMPTS {
-            let secret = if let Some(secret) = self.password.take() {
-                secret
-            } else {
-                let (user, host) = (user.clone(), host.clone());
-                let prompt = Prompt::Password {
-                    user,
-                    host,
-                    is_jump_host: self.is_jump_host,
-                    is_retry: attempt > 0,
-                };
-                match self.prompter.ask(&prompt) {
-                    Some(Reply::Secret(secret)) => secret,
-                    Some(_) => return Err(ConnectError::Declined),
-                    None => return Ok(AuthResult::Refused),
-                }
+            let Some(secret) = self.take_or_ask_password(attempt > 0)? else {
+                return Ok(AuthResult::Refused);
             };
             let text = Zeroizing::new(String::from_utf8_lossy(secret.reveal()).into_owned());
             if self.session.is_closed() {
                 *self.password = Some(secret);
                 return Err(closed_during_prompt());
             }
-            let result =
-                self.session.with_retry(REQUEST_TIMEOUT, |s| s.userauth_password(&user, &text));
-            match result {
-                Ok(()) => *self.password = Some(secret),
-                Err(WaitError::Failed(e)) if !is_disconnected(&e) => continue,
+
+            let user = &self.settings.user;
+            match self.session.with_retry(REQUEST_TIMEOUT, |s| s.userauth_password(user, &text)) {
+                Ok(()) => {
+                    *self.password = Some(secret);
+                    return Ok(self.success_or_partial());
+                }
+                Err(WaitError::Failed(e)) if !is_disconnected(&e) => {}
                 Err(stop) => {
                     self.tried.push("a password".to_owned());
                     return Err(self.connect_error(stop));
                 }
             }
-            return Ok(self.success_or_partial());
         }
+
         self.tried.push("a password".to_owned());
         Ok(AuthResult::Refused)
+    }
+
+    /// Returns `None` if no password is known, and prompting is unavailable.
+    fn take_or_ask_password(&mut self, is_retry: bool) -> Result<Option<Secret>, ConnectError> {
+        if let Some(secret) = self.password.take() {
+            return Ok(Some(secret));
+        }
+
+        let prompt = Prompt::Password {
+            user: self.settings.user.clone(),
+            host: self.settings.host.clone(),
+            is_jump_host: self.is_jump_host,
+            is_retry,
+        };
+        match self.prompter.ask(&prompt) {
+            Some(Reply::Secret(secret)) => Ok(Some(secret)),
+            Some(_) => Err(ConnectError::Declined),
+            None => Ok(None),
+        }
     }
 
     fn try_keyboard_interactive(&mut self) -> Result<(AuthResult, PromptKind), ConnectError> {
@@ -471,6 +530,7 @@ impl Authenticator<'_> {
             let aborted = responder.aborted;
             let entered = responder.password;
             prompted = responder.prompted;
+
             match (result, aborted) {
                 (_, Some(AbortReason::Declined)) => return Err(ConnectError::Declined),
                 (_, Some(AbortReason::NoPrompter)) => return Ok((AuthResult::Refused, prompted)),
@@ -498,6 +558,7 @@ impl Authenticator<'_> {
                 (Err(stop), None) => return Err(self.connect_error(stop)),
             }
         }
+
         self.tried.push("the server's questions".to_owned());
         Ok((AuthResult::Refused, prompted))
     }

@@ -30,44 +30,12 @@ pub(super) fn pump(
     deadline: Instant,
     sink: &mut dyn FnMut(Stream, &[u8]),
 ) -> Result<bool, HostError> {
-    let lost = || HostError::Lost { reason: session.last_error() };
-    let mut moved = false;
-    if !input.is_empty() {
-        session.half_sent.set(false);
-        match channel.write(input) {
-            Ok(n) => {
-                moved |= n > 0;
-                *input = input.get(n..).unwrap_or_default();
-            }
-            Err(e) if e.kind() == ErrorKind::WouldBlock => {
-                // With a full window, libssh2 waits only for inbound data, and no packet is half
-                // sent.
-                let waits_for = session.inner.block_directions();
-                session.half_sent.set(!matches!(waits_for, BlockDirections::Inbound));
-            }
-            // A shell that has ended reads nothing, but its output still has to be read.
-            Err(_) if channel.eof() => *input = &[],
-            Err(_) => return Err(lost()),
-        }
-    }
-    let mut buffer = [0; 16 * 1024];
-    for (id, stream) in [(0, Stream::Out), (1, Stream::Err)] {
-        for _ in 0..MAX_READS_PER_STREAM {
-            match channel.stream(id).read(&mut buffer) {
-                Ok(0) => break,
-                Ok(n) => {
-                    moved = true;
-                    session.mark_consumed(n);
-                    sink(stream, buffer.get(..n).unwrap_or_default());
-                }
-                Err(e) if e.kind() == ErrorKind::WouldBlock => break,
-                Err(_) => return Err(lost()),
-            }
-        }
-    }
-    if moved {
+    let has_written = write_input(session, channel, input)?;
+    let has_read = read_output(session, channel, sink)?;
+    if has_written || has_read {
         return if session.cancel.is_cancelled() { Err(HostError::Cancelled) } else { Ok(false) };
     }
+
     if session.half_sent.get() {
         session.wait(deadline)?;
         return Ok(false);
@@ -75,13 +43,70 @@ pub(super) fn pump(
     if channel.eof() {
         return Ok(true);
     }
-    match session.inner.keepalive_send() {
-        Err(e) if e.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN) => {
-            return Err(WaitError::Failed(e).into());
-        }
-        _ => session.wait(deadline)?,
+
+    if let Err(error) = session.inner.keepalive_send()
+        && error.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN)
+    {
+        return Err(WaitError::Failed(error).into());
     }
+    session.wait(deadline)?;
     Ok(false)
+}
+
+/// Writes the start of `input` and advances past it. Returns whether any bytes were written.
+fn write_input(
+    session: &SshSession,
+    channel: &mut Channel,
+    input: &mut &[u8],
+) -> Result<bool, HostError> {
+    if input.is_empty() {
+        return Ok(false);
+    }
+
+    session.half_sent.set(false);
+    match channel.write(input) {
+        Ok(n) => {
+            *input = input.get(n..).unwrap_or_default();
+            Ok(n > 0)
+        }
+        Err(e) if e.kind() == ErrorKind::WouldBlock => {
+            // With a full window, libssh2 waits only for inbound data, and no packet is half sent.
+            let waits_for = session.inner.block_directions();
+            session.half_sent.set(!matches!(waits_for, BlockDirections::Inbound));
+            Ok(false)
+        }
+        // A shell that has ended reads nothing, but its output still has to be read.
+        Err(_) if channel.eof() => {
+            *input = &[];
+            Ok(false)
+        }
+        Err(_) => Err(HostError::Lost { reason: session.last_error() }),
+    }
+}
+
+/// Passes the available output to `sink`. Returns whether there was any.
+fn read_output(
+    session: &SshSession,
+    channel: &Channel,
+    sink: &mut dyn FnMut(Stream, &[u8]),
+) -> Result<bool, HostError> {
+    let mut has_read = false;
+    let mut buffer = [0; 16 * 1024];
+    for (id, stream) in [(0, Stream::Out), (1, Stream::Err)] {
+        for _ in 0..MAX_READS_PER_STREAM {
+            match channel.stream(id).read(&mut buffer) {
+                Ok(0) => break,
+                Ok(n) => {
+                    has_read = true;
+                    session.mark_consumed(n);
+                    sink(stream, buffer.get(..n).unwrap_or_default());
+                }
+                Err(e) if e.kind() == ErrorKind::WouldBlock => break,
+                Err(_) => return Err(HostError::Lost { reason: session.last_error() }),
+            }
+        }
+    }
+    Ok(has_read)
 }
 
 /// Splits a chunked byte stream into sanitized lines, and captures them up to a limit.

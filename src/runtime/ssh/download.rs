@@ -23,13 +23,11 @@ pub(super) fn receive(
     sink: &mut dyn FnMut(&[u8]) -> bool,
 ) -> Result<ScriptOutput, HostError> {
     let marker = script_runner::nonce()?;
-    let (begin, end) = (format!("\x1e{marker} begin\n"), format!("{marker} end "));
-    // The data ends with the channel, so the exit status goes only to standard error.
-    let epilogue = format!("\n}}\n( run ) </dev/null; printf '\\n{end}%s\\n' $? >&2; exit\n");
-    let script =
-        [frame::PROLOGUE.replace("MARK", &marker).as_bytes(), call.script, epilogue.as_bytes()]
-            .concat();
+    let begin = format!("\x1e{marker} begin\n");
+    let script = wrap(call.script, &marker);
+
     let mut input = script.as_slice();
+    // `None` once the script has begun.
     let mut banner = Some(Vec::new());
     let mut stderr = Lines::default();
     let started_at = Instant::now();
@@ -37,24 +35,21 @@ pub(super) fn receive(
     let mut eof = false;
     let mut deadline = started_at + call.timeout;
     while !eof {
-        eof =
-            channel_io::pump(session, channel, &mut input, deadline, &mut |stream, bytes| match (
-                stream,
-                &mut banner,
-            ) {
-                (Stream::Err, _) => stderr.feed(bytes, &mut |_| ()),
-                (Stream::Out, None) => {
-                    is_wanted = is_wanted && sink(bytes);
-                    deadline = Instant::now() + call.timeout;
+        eof = channel_io::pump(session, channel, &mut input, deadline, &mut |stream, bytes| {
+            if stream == Stream::Err {
+                stderr.feed(bytes, &mut |_| ());
+            } else if let Some(seen) = &mut banner {
+                seen.extend_from_slice(bytes);
+                if let Some(index) = memmem::find(seen, begin.as_bytes()) {
+                    is_wanted = sink(&seen.split_off(index + begin.len()));
+                    banner = None;
                 }
-                (Stream::Out, Some(seen)) => {
-                    seen.extend_from_slice(bytes);
-                    if let Some(index) = memmem::find(seen, begin.as_bytes()) {
-                        is_wanted = sink(&seen.split_off(index + begin.len()));
-                        banner = None;
-                    }
-                }
-            })?;
+            } else {
+                is_wanted = is_wanted && sink(bytes);
+                deadline = Instant::now() + call.timeout;
+            }
+        })?;
+
         if !is_wanted {
             return Err(HostError::Cancelled);
         }
@@ -65,12 +60,23 @@ pub(super) fn receive(
             return Err(HostError::TimedOut { after: call.timeout });
         }
     }
-    let stderr = stderr.into_captured();
-    let result = stderr.split_once(&format!("{marker} begin\n")).and_then(|(_, rest)| {
-        let (messages, status) = rest.rsplit_once(&end)?;
-        Some((messages.trim_end().to_owned(), status.lines().next()?.parse().ok()?))
-    });
-    let (stderr, status) =
-        result.ok_or(HostError::Lost { reason: "the download was cut off".to_owned() })?;
+
+    let (stderr, status) = split_status(&stderr.into_captured(), &marker)
+        .ok_or(HostError::Lost { reason: "the download was cut off".to_owned() })?;
     Ok(ScriptOutput { status, stdout: String::new(), stderr, duration: started_at.elapsed() })
+}
+
+/// The data ends with the channel, so the exit status goes only to standard error.
+fn wrap(script: &[u8], marker: &str) -> Vec<u8> {
+    let prologue = frame::PROLOGUE.replace("MARK", marker);
+    let epilogue =
+        format!("\n}}\n( run ) </dev/null; printf '\\n{marker} end %s\\n' $? >&2; exit\n");
+    [prologue.as_bytes(), script, epilogue.as_bytes()].concat()
+}
+
+/// Returns the script's own error output, and its exit status.
+fn split_status(stderr: &str, marker: &str) -> Option<(String, i32)> {
+    let (_, rest) = stderr.split_once(&format!("{marker} begin\n"))?;
+    let (messages, status) = rest.rsplit_once(&format!("{marker} end "))?;
+    Some((messages.trim_end().to_owned(), status.lines().next()?.parse().ok()?))
 }

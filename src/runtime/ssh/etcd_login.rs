@@ -96,20 +96,19 @@ impl EtcdLogin {
 
 impl Sources {
     fn next(&mut self, may_prompt: bool, ask: &Ask) -> Option<Secret> {
-        let variable = |name| std::env::var(name).ok().filter(|v| !v.is_empty()).map(Secret::from);
-        let user = variable("ETCDCTL_USER");
         if !std::mem::replace(&mut self.has_read_variables, true)
-            && let Some(user) = &user
+            && let Some(login) = login_from_env()
         {
-            match variable("ETCDCTL_PASSWORD") {
-                Some(password) => return Some(join(user.reveal(), &password)),
-                None if user.reveal().contains(&b':') => return Some(user.clone()),
-                None => {}
-            }
+            return Some(login);
         }
+
         if !may_prompt || self.prompts == MAX_PROMPTS {
             return None;
         }
+        self.prompt(ask)
+    }
+
+    fn prompt(&mut self, ask: &Ask) -> Option<Secret> {
         let is_retry = self.was_rejected;
         let mut read = |user, is_retry| match ask(&Prompt::EtcdLogin { user, is_retry })? {
             Reply::Secret(text) => Some(text),
@@ -118,6 +117,7 @@ impl Sources {
                 None
             }
         };
+
         let typed = String::from_utf8_lossy(read(None, is_retry)?.reveal()).trim().to_owned();
         // `USER:PASSWORD`, as etcdctl takes it, must not be shown again in the next prompt.
         let login = if typed.contains(':') {
@@ -128,6 +128,16 @@ impl Sources {
         };
         self.prompts += 1;
         Some(login)
+    }
+}
+
+fn login_from_env() -> Option<Secret> {
+    let variable = |name| std::env::var(name).ok().filter(|v| !v.is_empty()).map(Secret::from);
+    let user = variable("ETCDCTL_USER")?;
+    match variable("ETCDCTL_PASSWORD") {
+        Some(password) => Some(join(user.reveal(), &password)),
+        None if user.reveal().contains(&b':') => Some(user),
+        None => None,
     }
 }
 
@@ -164,11 +174,13 @@ impl<H> LoginHost<H> {
     }
 
     fn scripts(&mut self, calls: &[Call<'_>]) -> Vec<Option<Zeroizing<Vec<u8>>>> {
-        let login;
-        (login, self.serial) = self.login.current();
-        let script =
-            |call: &Call<'_>| with_login(call.script, login.as_ref().filter(|_| call.as_root)?);
-        calls.iter().map(script).collect()
+        let (login, serial) = self.login.current();
+        self.serial = serial;
+
+        calls
+            .iter()
+            .map(|call| if call.as_root { with_login(call.script, login.as_ref()?) } else { None })
+            .collect()
     }
 }
 

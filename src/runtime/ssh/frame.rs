@@ -105,6 +105,7 @@ impl Reader {
             joined = [std::mem::take(&mut self.pending).as_slice(), bytes].concat();
             &joined
         };
+
         while let Some(offset) = rest.iter().position(|&b| b == RS) {
             let (plain, candidate) = rest.split_at(offset);
             self.emit(plain, sink);
@@ -147,6 +148,7 @@ impl Reader {
         let Some(tail) = bytes.strip_prefix(head.as_slice()) else {
             return if head.starts_with(bytes) { Match::Partial } else { Match::Mismatch };
         };
+
         let digits = tail
             .iter()
             .take_while(|b| b.is_ascii_digit())

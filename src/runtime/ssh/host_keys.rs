@@ -14,6 +14,7 @@ use std::{
 };
 
 use crate::base::input_file::{self, FileKind};
+use itertools::Itertools;
 use openssl::{hash::MessageDigest, pkey::PKey, sign::Signer};
 use ssh_key::{
     HashAlg, PublicKey,
@@ -116,8 +117,10 @@ impl KnownHosts {
     pub fn preference(&self, name: &str) -> String {
         let known: BTreeSet<String> = self.key_types(name).collect();
         // `known_hosts` lists an RSA key as ssh-rsa, whichever hash it signs with.
-        let is_known =
-            |a: &&str| known.contains(*a) || a.starts_with("rsa") && known.contains("ssh-rsa");
+        let is_known = |algorithm: &&str| {
+            known.contains(*algorithm)
+                || (algorithm.starts_with("rsa") && known.contains("ssh-rsa"))
+        };
         let (mut first, rest): (Vec<_>, Vec<_>) = ALGORITHMS.into_iter().partition(is_known);
         first.extend(rest);
         first.join(",")
@@ -146,10 +149,12 @@ impl KnownHosts {
         {
             return Verdict::Revoked(location.clone());
         }
+
         let unmarked = || host_entries().filter(|(_, e)| e.marker().is_none());
         if let Some((location, _)) = unmarked().find(|(_, e)| same(e)) {
             return Verdict::Known(location.clone());
         }
+
         // Prefer to report an entry of the same key type.
         let same_type =
             |(_, e): &&(EntryLocation, Entry)| e.public_key().algorithm() == key.algorithm();
@@ -182,7 +187,7 @@ fn entries<'a>(
     bytes.split(|&b| b == b'\n').zip(1..).filter_map(move |(line, number)| {
         // Any number of spaces and tabs can separate fields, and a comment can contain any bytes.
         let text = String::from_utf8_lossy(line);
-        let text = text.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
+        let text = text.split_ascii_whitespace().join(" ");
         if text.starts_with('#') {
             return None;
         }
@@ -205,7 +210,8 @@ fn matches(patterns: &HostPatterns, name: &str) -> bool {
 /// Matches `*` (any string) and `?` (any character). The time is linear in each input, even for a
 /// hostile pattern.
 pub(crate) fn glob(pattern: &[u8], name: &[u8]) -> bool {
-    let (mut p, mut n) = (pattern, name);
+    let mut p = pattern;
+    let mut n = name;
     let mut star: Option<(&[u8], &[u8])> = None;
     loop {
         match (p, n) {
@@ -257,6 +263,7 @@ pub fn forget(file: &Path, name: &str) -> io::Result<()> {
         path => path?,
     };
     let bytes = input_file::read(&path, FileKind::KNOWN_HOSTS)?;
+
     let old = |entry: &Entry| entry.marker().is_none() && matches(entry.host_patterns(), name);
     let old: BTreeSet<_> = entries(file, &bytes)
         .filter(|(_, entry)| old(entry))
@@ -267,6 +274,7 @@ pub fn forget(file: &Path, name: &str) -> io::Result<()> {
         let start: &[u8] = if old.contains(&number) { b"# " } else { b"" };
         [start, line].concat()
     });
+
     let mode = fs::metadata(&path)?.permissions().mode();
     crate::base::atomic_file::write_with_mode(&path, &lines.collect::<Vec<_>>().join(&b'\n'), mode)
 }
@@ -283,17 +291,20 @@ pub fn add(file: &Path, name: &str, key: &PublicKey, hash: bool) -> io::Result<(
     if matches!(known.verdict(name, key), Verdict::Known(_)) {
         return Ok(());
     }
+
     if let Some(folder) = file.parent() {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     }
     let mut writer =
         fs::OpenOptions::new().read(true).append(true).create(true).mode(0o600).open(file)?;
+
     let mut last = [b'\n'];
     if writer.seek(SeekFrom::End(0))? > 0 {
         writer.seek(SeekFrom::End(-1))?;
         writer.read_exact(&mut last)?;
     }
     let start = if last == [b'\n'] { "" } else { "\n" };
+
     let mut bare = key.clone();
     bare.set_comment("");
     let key = bare.to_openssh().map_err(io::Error::other)?;

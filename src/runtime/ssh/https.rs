@@ -355,6 +355,7 @@ impl<W: ByteStream> Connection<W> {
         let Request { method, path, .. } = request;
         let text =
             format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\n{headers}{length}\r\n{body}");
+
         let stream = self.stream.get_mut().bytes();
         stream
             .write_all(text.as_bytes())
@@ -381,6 +382,7 @@ fn read_response(reader: &mut impl BufRead) -> Result<Response, HttpsError> {
         };
         let chunked =
             header("transfer-encoding").is_some_and(|v| v.eq_ignore_ascii_case("chunked"));
+
         let body = match (status, chunked, header("content-length")) {
             (100..200, ..) => continue,
             (204 | 304, ..) => Vec::new(),

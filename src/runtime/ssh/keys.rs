@@ -61,6 +61,7 @@ impl KeyFile {
         let read = |path: &Path| input_file::read(path, FileKind::SSH_KEY);
         // Like ssh, make do with `KEY.pub` if `KEY` is missing.
         let text = Secret::new(read(path).or_else(|error| read(beside.as_ref()).or(Err(error)))?);
+
         let parse_public =
             |text: &[u8]| ssh_key::PublicKey::from_openssh(str::from_utf8(text).ok()?.trim()).ok();
         let only_public = parse_public(text.reveal());
@@ -69,12 +70,13 @@ impl KeyFile {
         let public = key.as_ref().map(|k| k.public_key().clone()).or(only_public);
         let public = public.or_else(|| parse_public(&read(beside.as_ref()).ok()?));
         let public = public.and_then(|k| k.to_bytes().ok());
+
         // Legacy PEM marks encryption in its header (RFC 1421, RFC 5958).
         let contains = |marker: &[u8]| text.reveal().windows(marker.len()).any(|w| w == marker);
-        let encrypted = key.as_ref().map_or_else(
-            || contains(b"BEGIN ENCRYPTED PRIVATE KEY") || contains(b"Proc-Type: 4,ENCRYPTED"),
-            ssh_key::PrivateKey::is_encrypted,
-        );
+        let encrypted = match &key {
+            Some(key) => key.is_encrypted(),
+            None => contains(b"BEGIN ENCRYPTED PRIVATE KEY") || contains(b"Proc-Type: 4,ENCRYPTED"),
+        };
         Ok(Self { path: path.to_owned(), encrypted, public, is_public_only, text })
     }
 
@@ -143,11 +145,13 @@ fn decrypt_unparsed(key: &ssh_key::PrivateKey, passphrase: &Secret) -> Option<Se
     if private.get(..4)? != private.get(4..8)? {
         return None;
     }
+
     // No cipher, no key derivation, and one key.
     let header = b"openssh-key-v1\0\0\0\0\x04none\0\0\0\x04none\0\0\0\0\0\0\0\x01";
     let public = key.public_key().to_bytes().ok()?;
     let length = |field: &[u8]| u32::try_from(field.len()).ok().map(u32::to_be_bytes);
     let blob = [&header[..], &length(&public)?, &public, &length(&private)?, &private].concat();
+
     let text = Zeroizing::new(encode_block(&Zeroizing::new(blob)));
     let mut lines = vec![&b"-----BEGIN OPENSSH PRIVATE KEY-----"[..]];
     lines.extend(text.as_bytes().chunks(70));
@@ -162,14 +166,15 @@ impl KeyCache {
         if !file.encrypted {
             return Some(file.text.clone());
         }
+
         let mut cache = self.decrypted.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cached) = cache.get(&file.path) {
             return cached.clone();
         }
+
         for attempt in 0..MAX_PASSPHRASE_ATTEMPTS {
-            match prompter
-                .ask(&Prompt::Passphrase { file: file.path.clone(), is_retry: attempt > 0 })
-            {
+            let prompt = Prompt::Passphrase { file: file.path.clone(), is_retry: attempt > 0 };
+            match prompter.ask(&prompt) {
                 Some(Reply::Secret(passphrase)) => {
                     if let Some(key) = file.decrypt(&passphrase) {
                         cache.insert(file.path.clone(), Some(key.clone()));

@@ -51,6 +51,14 @@ pub(super) struct AuthenticatedSession {
     pub(super) key: PublicKey,
 }
 
+/// The connection under an SSH session.
+struct Transport {
+    socket: OwnedFd,
+    /// The server's address; `None` behind a jump host or a proxy.
+    address: Option<SocketAddr>,
+    proxy: Option<Proxy>,
+}
+
 /// Logs in to a node.
 pub(super) fn log_in(
     spec: &HostSpec,
@@ -84,15 +92,18 @@ fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, Connec
         settings.user_source = UserSource::Cluster;
     }
     settings.port = spec.port.unwrap_or(settings.port);
+
     if let Some(file) = &spec.known_hosts {
         settings.known_hosts = vec![file.clone()];
     }
     if settings.discards_host_keys() {
         settings.known_hosts = spec.fallback_known_hosts.iter().cloned().collect();
     }
+
     // No jump host or proxy has a route into a namespace on this computer.
     if spec.network != Network::Host {
-        (settings.jump, settings.proxy_command) = (Vec::new(), None);
+        settings.jump = Vec::new();
+        settings.proxy_command = None;
     }
     Ok(settings)
 }
@@ -145,6 +156,7 @@ impl SshRoute<'_> {
             let tracker =
                 PromptTracker { prompter: self.prompter, prompted: AtomicBool::new(false) };
             let route = SshRoute { prompter: &tracker, ..*self };
+
             match route.attempt(settings, identity, &mut password, depth) {
                 Err(ConnectError::Lost { .. })
                     if tracker.prompted.load(Ordering::Relaxed) && reconnects < MAX_RECONNECTS =>
@@ -158,7 +170,7 @@ impl SshRoute<'_> {
                     }
                     Some(_) => {}
                 },
-                other => return other,
+                result => return result,
             }
         }
     }
@@ -170,30 +182,23 @@ impl SshRoute<'_> {
         password: &mut Option<Secret>,
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
-        let (socket, address, proxy) = self.open_transport(settings, depth)?;
+        let Transport { socket, address, proxy } = self.open_transport(settings, depth)?;
         let is_this_computer = address.is_some_and(|peer| socket::is_own_sshd(&socket, peer));
-        let name = settings.known_hosts_name();
-        let unreadable = |e: host_keys::ReadError| ConnectError::KnownHosts {
-            host: name.clone(),
-            reason: e.to_string(),
-        };
-        let files: Vec<PathBuf> =
-            settings.known_hosts.iter().chain(&settings.global_known_hosts).cloned().collect();
-        let known = KnownHosts::read(&files).map_err(unreadable)?;
-        let at = address.map_or_else(|| settings.host.clone(), |a| a.to_string());
-        let link = self.handshake(socket, &known.preference(&name), &at);
-        let link = link.map_err(|error| match &proxy {
+
+        let known_hosts = read_known_hosts(settings)?;
+        let algorithms = known_hosts.preference(&settings.known_hosts_name());
+        let endpoint = address.map_or_else(|| settings.host.clone(), |peer| peer.to_string());
+        let session = self.handshake(socket, &algorithms, &endpoint);
+        let session = session.map_err(|error| match &proxy {
             Some(proxy) => proxy.explain(error),
             None => error,
         })?;
-        let key = link.inner.host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
-        let key = key.ok_or_else(|| ConnectError::Handshake {
-            endpoint: at,
-            reason: "its host key cannot be read".to_owned(),
-        })?;
-        self.check_host_key(&known, &name, address, &key, settings)?;
-        let login = Authenticator {
-            session: &link,
+
+        let key = host_key(&session, endpoint)?;
+        self.check_host_key(&known_hosts, address, &key, settings)?;
+
+        let authenticator = Authenticator {
+            session: &session,
             settings,
             is_jump_host: depth > 0,
             is_this_computer,
@@ -204,23 +209,13 @@ impl SshRoute<'_> {
             tried: Vec::new(),
             auth_method: AuthMethod::NotRequired,
         };
-        let with = login.run()?;
-        Ok(AuthenticatedSession {
-            session: link,
-            proxy,
-            user: settings.user.clone(),
-            auth_method: with,
-            address,
-            key,
-        })
+        let auth_method = authenticator.run()?;
+        let user = settings.user.clone();
+        Ok(AuthenticatedSession { session, proxy, user, auth_method, address, key })
     }
 
     /// Opens the transport: direct TCP, a proxy command, or a tunnel through a jump host.
-    fn open_transport(
-        &self,
-        settings: &Settings,
-        depth: usize,
-    ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+    fn open_transport(&self, settings: &Settings, depth: usize) -> Result<Transport, ConnectError> {
         // A jump host or a proxy would make up an address too.
         if is_numeric_name(&settings.host) {
             return Err(ConnectError::NumericName(settings.host.clone()));
@@ -242,11 +237,11 @@ impl SshRoute<'_> {
         }
         if let Some(command) = &settings.proxy_command {
             let (socket, proxy) = Proxy::start(command, settings.proxy_passes_socket, self.cancel)?;
-            return Ok((socket, None, Some(proxy)));
+            return Ok(Transport { socket, address: None, proxy: Some(proxy) });
         }
         let (socket, address) =
             socket::connect_host(self.network, &settings.host, settings.port, self.cancel)?;
-        Ok((socket, Some(address), None))
+        Ok(Transport { socket, address: Some(address), proxy: None })
     }
 
     fn for_jump_host(&self) -> Self {
@@ -259,17 +254,19 @@ impl SshRoute<'_> {
         hop: &str,
         earlier_hops: &[String],
         depth: usize,
-    ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+    ) -> Result<Transport, ConnectError> {
         if depth >= MAX_JUMP_HOSTS {
             return Err(ConnectError::Local(format!(
                 "go through more than {MAX_JUMP_HOSTS} jump hosts"
             )));
         }
+
         let (user, host, port) = parse_hop(hop);
         let mut hop_settings = Settings::resolve(host, user, port, self.cancel)?;
         if !earlier_hops.is_empty() {
             earlier_hops.clone_into(&mut hop_settings.jump);
         }
+
         // A jump host has its own settings, independent of the destination's (ssh_config(5),
         // ProxyJump). The cluster's `known_hosts` file applies in addition.
         hop_settings.known_hosts.splice(0..0, self.known_hosts.map(Path::to_owned));
@@ -277,6 +274,7 @@ impl SshRoute<'_> {
             hop_settings.known_hosts =
                 self.fallback_known_hosts.iter().map(PathBuf::from).collect();
         }
+
         forward(self.for_jump_host().log_in(&hop_settings, None, depth + 1)?, hop, settings)
     }
 
@@ -284,139 +282,185 @@ impl SshRoute<'_> {
         &self,
         socket: OwnedFd,
         host_key_algorithms: &str,
-        at: &str,
+        endpoint: &str,
     ) -> Result<SshSession, ConnectError> {
-        let failed = |e: &ssh2::Error| ConnectError::Handshake {
-            endpoint: at.to_owned(),
-            reason: reason(e),
-        };
-        let mut session = Session::new().map_err(|e| failed(&e))?;
-        session.method_pref(MethodType::HostKey, host_key_algorithms).map_err(|e| failed(&e))?;
-        for direction in [MethodType::CryptCs, MethodType::CryptSc] {
-            let mut ciphers = session.supported_algs(direction).map_err(|e| failed(&e))?;
-            // CPUs accelerate AES, while libssh2 implements ChaCha20 only in plain C.
-            // It passes AES to OpenSSL in single blocks, which slows GCM down more than CTR.
-            ciphers.sort_by_key(|cipher| (cipher != &"aes128-ctr", !cipher.contains("-gcm@")));
-            session.method_pref(direction, &ciphers.join(",")).map_err(|e| failed(&e))?;
-        }
+        let mut inner = new_session(host_key_algorithms).map_err(|e| ConnectError::Handshake {
+            endpoint: endpoint.to_owned(),
+            reason: reason(&e),
+        })?;
         let local = |e: std::io::Error| ConnectError::Local(e.to_string());
-        let (ours, theirs) = MeteredSocket::new(socket).map_err(local)?;
-        session.set_tcp_stream(theirs);
-        let link = SshSession::new(session.clone(), ours, self.cancel.clone());
+        let (metered, libssh2_end) = MeteredSocket::new(socket).map_err(local)?;
+        inner.set_tcp_stream(libssh2_end);
+        let session = SshSession::new(inner.clone(), metered, self.cancel.clone());
+
         let mut banner = Vec::new();
-        let result = link.with_retry(HANDSHAKE_TIMEOUT, |_| {
+        let result = session.with_retry(HANDSHAKE_TIMEOUT, |_| {
             if banner.is_empty() {
                 let mut buffer = [0; 256];
-                let n = link.peek(&mut buffer);
+                let n = session.peek(&mut buffer);
                 banner.extend_from_slice(buffer.get(..n).unwrap_or_default());
             }
-            session.handshake()
+            inner.handshake()
         });
-        result.map_err(|stop| match stop {
-            WaitError::Cancelled => ConnectError::Cancelled,
-            _ if !banner.is_empty() && !banner.starts_with(b"SSH-") => {
-                let said = sanitize::line(banner.split(|&b| b == b'\n').next().unwrap_or_default());
-                let at = at.to_owned();
-                if BUSY_MESSAGES.iter().any(|busy| said.contains(busy)) {
-                    ConnectError::Busy { endpoint: at, message: said }
-                } else {
-                    ConnectError::NotSsh { endpoint: at, banner: said }
-                }
-            }
-            WaitError::Flooded => ConnectError::Flooded { endpoint: at.to_owned() },
-            WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: at.to_owned(), after },
-            WaitError::Failed(e) if e.code() == NO_COMMON_ALGORITHM => {
-                ConnectError::NoCommonAlgorithm { endpoint: at.to_owned() }
-            }
-            WaitError::Failed(e) => failed(&e),
-        })?;
-        Ok(link)
+        result.map_err(|stop| handshake_error(stop, &banner, endpoint.to_owned()))?;
+        Ok(session)
     }
 
     /// Verifies the host key. An unknown key is confirmed with the user and then saved.
     fn check_host_key(
         &self,
-        known: &KnownHosts,
-        name: &str,
+        known_hosts: &KnownHosts,
         address: Option<SocketAddr>,
         key: &PublicKey,
         settings: &Settings,
     ) -> Result<(), ConnectError> {
-        let host = name.to_owned();
-        let key_type = key.algorithm().to_string();
-        let fingerprint = host_keys::fingerprint(key);
-        let address = address.map(|a| a.ip());
-        let report_key = |status| {
-            let key_type = key_type.clone();
-            let fingerprint = fingerprint.clone();
-            let host = host.clone();
-            let user = Some((settings.user.clone(), settings.user_source.clone()));
-            self.prompter.report_host_key(&PresentedHostKey {
-                host,
-                address,
-                key_type,
-                fingerprint,
-                status,
-                user,
-            });
+        let presented = PresentedHostKey {
+            host: settings.known_hosts_name(),
+            address: address.map(|peer| peer.ip()),
+            key_type: key.algorithm().to_string(),
+            fingerprint: host_keys::fingerprint(key),
+            status: HostKeyStatus::New,
+            user: Some((settings.user.clone(), settings.user_source.clone())),
         };
-        let replaces = match known.verdict(name, key) {
-            Verdict::Known(at) => {
-                report_key(HostKeyStatus::Known(at));
+        let report = |status| {
+            self.prompter.report_host_key(&PresentedHostKey { status, ..presented.clone() });
+        };
+
+        let replaces = match known_hosts.verdict(&presented.host, key) {
+            Verdict::Known(location) => {
+                report(HostKeyStatus::Known(location));
                 return Ok(());
             }
             Verdict::Changed(_, known) if self.replaced => Some(known),
-            Verdict::Changed(at, known) => {
-                report_key(HostKeyStatus::Changed { location: at.clone(), known: known.clone() });
+            Verdict::Changed(location, known) => {
+                report(HostKeyStatus::Changed { location: location.clone(), known: known.clone() });
                 return Err(ConnectError::HostKeyChanged {
-                    host,
-                    location: at,
+                    host: presented.host,
+                    location,
                     known: known.into(),
-                    key_type,
-                    fingerprint,
+                    key_type: presented.key_type,
+                    fingerprint: presented.fingerprint,
                 });
             }
-            Verdict::Revoked(at) => {
-                report_key(HostKeyStatus::Revoked(at.clone()));
-                return Err(ConnectError::HostKeyRevoked { host, location: at });
+            Verdict::Revoked(location) => {
+                report(HostKeyStatus::Revoked(location.clone()));
+                return Err(ConnectError::HostKeyRevoked { host: presented.host, location });
             }
             Verdict::Unknown => None,
         };
-        report_key(HostKeyStatus::New);
-        let was_accepted = self.keys.unsaved_host_keys().get(name) == Some(&fingerprint);
-        if !self.accept_new && !was_accepted {
-            let prompt = Prompt::HostKey {
-                host: host.clone(),
-                address,
-                key_type: key_type.clone(),
-                fingerprint: fingerprint.clone(),
-                replaces: replaces.clone(),
-            };
-            if !matches!(self.prompter.ask(&prompt), Some(Reply::Yes)) {
-                let authority = known.authority(name).cloned();
-                return Err(ConnectError::HostKeyUnknown {
-                    host,
-                    key_type,
-                    fingerprint,
-                    authority,
-                });
-            }
+
+        report(HostKeyStatus::New);
+        let is_replacement = replaces.is_some();
+        self.confirm_host_key(known_hosts, presented, replaces)?;
+        self.save_host_key(key, settings, is_replacement)
+    }
+
+    /// Asks the user about a new key, unless it is already accepted. `replaces` is the fingerprint
+    /// of the replaced machine.
+    fn confirm_host_key(
+        &self,
+        known_hosts: &KnownHosts,
+        PresentedHostKey { host, address, key_type, fingerprint, .. }: PresentedHostKey,
+        replaces: Option<String>,
+    ) -> Result<(), ConnectError> {
+        let was_accepted = self.keys.unsaved_host_keys().get(&host) == Some(&fingerprint);
+        if self.accept_new || was_accepted {
+            return Ok(());
         }
+
+        let prompt = Prompt::HostKey {
+            host: host.clone(),
+            address,
+            key_type: key_type.clone(),
+            fingerprint: fingerprint.clone(),
+            replaces,
+        };
+        if matches!(self.prompter.ask(&prompt), Some(Reply::Yes)) {
+            return Ok(());
+        }
+
+        let authority = known_hosts.authority(&host).cloned();
+        Err(ConnectError::HostKeyUnknown { host, key_type, fingerprint, authority })
+    }
+
+    fn save_host_key(
+        &self,
+        key: &PublicKey,
+        settings: &Settings,
+        is_replacement: bool,
+    ) -> Result<(), ConnectError> {
+        let name = settings.known_hosts_name();
         // The wizard has no cluster folder yet. The first login of its run saves the key there.
         let Some(file) = settings.known_hosts.first() else {
-            self.keys.unsaved_host_keys().insert(host, fingerprint);
+            self.keys.unsaved_host_keys().insert(name, host_keys::fingerprint(key));
             return Ok(());
         };
+
         // Do not hash the cluster's own file: users read it, and may share it.
         let is_own_file = [self.known_hosts, self.fallback_known_hosts].contains(&Some(file));
         let hash = !is_own_file && ssh_config::hashes_names(&settings.host);
-        let forgotten = replaces.map_or(Ok(()), |_| host_keys::forget(file, name));
-        let added = forgotten.and_then(|()| host_keys::add(file, name, key, hash));
-        added.map_err(|e| ConnectError::KnownHosts {
-            host,
+
+        let unwritable = |e: std::io::Error| ConnectError::KnownHosts {
+            host: name.clone(),
             reason: format!("{} cannot be written: {e}", file.display()),
-        })
+        };
+        if is_replacement {
+            host_keys::forget(file, &name).map_err(unwritable)?;
+        }
+        host_keys::add(file, &name, key, hash).map_err(unwritable)
     }
+}
+
+fn read_known_hosts(settings: &Settings) -> Result<KnownHosts, ConnectError> {
+    let files: Vec<PathBuf> =
+        settings.known_hosts.iter().chain(&settings.global_known_hosts).cloned().collect();
+    KnownHosts::read(&files).map_err(|error| ConnectError::KnownHosts {
+        host: settings.known_hosts_name(),
+        reason: error.to_string(),
+    })
+}
+
+/// Creates a session that prefers these host key algorithms, and the fastest ciphers.
+fn new_session(host_key_algorithms: &str) -> Result<Session, ssh2::Error> {
+    let session = Session::new()?;
+    session.method_pref(MethodType::HostKey, host_key_algorithms)?;
+    for direction in [MethodType::CryptCs, MethodType::CryptSc] {
+        let mut ciphers = session.supported_algs(direction)?;
+        // CPUs accelerate AES, while libssh2 implements ChaCha20 only in plain C.
+        // It passes AES to OpenSSL in single blocks, which slows GCM down more than CTR.
+        ciphers.sort_by_key(|cipher| (cipher != &"aes128-ctr", !cipher.contains("-gcm@")));
+        session.method_pref(direction, &ciphers.join(","))?;
+    }
+    Ok(session)
+}
+
+/// `banner` has the first bytes that the server has sent.
+fn handshake_error(stop: WaitError, banner: &[u8], endpoint: String) -> ConnectError {
+    match stop {
+        WaitError::Cancelled => ConnectError::Cancelled,
+        _ if !banner.is_empty() && !banner.starts_with(b"SSH-") => {
+            let line = sanitize::line(banner.split(|&b| b == b'\n').next().unwrap_or_default());
+            if BUSY_MESSAGES.iter().any(|busy| line.contains(busy)) {
+                ConnectError::Busy { endpoint, message: line }
+            } else {
+                ConnectError::NotSsh { endpoint, banner: line }
+            }
+        }
+        WaitError::Flooded => ConnectError::Flooded { endpoint },
+        WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint, after },
+        WaitError::Failed(e) if e.code() == NO_COMMON_ALGORITHM => {
+            ConnectError::NoCommonAlgorithm { endpoint }
+        }
+        WaitError::Failed(e) => ConnectError::Handshake { endpoint, reason: reason(&e) },
+    }
+}
+
+fn host_key(session: &SshSession, endpoint: String) -> Result<PublicKey, ConnectError> {
+    let key = session.inner.host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
+    key.ok_or_else(|| ConnectError::Handshake {
+        endpoint,
+        reason: "its host key cannot be read".to_owned(),
+    })
 }
 
 /// Opens a tunnel from the jump host `hop` to the sshd of `to`.
@@ -424,7 +468,7 @@ fn forward(
     jump_host: AuthenticatedSession,
     hop: &str,
     to: &Settings,
-) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+) -> Result<Transport, ConnectError> {
     let opened = tunnel::open(&jump_host.session, &to.host, to.port, REQUEST_TIMEOUT);
     let channel = opened.map_err(|stop| match stop {
         WaitError::Cancelled => ConnectError::Cancelled,
@@ -434,8 +478,10 @@ fn forward(
             ConnectError::NotForwarded { to: to.host.clone(), reason: reason(&e) }
         }
     })?;
+
     let local = |e: std::io::Error| ConnectError::Local(e.to_string());
-    Ok((tunnel::relay(jump_host.session, channel).map_err(local)?, None, jump_host.proxy))
+    let socket = tunnel::relay(jump_host.session, channel).map_err(local)?;
+    Ok(Transport { socket, address: None, proxy: jump_host.proxy })
 }
 
 /// Parses a `ProxyJump` hop, `[user@]host[:port]`. An IPv6 address with a port is in brackets.

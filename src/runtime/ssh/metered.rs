@@ -53,7 +53,9 @@ impl MeteredSocket {
     pub(super) fn new(network: OwnedFd) -> io::Result<(Self, OwnedFd)> {
         let (relay_end, libssh2_end) = platform::CURRENT.socket_pair()?;
         let for_libssh2 = libssh2_end.try_clone()?.into();
-        let (relay_end, libssh2_end) = (relay_end.into(), libssh2_end.into());
+        let relay_end = OwnedFd::from(relay_end);
+        let libssh2_end = OwnedFd::from(libssh2_end);
+
         // `MSG_DONTWAIT` would not do: macOS ignores it when sending.
         for socket in [&network, &relay_end, &libssh2_end] {
             ioctl_fionbio(socket, true)?;

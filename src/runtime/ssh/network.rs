@@ -59,27 +59,34 @@ impl Network {
                 io::Error::other(format!("the practice machines' network is down ({error})"))
             })?,
         });
+
         socket.set_nonblocking(true)?;
         match rustix::net::connect(&socket, &address) {
             Ok(()) | Err(rustix::io::Errno::INPROGRESS) => {}
             Err(error) => return Err(error.into()),
         }
-        let deadline = Instant::now() + timeout;
-        let tick = Timespec { tv_sec: 0, tv_nsec: i64::from(CANCEL_POLL_INTERVAL.subsec_nanos()) };
-        while !poll(&mut [PollFd::new(&socket, PollFlags::OUT)], Some(&tick)).is_ok_and(|n| n > 0) {
-            if cancel.is_cancelled() {
-                return Err(ErrorKind::Interrupted.into());
-            }
-            if Instant::now() >= deadline {
-                return Err(ErrorKind::TimedOut.into());
-            }
-        }
+        wait_until_writable(&socket, timeout, cancel)?;
         if let Some(error) = socket.take_error()? {
             return Err(error);
         }
         socket.set_nonblocking(false)?;
         Ok(socket)
     }
+}
+
+/// A non-blocking socket becomes writable once its connection has succeeded or failed.
+fn wait_until_writable(socket: &TcpStream, timeout: Duration, cancel: &Cancel) -> io::Result<()> {
+    let deadline = Instant::now() + timeout;
+    let tick = Timespec { tv_sec: 0, tv_nsec: i64::from(CANCEL_POLL_INTERVAL.subsec_nanos()) };
+    while !poll(&mut [PollFd::new(socket, PollFlags::OUT)], Some(&tick)).is_ok_and(|n| n > 0) {
+        if cancel.is_cancelled() {
+            return Err(ErrorKind::Interrupted.into());
+        }
+        if Instant::now() >= deadline {
+            return Err(ErrorKind::TimedOut.into());
+        }
+    }
+    Ok(())
 }
 
 /// Hands out unconnected TCP sockets of its own network namespace. A request is one byte, the IP
@@ -127,6 +134,7 @@ fn request_socket(server: &Path, version: u8) -> io::Result<OwnedFd> {
     let mut server = with_short_path(server, UnixStream::connect)?;
     server.set_read_timeout(Some(REQUEST_TIMEOUT))?;
     server.write_all(&[version])?;
+
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
     let mut control = RecvAncillaryBuffer::new(&mut space);
     let flags = platform::containers()?.close_on_exec_flag();

@@ -21,7 +21,7 @@ use super::{Cancel, connect::ConnectError};
 use crate::base::{platform, sanitize};
 
 /// The time that a command has to connect and pass the socket back.
-const PASS_TIMEOUT: Duration = Duration::from_secs(15);
+const FD_PASSING_TIMEOUT: Duration = Duration::from_secs(15);
 /// The end of the error output in which its last line is looked for.
 const TAIL_BYTES: u64 = 1024;
 
@@ -52,10 +52,14 @@ impl Proxy {
             .spawn()
             .map_err(local)?;
         let proxy = Self { child, errors };
+
         if !passes_socket {
             return Ok((ours.into(), proxy));
         }
-        match cancel.run_detached("proxy", PASS_TIMEOUT, move || receive_socket(&ours)).flatten() {
+        match cancel
+            .run_detached("proxy", FD_PASSING_TIMEOUT, move || receive_socket(&ours))
+            .flatten()
+        {
             Some(socket) => Ok((socket, proxy)),
             None if cancel.is_cancelled() => Err(ConnectError::Cancelled),
             None => Err(proxy.explain(ConnectError::Proxy {

@@ -20,6 +20,11 @@ use crate::base::sanitize;
 pub(super) struct ScriptRunner {
     channel: Channel,
     nonce: String,
+    parser: OutputParser,
+}
+
+/// Splits both output streams of the shell at the delimiters.
+struct OutputParser {
     readers: [Reader; 2],
     /// Output before the first delimiter: a login banner, or output from a program that is not a
     /// shell.
@@ -94,7 +99,8 @@ impl ScriptRunner {
     pub(super) fn from_channel(channel: Channel) -> Result<Self, HostError> {
         let nonce = nonce()?;
         let readers = [Reader::new(&nonce, 0), Reader::new(&nonce, 0)];
-        Ok(Self { channel, nonce, readers, preamble: Vec::new(), saw_delimiter: false })
+        let parser = OutputParser { readers, preamble: Vec::new(), saw_delimiter: false };
+        Ok(Self { channel, nonce, parser })
     }
 
     /// Returns the channel, with `sh -s` still running on it.
@@ -110,11 +116,12 @@ impl ScriptRunner {
         first_index: usize,
         sink: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<ScriptOutput>, HostError> {
-        let base = self.readers[0].index();
+        let base = self.parser.readers[0].index();
         let frames: Vec<Zeroizing<Vec<u8>>> = (base..)
             .zip(calls)
             .map(|(index, call)| frame::wrap(call.script, &Delimiter::new(&self.nonce, index)))
             .collect();
+
         let mut unsent = frames.iter();
         let mut input: &[u8] = &[];
         let mut states: Vec<CallState> = calls.iter().map(|_| CallState::default()).collect();
@@ -126,48 +133,40 @@ impl ScriptRunner {
                 let Some(frame) = unsent.next() else { break };
                 input = frame;
             }
-            let deadline = call_start + call.timeout;
-            let eof = channel_io::pump(
-                session,
-                &mut self.channel,
-                &mut input,
-                deadline,
-                &mut |stream, bytes| {
-                    output_bytes += bytes.len();
-                    if !self.saw_delimiter && self.preamble.len() < MAX_PREAMBLE_BYTES {
-                        self.preamble.extend(bytes.iter().take(MAX_PREAMBLE_BYTES));
+
+            let mut on_output = |stream, bytes: &[u8]| {
+                output_bytes += bytes.len();
+                let stream_index = usize::from(stream == Stream::Err);
+                self.parser.feed(stream_index, bytes, &mut |index, piece| {
+                    let offset = usize::try_from(index - base).unwrap_or(usize::MAX);
+                    if let Some(state) = states.get_mut(offset) {
+                        state.record(stream_index, piece, &mut |line| {
+                            sink(first_index + offset, stream, line);
+                        });
                     }
-                    let stream_index = usize::from(stream == Stream::Err);
-                    let Some(reader) = self.readers.get_mut(stream_index) else { return };
-                    reader.feed(bytes, &mut |index, piece| {
-                        self.saw_delimiter = true;
-                        let offset = usize::try_from(index - base).unwrap_or(usize::MAX);
-                        if let Some(state) = states.get_mut(offset) {
-                            state.record(stream_index, piece, &mut |line| {
-                                sink(first_index + offset, stream, line);
-                            });
-                        }
-                    });
-                },
-            )?;
+                });
+            };
+            let deadline = call_start + call.timeout;
+            let eof =
+                channel_io::pump(session, &mut self.channel, &mut input, deadline, &mut on_output)?;
+
             while states.get(done).is_some_and(|state| state.ended_at.is_some()) {
                 done += 1;
-                (call_start, output_bytes) = (Instant::now(), 0);
+                call_start = Instant::now();
+                output_bytes = 0;
             }
+
             if done < calls.len() && eof {
-                return Err(HostError::Lost {
-                    reason: self.exit_reason(states.into_iter().nth(done)),
-                });
+                let reason = self.exit_reason(states.into_iter().nth(done));
+                return Err(HostError::Lost { reason });
             }
-            let seconds = usize::try_from(call.timeout.as_secs()).unwrap_or(usize::MAX);
-            if output_bytes
-                > MAX_OUTPUT_BYTES.saturating_add(MAX_OUTPUT_BYTES_PER_SEC.saturating_mul(seconds))
-            {
+            if output_bytes > output_limit(call.timeout) {
                 return Err(HostError::Flooded);
             }
-            if let Some(late) = calls.get(done).filter(|call| call_start.elapsed() >= call.timeout)
+            if let Some(running) = calls.get(done)
+                && call_start.elapsed() >= running.timeout
             {
-                return Err(HostError::TimedOut { after: late.timeout });
+                return Err(HostError::TimedOut { after: running.timeout });
             }
         }
         Ok(states.into_iter().map(CallState::into_output).collect())
@@ -175,22 +174,43 @@ impl ScriptRunner {
 
     /// Explains why the shell exited, quoting its output if there is any.
     fn exit_reason(&self, state: Option<CallState>) -> String {
-        if !self.saw_delimiter {
-            let said =
-                sanitize::line(self.preamble.split(|&b| b == b'\n').next().unwrap_or_default());
-            return format!("no shell answers there; it says {said:?} and closes the connection");
+        if !self.parser.saw_delimiter {
+            let first_line = self.parser.preamble.split(|&b| b == b'\n').next().unwrap_or_default();
+            let output = sanitize::line(first_line);
+            return format!("no shell answers there; it says {output:?} and closes the connection");
         }
-        let said = state.map(|state| state.lines).and_then(|[_, mut stderr]| {
+
+        let last_line = state.map(|state| state.lines).and_then(|[_, mut stderr]| {
             stderr.finish(&mut |_| {});
             stderr.into_captured().lines().last().map(|line| format!(": {line}"))
         });
-        format!("the shell there stopped halfway{}", said.unwrap_or_default())
+        format!("the shell there stopped halfway{}", last_line.unwrap_or_default())
     }
 
     /// Closes the channel without waiting for the server.
     pub(super) fn close(mut self, session: &SshSession) {
         session.close(&mut self.channel);
     }
+}
+
+impl OutputParser {
+    /// Passes each piece to `sink`, with the index of its script.
+    fn feed(&mut self, stream_index: usize, bytes: &[u8], sink: &mut dyn FnMut(u64, Piece<'_>)) {
+        if !self.saw_delimiter && self.preamble.len() < MAX_PREAMBLE_BYTES {
+            self.preamble.extend(bytes.iter().take(MAX_PREAMBLE_BYTES));
+        }
+
+        let Some(reader) = self.readers.get_mut(stream_index) else { return };
+        reader.feed(bytes, &mut |index, piece| {
+            self.saw_delimiter = true;
+            sink(index, piece);
+        });
+    }
+}
+
+fn output_limit(timeout: Duration) -> usize {
+    let seconds = usize::try_from(timeout.as_secs()).unwrap_or(usize::MAX);
+    MAX_OUTPUT_BYTES.saturating_add(MAX_OUTPUT_BYTES_PER_SEC.saturating_mul(seconds))
 }
 
 impl CallState {

@@ -21,9 +21,13 @@ impl ScriptedHost {
     /// Expects a script that contains `part` next, and replies with `status` and `stdout`.
     #[must_use]
     pub fn expect(mut self, part: &str, status: i32, stdout: &str) -> Self {
-        let (stdout, stderr) = (stdout.to_owned(), String::new());
-        let answer = ScriptOutput { status, stdout, stderr, duration: Duration::ZERO };
-        self.replies.push_back(Reply { expected: part.to_owned(), output: answer });
+        let output = ScriptOutput {
+            status,
+            stdout: stdout.to_owned(),
+            stderr: String::new(),
+            duration: Duration::ZERO,
+        };
+        self.replies.push_back(Reply { expected: part.to_owned(), output });
         self
     }
 }

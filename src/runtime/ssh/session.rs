@@ -93,6 +93,7 @@ impl SshSession {
         if self.socket.exchange(logged_in)? {
             return Ok(());
         }
+
         let timeout = deadline.saturating_duration_since(Instant::now()).min(CANCEL_POLL_INTERVAL);
         let timeout = Timespec { tv_sec: 0, tv_nsec: i64::from(timeout.subsec_nanos()) };
         let [network, unread] = self.socket.poll_fds();

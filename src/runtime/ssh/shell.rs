@@ -83,6 +83,7 @@ impl SshHost {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
         let needs_sudo = account == ShellAccount::Root && self.connection_info.user != "root";
         let sudo = if needs_sudo { Some(SudoPromptFilter::new()?) } else { None };
+
         let session = &self.session;
         let mut channel = super::script_runner::open_channel(session)?;
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));
@@ -143,9 +144,10 @@ impl Shell {
             self.send()?;
             self.ssh.session.wait(deadline)?;
         }
-        let (cols, rows) = (u32::from(size.cols), u32::from(size.rows));
+
         let channel = &mut self.channel;
-        let resized = |_: &_| channel.request_pty_size(cols, rows, None, None);
+        let resized =
+            |_: &_| channel.request_pty_size(size.cols.into(), size.rows.into(), None, None);
         Ok(self.ssh.session.with_retry(REQUEST_TIMEOUT, resized)?)
     }
 
@@ -191,6 +193,7 @@ impl Shell {
         if self.sudo.is_some() && self.ssh.sudo_password.is_some() {
             return Ok(());
         }
+
         while !self.unsent.is_empty() {
             match self.channel.write(&self.unsent) {
                 Ok(0) => return Ok(()),
@@ -242,6 +245,7 @@ impl Shell {
         let mut line = Zeroizing::new(Vec::with_capacity(password.reveal().len() + 1));
         line.extend_from_slice(password.reveal());
         line.push(b'\n');
+
         let mut rest = line.as_slice();
         let deadline = Instant::now() + REQUEST_TIMEOUT;
         while !rest.is_empty() {
@@ -301,6 +305,7 @@ impl SudoPromptFilter {
             self.past_prompt |= bytes.iter().any(|byte| !b"\r\n".contains(byte));
             return (bytes.to_vec(), false);
         }
+
         self.pending.extend_from_slice(bytes);
         let prompt = self.prompt.as_bytes();
         if let Some(start) = self.pending.windows(prompt.len()).position(|window| window == prompt)
@@ -309,6 +314,7 @@ impl SudoPromptFilter {
             self.answered = true;
             return (std::mem::take(&mut self.pending), true);
         }
+
         let longest = self.pending.len().min(prompt.len());
         let ends_with_prefix =
             |n: &usize| prompt.get(..*n).is_some_and(|part| self.pending.ends_with(part));
@@ -320,7 +326,7 @@ impl SudoPromptFilter {
     /// Whether to stop waiting for a sudo prompt.
     fn is_done(&self) -> bool {
         self.past_prompt
-            || self.pending.is_empty() && self.started_at.elapsed() > SUDO_PROMPT_TIMEOUT
+            || (self.pending.is_empty() && self.started_at.elapsed() > SUDO_PROMPT_TIMEOUT)
     }
 }
 

@@ -24,21 +24,9 @@ pub(super) fn connect_host(
     port: u16,
     cancel: &Cancel,
 ) -> Result<(OwnedFd, SocketAddr), ConnectError> {
-    let not_resolved =
-        |reason: String| ConnectError::NameNotResolved { host: host.to_owned(), reason };
-    let bare = host.trim_matches(['[', ']']);
-    let addresses = if let Ok(ip) = bare.parse() {
-        vec![SocketAddr::new(ip, port)]
-    } else {
-        let name = (bare.to_owned(), port);
-        let look_up = move || name.to_socket_addrs().map(Vec::from_iter);
-        match cancel.run_detached("name", DNS_TIMEOUT, look_up) {
-            Some(found) => found.map_err(|e| not_resolved(e.to_string()))?,
-            None if cancel.is_cancelled() => return Err(ConnectError::Cancelled),
-            None => return Err(not_resolved("the name service does not answer".to_owned())),
-        }
-    };
-    let mut last_error = not_resolved("the name has none".to_owned());
+    let addresses = resolve(host, port, cancel)?;
+
+    let mut last_error = not_resolved(host, "the name has none");
     for address in addresses {
         match connect(network, address, cancel) {
             Ok(socket) => return Ok((socket, address)),
@@ -47,6 +35,25 @@ pub(super) fn connect_host(
         }
     }
     Err(last_error)
+}
+
+fn resolve(host: &str, port: u16, cancel: &Cancel) -> Result<Vec<SocketAddr>, ConnectError> {
+    let bare = host.trim_matches(['[', ']']);
+    if let Ok(ip) = bare.parse() {
+        return Ok(vec![SocketAddr::new(ip, port)]);
+    }
+
+    let name = (bare.to_owned(), port);
+    let look_up = move || name.to_socket_addrs().map(Vec::from_iter);
+    match cancel.run_detached("name", DNS_TIMEOUT, look_up) {
+        Some(found) => found.map_err(|e| not_resolved(host, &e.to_string())),
+        None if cancel.is_cancelled() => Err(ConnectError::Cancelled),
+        None => Err(not_resolved(host, "the name service does not answer")),
+    }
+}
+
+fn not_resolved(host: &str, reason: &str) -> ConnectError {
+    ConnectError::NameNotResolved { host: host.to_owned(), reason: reason.to_owned() }
 }
 
 /// Whether `peer` is this computer's sshd. Another port is more likely forwarded to a guest.

@@ -130,14 +130,11 @@ impl Settings {
         cancel: &Cancel,
     ) -> Result<Self, ConfigError> {
         let [user_config, system_config] = config_files();
-        let mut settings = if may_set(&user_config, &KEYWORDS) || may_set(&system_config, &KEYWORDS)
-        {
-            match query_ssh(host, user, port, cancel)? {
-                Some(output) => parse(host, &output),
-                None => Self::defaults(host),
-            }
-        } else {
-            Self::defaults(host)
+        let needs_ssh = may_set(&user_config, &KEYWORDS) || may_set(&system_config, &KEYWORDS);
+        let output = if needs_ssh { query_ssh(host, user, port, cancel)? } else { None };
+        let mut settings = match output {
+            Some(output) => parse(host, &output),
+            None => Self::defaults(host),
         };
         if numeric_name::is_made_up(host, &settings.host) {
             host.clone_into(&mut settings.host);
@@ -150,6 +147,7 @@ impl Settings {
             settings.user_source =
                 UserSource::Config(if by_global { system_config } else { user_config });
         }
+
         settings.user = user.map_or(settings.user, str::to_owned);
         settings.port = port.unwrap_or(settings.port);
         Ok(settings)
@@ -157,10 +155,10 @@ impl Settings {
 
     /// The host's name in `known_hosts`.
     pub fn known_hosts_name(&self) -> String {
-        self.alias.as_ref().map_or_else(
-            || host_keys::name(&self.host, self.port),
-            |alias| alias.to_ascii_lowercase(),
-        )
+        match &self.alias {
+            Some(alias) => alias.to_ascii_lowercase(),
+            None => host_keys::name(&self.host, self.port),
+        }
     }
 
     /// Whether ssh would remember no new host key.
@@ -216,9 +214,10 @@ fn query_ssh(
     if let Some(port) = port {
         ssh.arg("-p").arg(port.to_string());
     }
-    let failed = |said: String| ConfigError { host: host.to_owned(), message: said };
     ssh.arg("--").arg(host).stdout(Stdio::piped()).stderr(Stdio::piped());
     let Ok(child) = ssh.spawn() else { return Ok(None) };
+
+    let failed = |message: String| ConfigError { host: host.to_owned(), message };
     let pid = Pid::from_child(&child);
     let output =
         cancel.run_detached("ssh-config", SSH_CONFIG_TIMEOUT, move || child.wait_with_output());
@@ -227,10 +226,11 @@ fn query_ssh(
         let _ = kill_process(pid, Signal::KILL);
         return Err(failed(format!("no answer within {} s", SSH_CONFIG_TIMEOUT.as_secs())));
     };
+
     let output = output.map_err(|error| failed(error.to_string()))?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr).trim().replace("\r\n", "; ");
-        return Err(failed(said));
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().replace("\r\n", "; ");
+        return Err(failed(stderr));
     }
     Ok(Some(String::from_utf8_lossy(&output.stdout).into_owned()))
 }
@@ -239,6 +239,7 @@ fn query_ssh(
 fn parse(original_host: &str, output: &str) -> Settings {
     let mut settings = Settings { identities: Vec::new(), ..Settings::defaults(original_host) };
     let lines = || output.lines().filter_map(|line| line.split_once(' '));
+
     // Parse these options first, because tokens in the others expand to their values.
     for (keyword, value) in lines() {
         match keyword {
@@ -252,32 +253,17 @@ fn parse(original_host: &str, output: &str) -> Settings {
             _ => {}
         }
     }
+
     let tokens = Tokens::new(original_host, &settings);
     for (keyword, value) in lines() {
-        let path = || tokens.path(value);
-        let paths = || match value {
-            "none" => Vec::new(),
-            _ => value.split_whitespace().map(|v| tokens.path(v)).collect(),
-        };
         match keyword {
             "identityfile" => settings.identities.push(tokens.key_path(value)),
             "certificatefile" => settings.certificates.push(tokens.key_path(value)),
             "identitiesonly" => settings.identities_only = value == "yes",
             "proxyusefdpass" => settings.proxy_passes_socket = value == "yes",
-            "identityagent" => {
-                settings.agent = match value {
-                    "none" => None,
-                    "SSH_AUTH_SOCK" => agent_from_env(),
-                    _ => match value.strip_prefix('$') {
-                        Some(name) => {
-                            std::env::var_os(name.trim_matches(['{', '}'])).map(Into::into)
-                        }
-                        None => Some(path()),
-                    },
-                }
-            }
-            "userknownhostsfile" => settings.known_hosts = paths(),
-            "globalknownhostsfile" => settings.global_known_hosts = paths(),
+            "identityagent" => settings.agent = agent_socket(value, &tokens),
+            "userknownhostsfile" => settings.known_hosts = tokens.path_list(value),
+            "globalknownhostsfile" => settings.global_known_hosts = tokens.path_list(value),
             "proxycommand" if value != "none" => {
                 settings.proxy_command = Some(tokens.expand(value));
             }
@@ -285,6 +271,18 @@ fn parse(original_host: &str, output: &str) -> Settings {
         }
     }
     settings
+}
+
+/// The socket that a value of `IdentityAgent` names.
+fn agent_socket(value: &str, tokens: &Tokens<'_>) -> Option<PathBuf> {
+    match value {
+        "none" => None,
+        "SSH_AUTH_SOCK" => agent_from_env(),
+        _ => match value.strip_prefix('$') {
+            Some(name) => std::env::var_os(name.trim_matches(['{', '}'])).map(Into::into),
+            None => Some(tokens.path(value)),
+        },
+    }
 }
 
 /// The values of `%h` and the other tokens (`ssh_config(5)`, TOKENS).
@@ -351,6 +349,13 @@ impl<'a> Tokens<'a> {
         expand_tilde(&self.expand(text))
     }
 
+    fn path_list(&self, text: &str) -> Vec<PathBuf> {
+        match text {
+            "none" => Vec::new(),
+            _ => text.split_whitespace().map(|word| self.path(word)).collect(),
+        }
+    }
+
     /// In the paths of keys and certificates, `ssh -G` leaves `${NAME}` for ssh to expand later.
     fn key_path(&self, text: &str) -> PathBuf {
         let mut parts = text.split("${");
@@ -377,7 +382,7 @@ fn may_set(file: &Path, keywords: &[&str]) -> bool {
         let mut words = line.trim().splitn(2, |c: char| c.is_whitespace() || c == '=');
         let keyword = words.next().unwrap_or_default().to_ascii_lowercase();
         let value = words.next().unwrap_or_default().trim();
-        keywords.contains(&keyword.as_str()) || keyword == "include" && !includes_nothing(value)
+        keywords.contains(&keyword.as_str()) || (keyword == "include" && !includes_nothing(value))
     })
 }
 

@@ -111,15 +111,19 @@ impl SshHost {
         if answers.first().is_some_and(|a| a.stdout.trim() == "0") {
             return Ok(());
         }
-        let said = answers.first().map(|a| a.stdout.trim().to_owned()).unwrap_or_default();
+
+        let user_id = answers.first().map(|a| a.stdout.trim().to_owned()).unwrap_or_default();
         let user = self.connection_info.user.clone();
-        Err(SudoError::Refused { user, message: format!("the user ID there is {said:?}, not 0") }
-            .into())
+        Err(SudoError::Refused {
+            user,
+            message: format!("the user ID there is {user_id:?}, not 0"),
+        }
+        .into())
     }
 
     fn open_sudo(&mut self, prompter: &dyn Prompter) -> Result<ScriptRunner, SudoError> {
-        let (user, host) = (&self.connection_info.user, &self.spec.host);
-        sudo::open(&self.session, user, host, &mut self.sudo_password, prompter)
+        let user = &self.connection_info.user;
+        sudo::open(&self.session, user, &self.spec.host, &mut self.sudo_password, prompter)
     }
 
     /// Opens another root shell with the cached password, to avoid prompting during a run.
@@ -174,6 +178,7 @@ impl SshHost {
                 ScriptRunner::open(&self.session)?
             }
         };
+
         match runner.run(&self.session, calls, first_index, sink) {
             Ok(answers) => {
                 let slot = if needs_sudo { &mut self.sudo_runner } else { &mut self.user_runner };
@@ -215,6 +220,7 @@ impl Host for SshHost {
         let root = self.connection_info.user == "root";
         let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
         let session = &self.session;
+
         let result = upload::send(session, &mut channel, file, sink, &mut || {
             let Some(mut runner) = cached.take() else { return Ok(()) };
             runner.run(
@@ -226,6 +232,7 @@ impl Host for SshHost {
             *cached = Some(runner);
             Ok(())
         });
+
         session.close(&mut channel);
         result
     }
@@ -258,6 +265,7 @@ impl Host for SshHost {
         if let Err(error) = self.finish_pending_tunnel(timeout) {
             return vec![Err(error)];
         }
+
         let Self { session, pending_tunnel, no_forwarding, .. } = self;
         let session: &SshSession = session;
         let mut dialed: Vec<Result<Box<dyn ByteStream + '_>, HostError>> =
@@ -284,6 +292,7 @@ impl Host for SshHost {
                     },
                 }
             }
+
             let channel = if dialed.is_empty() {
                 script_runner::open_channel(session)
             } else {
@@ -293,9 +302,9 @@ impl Host for SshHost {
                     channel => channel,
                 }
             };
-            let wire =
+            let relay =
                 channel.and_then(|channel| tunnel::through_bash(session, channel, to, timeout));
-            dialed.push(wire.map(|wire| Box::new(wire) as Box<dyn ByteStream>));
+            dialed.push(relay.map(|relay| Box::new(relay) as Box<dyn ByteStream>));
         }
         dialed
     }

@@ -6,6 +6,7 @@
 
 use std::time::{Duration, Instant};
 
+use ssh2::Channel;
 use zeroize::Zeroizing;
 
 use super::{
@@ -116,64 +117,67 @@ fn try_sudo(
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
-    again: bool,
+    is_retry: bool,
     prompter: &dyn Prompter,
 ) -> Result<Attempt, SudoError> {
     let nonce = script_runner::nonce()?;
-    let (prompt, go) = (format!("[[password-{nonce}]]"), format!("[[go-{nonce}]]"));
-    // `LC_ALL=C` keeps sudo's messages in English. The inner `env` fails under sudo's `noexec`.
-    // uutils's `env` would take sudo's short option `-S` for its own.
-    let command = format!(
-        "exec env LC_ALL=C sudo --stdin -p '[[%p]]{prompt}' sh -c 'env printf %s \"{go}\" >&2 && exec sh -s'"
-    );
-    let mut channel = script_runner::exec(session, &command)?;
-    let (mut stderr, mut stdout) = (Vec::new(), Vec::new());
+    let prompt = format!("[[password-{nonce}]]");
+    let ready_marker = format!("[[go-{nonce}]]");
+    let mut channel = script_runner::exec(session, &sudo_command(&prompt, &ready_marker))?;
+
+    let mut output = SudoOutput::default();
     let mut answer: Zeroizing<Vec<u8>>;
-    let mut sent = false;
+    let mut has_answered = false;
     let mut input: &[u8] = &[];
     let mut deadline = Instant::now() + RESPONSE_TIMEOUT;
     loop {
-        let eof =
-            channel_io::pump(session, &mut channel, &mut input, deadline, &mut |stream, bytes| {
-                let output = if stream == Stream::Err { &mut stderr } else { &mut stdout };
-                if output.len() < SudoState::MAX_OUTPUT_BYTES {
-                    output.extend_from_slice(bytes);
-                }
-            })?;
-        match SudoState::parse(&stderr, &prompt, &go) {
+        let mut sink = |stream, bytes: &[u8]| output.append(stream, bytes);
+        let eof = channel_io::pump(session, &mut channel, &mut input, deadline, &mut sink)?;
+
+        match SudoState::parse(&output.stderr, &prompt, &ready_marker) {
             SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
-            SudoState::Prompts(n) if n > usize::from(sent) => {
-                let owner = password_owner(&stderr, &prompt).unwrap_or_else(|| user.to_owned());
-                if sent {
+            SudoState::Prompts(count) if count > usize::from(has_answered) => {
+                let owner =
+                    password_owner(&output.stderr, &prompt).unwrap_or_else(|| user.to_owned());
+                if has_answered {
                     session.close(&mut channel);
                     return Ok(Attempt::WrongPassword { owner });
                 }
-                answer = password_line(user, owner, host, password, again, prompter).inspect_err(
-                    |_| {
-                        session.close(&mut channel);
-                    },
-                )?;
-                (sent, input) = (true, &answer);
+
+                answer = password_line(user, owner, host, password, is_retry, prompter)
+                    .inspect_err(|_| session.close(&mut channel))?;
+                input = &answer;
+                has_answered = true;
                 deadline = Instant::now() + RESPONSE_TIMEOUT;
             }
             SudoState::Prompts(_) if eof => {
-                if sent && String::from_utf8_lossy(&stderr).contains(PROMPT_TIMEOUT_MESSAGE) {
+                if has_answered && output.reports_prompt_timeout() {
                     return Ok(Attempt::PromptTimedOut);
                 }
-                let status =
-                    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.wait_close());
-                let status = status.ok().and_then(|()| channel.exit_status().ok());
-                return Err(classify_failure(user, status, &stderr, &stdout));
+                let status = exit_status(session, &mut channel);
+                return Err(classify_failure(user, status, &output.stderr, &output.stdout));
             }
-            SudoState::Prompts(_)
-                if Instant::now() >= deadline || is_flooding(&stderr, &stdout) =>
-            {
+            SudoState::Prompts(_) if Instant::now() >= deadline || output.is_flooding() => {
                 session.close(&mut channel);
-                return Err(classify_failure(user, None, &stderr, &stdout));
+                return Err(classify_failure(user, None, &output.stderr, &output.stdout));
             }
             SudoState::Prompts(_) => {}
         }
     }
+}
+
+/// The command that prints `ready_marker` as root, and then becomes a shell.
+fn sudo_command(prompt: &str, ready_marker: &str) -> String {
+    // `LC_ALL=C` keeps sudo's messages in English. The inner `env` fails under sudo's `noexec`.
+    // uutils's `env` would take sudo's short option `-S` for its own.
+    format!(
+        "exec env LC_ALL=C sudo --stdin -p '[[%p]]{prompt}' sh -c 'env printf %s \"{ready_marker}\" >&2 && exec sh -s'"
+    )
+}
+
+fn exit_status(session: &SshSession, channel: &mut Channel) -> Option<i32> {
+    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.wait_close()).ok()?;
+    channel.exit_status().ok()
 }
 
 /// Whose password sudo asks for: root's with `targetpw`, which is the default on SUSE.
@@ -185,9 +189,32 @@ fn password_owner(stderr: &[u8], prompt: &str) -> Option<String> {
     is_name.then(|| name.to_owned())
 }
 
-/// Whether the output is longer than any sudo lecture, and so comes from another program.
-fn is_flooding(stderr: &[u8], stdout: &[u8]) -> bool {
-    stderr.len().max(stdout.len()) >= SudoState::MAX_OUTPUT_BYTES
+/// The output before the root shell is ready.
+#[derive(Default)]
+struct SudoOutput {
+    stdout: Vec<u8>,
+    stderr: Vec<u8>,
+}
+
+impl SudoOutput {
+    /// Larger than any sudo lecture.
+    const MAX_BYTES: usize = 64 * 1024;
+
+    fn append(&mut self, stream: Stream, bytes: &[u8]) {
+        let output = if stream == Stream::Err { &mut self.stderr } else { &mut self.stdout };
+        if output.len() < Self::MAX_BYTES {
+            output.extend_from_slice(bytes);
+        }
+    }
+
+    /// Whether the output is longer than any sudo lecture, and so comes from another program.
+    fn is_flooding(&self) -> bool {
+        self.stderr.len().max(self.stdout.len()) >= Self::MAX_BYTES
+    }
+
+    fn reports_prompt_timeout(&self) -> bool {
+        String::from_utf8_lossy(&self.stderr).contains(PROMPT_TIMEOUT_MESSAGE)
+    }
 }
 
 /// sudo's progress, parsed from its stderr.
@@ -199,12 +226,13 @@ enum SudoState {
 }
 
 impl SudoState {
-    /// Larger than any sudo lecture.
-    const MAX_OUTPUT_BYTES: usize = 64 * 1024;
-
-    fn parse(stderr: &[u8], prompt: &str, go: &str) -> Self {
+    fn parse(stderr: &[u8], prompt: &str, ready_marker: &str) -> Self {
         let text = String::from_utf8_lossy(stderr);
-        if text.contains(go) { Self::Ready } else { Self::Prompts(text.matches(prompt).count()) }
+        if text.contains(ready_marker) {
+            Self::Ready
+        } else {
+            Self::Prompts(text.matches(prompt).count())
+        }
     }
 }
 
@@ -214,25 +242,25 @@ fn password_line(
     owner: String,
     host: &str,
     password: &mut Option<Secret>,
-    again: bool,
+    is_retry: bool,
     prompter: &dyn Prompter,
 ) -> Result<Zeroizing<Vec<u8>>, SudoError> {
     let secret = if let Some(secret) = password.take() {
         secret
     } else {
-        let (user, host) = (user.to_owned(), host.to_owned());
         let prompt = Prompt::SudoPassword {
-            user: user.clone(),
+            user: user.to_owned(),
             owner: owner.clone(),
-            host,
-            is_retry: again,
+            host: host.to_owned(),
+            is_retry,
         };
         match prompter.ask(&prompt) {
             Some(Reply::Secret(secret)) => secret,
             Some(_) => return Err(SudoError::Declined),
-            None => return Err(SudoError::PasswordRequired { user, owner }),
+            None => return Err(SudoError::PasswordRequired { user: user.to_owned(), owner }),
         }
     };
+
     let mut answer = Zeroizing::new(Vec::with_capacity(secret.reveal().len() + 1));
     answer.extend_from_slice(secret.reveal());
     answer.push(b'\n');
@@ -244,6 +272,7 @@ fn password_line(
 fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8]) -> SudoError {
     let mut lines = stderr.split(|&b| b == b'\n').map(sanitize::line);
     let last = lines.rfind(|line| !line.trim().is_empty()).unwrap_or_default();
+
     if status == Some(127) {
         return SudoError::Missing;
     }
@@ -257,8 +286,8 @@ fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8
         let first = stdout.split(|&b| b == b'\n').next().unwrap_or_default();
         return SudoError::NoShell { output: sanitize::line(first) };
     }
-    let said = if last.is_empty() { "it says nothing".to_owned() } else { last };
-    SudoError::Refused { user: user.to_owned(), message: said }
+    let message = if last.is_empty() { "it says nothing".to_owned() } else { last };
+    SudoError::Refused { user: user.to_owned(), message }
 }
 
 #[cfg(test)]

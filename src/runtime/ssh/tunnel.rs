@@ -64,11 +64,25 @@ pub(super) fn through_bash(
     let deadline = Instant::now() + timeout;
     let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
     session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.exec(&command))?;
+
     // Unread data on stderr would hide the EOF.
     session.with_retry(timeout, |_| channel.handle_extended_data(ExtendedData::Merge))?;
     let mut tunnel = Tunnel::new(session, channel, timeout);
+    skip_banner(&mut tunnel, &nonce, to, deadline)?;
+
+    // From here on, stderr must not mix with the tunneled data.
+    session.with_retry(timeout, |_| tunnel.channel.handle_extended_data(ExtendedData::Ignore))?;
+    Ok(tunnel)
+}
+
+/// Reads up to the `nonce` that the relay prints once it has connected to `to`.
+fn skip_banner(
+    tunnel: &mut Tunnel<'_>,
+    nonce: &str,
+    to: SocketAddr,
+    deadline: Instant,
+) -> Result<(), HostError> {
     let unreachable = |reason: String| HostError::Unreachable { to, reason };
-    // Skip any login banner.
     let mut banner = Vec::new();
     let mut byte = [0];
     while !banner.ends_with(nonce.as_bytes()) {
@@ -85,16 +99,15 @@ pub(super) fn through_bash(
                 }
                 return Err(unreachable(last_line));
             }
-            Err(_) if session.cancel.is_cancelled() => return Err(HostError::Cancelled),
+            Err(_) if tunnel.session.cancel.is_cancelled() => return Err(HostError::Cancelled),
             Err(e) if e.kind() == ErrorKind::TimedOut => {
-                return Err(unreachable(format!("no answer within {} ms", timeout.as_millis())));
+                let timeout_ms = tunnel.timeout.as_millis();
+                return Err(unreachable(format!("no answer within {timeout_ms} ms")));
             }
             Err(e) => return Err(HostError::Lost { reason: e.to_string() }),
         }
     }
-    // From here on, stderr must not mix with the tunneled data.
-    session.with_retry(timeout, |_| tunnel.channel.handle_extended_data(ExtendedData::Ignore))?;
-    Ok(tunnel)
+    Ok(())
 }
 
 /// A tunnel as a blocking stream with a timeout.
@@ -189,14 +202,18 @@ pub(super) fn relay(session: SshSession, channel: Channel) -> io::Result<OwnedFd
 }
 
 fn run_relay(session: &SshSession, mut channel: Channel, mut local: &UnixStream) -> io::Result<()> {
-    let (mut inbound, mut outbound) = (RelayBuffer::default(), RelayBuffer::default());
+    let mut inbound = RelayBuffer::default();
+    let mut outbound = RelayBuffer::default();
     loop {
         let moved =
             inbound.pump(&mut channel, &mut local)? | outbound.pump(&mut local, &mut channel)?;
         session.mark_consumed(std::mem::take(&mut inbound.read));
-        if outbound.eof || inbound.eof && inbound.pending.is_empty() || channel.eof() && !moved {
+
+        let is_inbound_drained = inbound.eof && inbound.pending.is_empty();
+        if outbound.eof || is_inbound_drained || (channel.eof() && !moved) {
             return Ok(());
         }
+
         if !moved {
             let flags = match (inbound.pending.is_empty(), outbound.pending.is_empty()) {
                 (true, true) => PollFlags::IN,

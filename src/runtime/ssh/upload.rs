@@ -75,17 +75,8 @@ pub(super) fn send(
     let mut file = File::open(upload.from).map_err(read_error)?;
     let marker = script_runner::nonce()?;
     let script = RECEIVE_SCRIPT.replace("@MARK@", &marker);
-    let (stdout, stderr) = (Vec::new(), Vec::new());
-    let mut receiver = Receiver {
-        session,
-        channel,
-        stop: upload.stop,
-        marker,
-        stdout,
-        stderr,
-        eof: false,
-        cancelled_at: None,
-    };
+    let mut receiver = Receiver::new(session, channel, upload.stop, marker);
+
     receiver.write(script.as_bytes())?;
     receiver.read_message(STALL_TIMEOUT)?;
     receiver.write(format!("{}\n{}\n", upload.to, upload.bytes).as_bytes())?;
@@ -104,6 +95,7 @@ pub(super) fn send(
         receiver.write(chunk)?;
         sent += len as u64;
         sink(sent);
+
         if Instant::now() >= deadline {
             return Err(HostError::TimedOut { after: timeout });
         }
@@ -112,6 +104,7 @@ pub(super) fn send(
             last_heartbeat = Instant::now();
         }
     }
+
     receiver.send_eof()?;
     // On a slow network, the data in flight can take seconds to arrive.
     receiver.read_message(deadline.saturating_duration_since(Instant::now())).map(drop)
@@ -138,7 +131,25 @@ fn resume_offset(file: &mut File, remote_partial: &str, bytes: u64) -> io::Resul
     Ok(0)
 }
 
-impl Receiver<'_> {
+impl<'a> Receiver<'a> {
+    fn new(
+        session: &'a SshSession,
+        channel: &'a mut Channel,
+        stop: &'a Cancel,
+        marker: String,
+    ) -> Self {
+        Self {
+            session,
+            channel,
+            stop,
+            marker,
+            stdout: Vec::new(),
+            stderr: Vec::new(),
+            eof: false,
+            cancelled_at: None,
+        }
+    }
+
     /// Exchanges available data, or waits briefly if there is none.
     fn pump(&mut self, input: &mut &[u8], deadline: Instant) -> Result<(), HostError> {
         if self.stop.is_cancelled() {
@@ -151,10 +162,11 @@ impl Receiver<'_> {
         if Instant::now() >= deadline {
             return Err(HostError::TimedOut { after: STALL_TIMEOUT });
         }
-        let (stdout, stderr) = (&mut self.stdout, &mut self.stderr);
+
         self.eof =
             channel_io::pump(self.session, self.channel, input, deadline, &mut |stream, bytes| {
-                let output = if stream == Stream::Out { &mut *stdout } else { &mut *stderr };
+                let output =
+                    if stream == Stream::Out { &mut self.stdout } else { &mut self.stderr };
                 if output.len() < MAX_OUTPUT_BYTES {
                     output.extend_from_slice(bytes);
                 }

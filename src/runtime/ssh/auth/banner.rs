@@ -20,11 +20,12 @@ const MAX_CHARS: usize = 240;
 
 impl Authenticator<'_> {
     /// Like [`Self::methods`], but asks the user to act on a banner after which the server waits.
-    pub(super) fn first_methods(&self) -> Result<Option<String>, ConnectError> {
+    pub(super) fn auth_methods_after_banner(&self) -> Result<Option<String>, ConnectError> {
         match self.request_methods(ANSWER_TIME) {
             Err(WaitError::TimedOut(_)) => {}
             answer => return answer.map_err(|stop| self.connect_error(stop)),
         }
+
         let host = self.settings.host.clone();
         let question = read(self.session).map(|banner| Prompt::Interactive {
             host: host.clone(),
@@ -36,6 +37,7 @@ impl Authenticator<'_> {
         if matches!(question.and_then(|question| self.prompter.ask(&question)), Some(Reply::No)) {
             return Err(ConnectError::Declined);
         }
+
         self.methods().map_err(|error| match (error, read(self.session)) {
             (ConnectError::TimedOut { .. }, Some(banner)) => ConnectError::Waiting { host, banner },
             (error, _) => error,
@@ -61,6 +63,7 @@ fn read(session: &SshSession) -> Option<String> {
     let words = lines.iter().flat_map(|line| line.split_whitespace());
     // This drops frames and comment marks.
     let words: Vec<_> = words.filter(|word| word.contains(char::is_alphanumeric)).collect();
+
     let text: Vec<char> = words.join(" ").chars().collect();
     let (start, end) = text.split_at(text.len().saturating_sub(MAX_CHARS));
     let ellipsis = (!start.is_empty()).then_some(&'…');

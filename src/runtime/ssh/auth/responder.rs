@@ -51,13 +51,13 @@ impl KeyboardInteractivePrompt for Responder<'_> {
 
 impl Responder<'_> {
     fn answer(&mut self, prompt: &ssh2::Prompt<'_>) -> Option<String> {
-        let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
         let is_password = !prompt.echo && is_password_prompt(&prompt.text);
         if !is_password {
             self.prompted = PromptKind::Other;
         } else if self.prompted == PromptKind::Nothing {
             self.prompted = PromptKind::Password;
         }
+
         if is_password
             && !self.password_reused
             && let Some(known) = self.password.as_ref()
@@ -65,24 +65,8 @@ impl Responder<'_> {
             self.password_reused = true;
             return Some(String::from_utf8_lossy(known.reveal()).into_owned());
         }
-        let question = if is_password {
-            Prompt::Password {
-                user,
-                host,
-                is_jump_host: self.is_jump_host,
-                is_retry: self.is_retry,
-            }
-        } else {
-            let text = sanitize::line(prompt.text.trim().as_bytes());
-            Prompt::Interactive {
-                host,
-                is_jump_host: self.is_jump_host,
-                prompt: text,
-                echo: prompt.echo,
-                is_retry: self.is_retry,
-            }
-        };
-        match self.prompter.ask(&question) {
+
+        match self.prompter.ask(&self.question(prompt, is_password)) {
             Some(Reply::Secret(secret)) => {
                 let text = String::from_utf8_lossy(secret.reveal()).into_owned();
                 if is_password {
@@ -95,6 +79,17 @@ impl Responder<'_> {
             None => self.aborted = Some(AbortReason::NoPrompter),
         }
         None
+    }
+
+    fn question(&self, prompt: &ssh2::Prompt<'_>, is_password: bool) -> Prompt {
+        let Self { is_jump_host, is_retry, .. } = *self;
+        let host = self.settings.host.clone();
+        if is_password {
+            Prompt::Password { user: self.settings.user.clone(), host, is_jump_host, is_retry }
+        } else {
+            let text = sanitize::line(prompt.text.trim().as_bytes());
+            Prompt::Interactive { host, is_jump_host, prompt: text, echo: prompt.echo, is_retry }
+        }
     }
 }
 

@@ -32,6 +32,7 @@ fn matching_follows_openssh() {
     };
     let ecdsa = fingerprint(&ECDSA.parse().unwrap());
     let changed = Verdict::Changed(at_line(1), other_fingerprint());
+
     for (text, host, want) in [
         (format!("n1 {ED}"), "n1", Verdict::Known(at_line(1))),
         (format!("N1,10.0.0.1 {ED} comment\r\n"), "n1", Verdict::Known(at_line(1))),

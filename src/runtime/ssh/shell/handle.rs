@@ -7,6 +7,7 @@
 use std::{
     fmt::Display,
     io::{self, Read, Write},
+    ops::ControlFlow,
     os::{fd::AsFd, unix::net::UnixStream},
     sync::mpsc::{self, Receiver, Sender, TryRecvError},
     thread::{self, JoinHandle},
@@ -101,6 +102,7 @@ pub fn spawn<E: Display + 'static>(
     let (wake_tx, wake_rx) = UnixStream::pair()?;
     wake_tx.set_nonblocking(true)?;
     wake_rx.set_nonblocking(true)?;
+
     let cancel = Cancel::default();
     let stop = cancel.clone();
     let thread = thread::Builder::new().name(format!("shell-{name}")).spawn(move || {
@@ -139,16 +141,10 @@ fn relay(
     loop {
         // Drain wake-ups before reading the inputs, so that a later input wakes the thread again.
         while wake_rx.read(&mut buffer).is_ok_and(|n| n > 0) {}
-        while shell.unsent() < MAX_UNSENT_BYTES {
-            match inputs.try_recv() {
-                Ok(ShellInput::Keys(keys)) => shell.write(&keys),
-                Ok(ShellInput::Resize(size)) => shell.resize(size)?,
-                Ok(ShellInput::Close) | Err(TryRecvError::Disconnected) => {
-                    return Ok(ShellEnd::Closed);
-                }
-                Err(TryRecvError::Empty) => break,
-            }
+        if forward_inputs(shell, inputs)?.is_break() {
+            return Ok(ShellEnd::Closed);
         }
+
         match shell.read(&mut buffer)? {
             ReadOutcome::Bytes(n) => {
                 let bytes = buffer.get(..n).unwrap_or_default().to_vec();
@@ -162,4 +158,22 @@ fn relay(
             ReadOutcome::Eof => return shell.exit().map(ShellEnd::Exit),
         }
     }
+}
+
+/// Passes the waiting inputs to the shell, as far as its queue has room. Breaks if it has to close.
+fn forward_inputs(
+    shell: &mut Shell,
+    inputs: &Receiver<ShellInput>,
+) -> Result<ControlFlow<()>, HostError> {
+    while shell.unsent() < MAX_UNSENT_BYTES {
+        match inputs.try_recv() {
+            Ok(ShellInput::Keys(keys)) => shell.write(&keys),
+            Ok(ShellInput::Resize(size)) => shell.resize(size)?,
+            Ok(ShellInput::Close) | Err(TryRecvError::Disconnected) => {
+                return Ok(ControlFlow::Break(()));
+            }
+            Err(TryRecvError::Empty) => break,
+        }
+    }
+    Ok(ControlFlow::Continue(()))
 }
