@@ -13,7 +13,7 @@ use serde_json::Value;
 use self::replacer::Replacer;
 use crate::{
     cluster::{Address, Identity, MemberName, Token},
-    event::{RunEvent, RunStarted, observation::Observation},
+    event::{MemberPlan, RunEvent, RunStarted, observation::Observation},
     logic::record::{Detail, Record},
     runtime::history::chapters::Chapter,
 };
@@ -57,6 +57,7 @@ pub fn anonymize(
     let mut replacer = Replacer::default();
     collect_names(&mut replacer, started, events);
     collect_other_ids(&mut replacer, events);
+
     // Domains are recognized by the host names before them, so names must be collected first.
     let values = events
         .iter()
@@ -66,6 +67,7 @@ pub fn anonymize(
     for value in &values {
         visit_strings(value, &mut |text| replacer.learn_domains(text));
     }
+
     let events = values.into_iter().map(|value| replace_strings(value, &mut replacer));
     let mut events: Vec<Record> = events.map(serde_json::from_value).collect::<Result<_, _>>()?;
     for detail in events.iter_mut().filter_map(|record| record.detail.as_deref_mut()) {
@@ -73,6 +75,7 @@ pub fn anonymize(
             *student = None;
         }
     }
+
     for Chapter { title, key, caption, .. } in chapters {
         for text in [title, key].into_iter().chain(caption) {
             replacer.learn_domains(text);
@@ -88,47 +91,16 @@ fn is_wizard_page(record: &Record) -> bool {
 }
 
 fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record]) {
-    let mut members = BTreeMap::new();
-    for (nth, member) in (1_u8..).zip(&started.members) {
-        let name = format!("node-{nth}");
-        let address = format!("192.0.2.{nth}");
-        replacer.add_name(member.name.as_str(), &name);
-        replacer.add_address(member.address.ip(), &address);
-        if let (Ok(name), Ok(address)) = (name.parse::<MemberName>(), address.parse::<Address>()) {
-            members.insert(name, (address, member.id));
-        }
-    }
-    if let Ok(token) = PLACEHOLDER_TOKEN.parse::<Token>() {
-        let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
-        let identity = Identity::of(&token, addresses);
-        for (name, (_, id)) in &members {
-            let new = identity.members.get(name).map(ToString::to_string).unwrap_or_default();
-            replacer.add_name(&id.to_string(), &new);
-        }
-        replacer.add_name(&started.cluster_id.to_string(), &identity.cluster.to_string());
-    }
+    collect_first_members(replacer, started);
     if let Some(token) = &started.token {
         replacer.add_name(token.as_str(), PLACEHOLDER_TOKEN);
     }
     replacer.add_name_unless(started.cluster.as_str(), "cluster", &GENERIC_NAMES);
-    let mut known: Vec<_> = started.members.iter().collect();
+
+    let mut members: Vec<_> = started.members.iter().collect();
     for record in events {
         match &record.event {
-            // A later run can have members that the first one did not.
-            RunEvent::RunStarted(later) => {
-                for member in &later.members {
-                    if !known.iter().any(|m| (&m.name, m.address) == (&member.name, member.address))
-                    {
-                        known.push(member);
-                        if replacer.replacement_for(member.name.as_str()).is_none() {
-                            replacer
-                                .add_name(member.name.as_str(), &format!("node-{}", known.len()));
-                        }
-                        replacer
-                            .add_address(member.address.ip(), &format!("192.0.2.{}", known.len()));
-                    }
-                }
-            }
+            RunEvent::RunStarted(later) => collect_later_members(replacer, later, &mut members),
             RunEvent::Connected { node, user, host, .. } => {
                 replacer.add_name_unless(user, "user", &GENERIC_NAMES);
                 if host.parse::<IpAddr>().is_err()
@@ -144,6 +116,49 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record
             }
             _ => {}
         }
+    }
+}
+
+/// Numbers the members of the first run, and recomputes their IDs from the replacements.
+fn collect_first_members(replacer: &mut Replacer, started: &RunStarted) {
+    let mut members = BTreeMap::new();
+    for (nth, member) in (1_u8..).zip(&started.members) {
+        let name = format!("node-{nth}");
+        let address = format!("192.0.2.{nth}");
+        replacer.add_name(member.name.as_str(), &name);
+        replacer.add_address(member.address.ip(), &address);
+        if let (Ok(name), Ok(address)) = (name.parse::<MemberName>(), address.parse::<Address>()) {
+            members.insert(name, (address, member.id));
+        }
+    }
+
+    let Ok(token) = PLACEHOLDER_TOKEN.parse::<Token>() else { return };
+    let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
+    let identity = Identity::of(&token, addresses);
+    for (name, (_, id)) in &members {
+        let new = identity.members.get(name).map(ToString::to_string).unwrap_or_default();
+        replacer.add_name(&id.to_string(), &new);
+    }
+    replacer.add_name(&started.cluster_id.to_string(), &identity.cluster.to_string());
+}
+
+/// Numbers the members of a `later` run that are not yet in `numbered`, and adds them to it.
+fn collect_later_members<'a>(
+    replacer: &mut Replacer,
+    later: &'a RunStarted,
+    numbered: &mut Vec<&'a MemberPlan>,
+) {
+    for member in &later.members {
+        if numbered.iter().any(|m| m.name == member.name && m.address == member.address) {
+            continue;
+        }
+
+        numbered.push(member);
+        let nth = numbered.len();
+        if replacer.replacement_for(member.name.as_str()).is_none() {
+            replacer.add_name(member.name.as_str(), &format!("node-{nth}"));
+        }
+        replacer.add_address(member.address.ip(), &format!("192.0.2.{nth}"));
     }
 }
 
@@ -166,6 +181,7 @@ fn collect_other_ids(replacer: &mut Replacer, events: &[Record]) {
             ids.extend(leader.iter().chain([id]).map(ToString::to_string));
         }
     }
+
     let mut placeholder = PLACEHOLDER_ID;
     for id in ids {
         if replacer.replacement_for(&id).is_none() {
@@ -187,22 +203,36 @@ fn visit_strings(value: &Value, visit: &mut impl FnMut(&str)) {
 fn replace_strings(value: Value, replacer: &mut Replacer) -> Value {
     match value {
         Value::String(text) => replacer.replace(&text).into(),
-        Value::Array(values) => values.into_iter().map(|value| replace_strings(value, replacer)).collect(),
+        Value::Array(values) => {
+            values.into_iter().map(|value| replace_strings(value, replacer)).collect()
+        }
         Value::Object(fields) => fields
             .into_iter()
             .map(|(name, value)| {
-                // The ID of a membership request ends with the member: `members.add-NAME`.
-                let request = value.as_str().filter(|id| id.starts_with("members."));
-                if let Some((verb, member)) = request.and_then(|id| id.split_once('-')).filter(|_| name == "task" || name == "id") {
-                    return (name, format!("{verb}-{}", replacer.replace(member)).into());
-                }
-                // These values are identifiers of the log format, and must not change.
-                let is_schema_field = matches!(name.as_str(), "is" | "kind" | "key" | "remedy_key" | "status" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
-                (name, if is_schema_field { value } else { replace_strings(value, replacer) })
+                let value = replace_field(&name, value, replacer);
+                (name, value)
             })
             .collect(),
         other => other,
     }
+}
+
+fn replace_field(name: &str, value: Value, replacer: &mut Replacer) -> Value {
+    // The ID of a membership request ends with the member: `members.add-NAME`.
+    if matches!(name, "task" | "id")
+        && let Some(id) = value.as_str()
+        && id.starts_with("members.")
+        && let Some((verb, member)) = id.split_once('-')
+    {
+        return format!("{verb}-{}", replacer.replace(member)).into();
+    }
+
+    // These values are identifiers of the log format, and must not change.
+    let is_schema_field = matches!(
+        name,
+        "is" | "kind" | "key" | "remedy_key" | "status" | "step" | "steps" | "task" | "id"
+    );
+    if is_schema_field && !is_hex_id(&value) { value } else { replace_strings(value, replacer) }
 }
 
 /// Distinguishes member and cluster IDs from task and finding IDs.

@@ -72,8 +72,9 @@ pub fn render_frames<E>(
     let Some(first) = events.first() else { return Ok(()) };
     let takes = Take::all(chapters, first.ms);
     let mut recorder = Recorder::new(options, chapters, on_frame);
-    recorder.progress.1 = takes.iter().map(|take| take.events(events).len()).sum();
+    recorder.total_events = takes.iter().map(|take| take.events(events).len()).sum();
     let at_ms = takes.iter().try_fold(0, |at_ms, take| recorder.record(events, take, at_ms))?;
+
     // A recording ends with its last frame, so a frame that has to stay is repeated.
     let lingers = chapters.last().is_some_and(|last| last.hold_ms > 0 || last.cut_ms.is_some());
     let Recorder { last, run_ms, mut on_frame, .. } = recorder;
@@ -144,7 +145,6 @@ pub fn render_picture(
 }
 
 fn new_model(options: &RenderOptions, is_export: bool) -> Model {
-    let (columns, rows) = (options.columns, options.rows);
     // A recording's clock starts with the run.
     let run_started_at = Some(Duration::ZERO);
     let mut model = Model::from(Context {
@@ -153,7 +153,7 @@ fn new_model(options: &RenderOptions, is_export: bool) -> Model {
         is_export,
         ..Context::default()
     });
-    update(&mut model, Msg::Resized(columns, rows));
+    update(&mut model, Msg::Resized(options.columns, options.rows));
     model
 }
 
@@ -188,21 +188,28 @@ struct Recorder<'a, S> {
     upcoming: Range<usize>,
     /// How many events the model has.
     applied: usize,
-    /// How many of the events in all takes are rendered, and their total.
-    progress: (usize, usize),
+    rendered_events: usize,
+    /// The number of events in all takes.
+    total_events: usize,
     /// Chapters that start at the next frame.
     pending_chapters: Vec<Chapter>,
     last: Option<Buffer>,
     /// The run time recorded so far.
     run_ms: u64,
-    /// The run time and playback time of the last frame that changed more than the clock.
-    last_activity: (u64, u64),
+    /// The last frame that changed more than the clock.
+    last_activity: FrameTime,
+}
+
+#[derive(Clone, Copy, Default)]
+struct FrameTime {
+    /// The time since the start of the run.
+    run_ms: u64,
+    /// The time since the start of the recording.
+    at_ms: u64,
 }
 
 impl<'a, S> Recorder<'a, S> {
     fn new(options: &'a RenderOptions, chapters: &'a [Chapter], on_frame: S) -> Self {
-        let pending_chapters = Vec::new();
-        let last = None;
         Self {
             options,
             on_frame,
@@ -210,11 +217,12 @@ impl<'a, S> Recorder<'a, S> {
             chapters,
             upcoming: 0..0,
             applied: 0,
-            progress: (0, 0),
-            pending_chapters,
-            last,
+            rendered_events: 0,
+            total_events: 0,
+            pending_chapters: Vec::new(),
+            last: None,
             run_ms: 0,
-            last_activity: (0, 0),
+            last_activity: FrameTime::default(),
         }
     }
 
@@ -224,14 +232,15 @@ impl<'a, S> Recorder<'a, S> {
 
     /// The playback time of `ms`, if only the clock changes until then.
     fn playback_ms(&self, ms: u64) -> u64 {
-        let (run_ms, at_ms) = self.last_activity;
+        let FrameTime { run_ms, at_ms } = self.last_activity;
         at_ms.saturating_add(ms.saturating_sub(run_ms).min(self.idle_limit()))
     }
 
     /// Brings the model to the state after the first `count` events.
     fn seek(&mut self, events: &[Record], count: usize) {
         if count < self.applied {
-            (self.model, self.applied) = (new_model(self.options, true), 0);
+            self.model = new_model(self.options, true);
+            self.applied = 0;
         }
         for record in events.iter().take(count).skip(self.applied) {
             apply_event(&mut self.model, record);
@@ -246,8 +255,10 @@ impl<'a, S> Recorder<'a, S> {
     {
         let range = take.events(events);
         self.seek(events, range.start);
-        (self.upcoming, self.last_activity) = (take.chapters.clone(), (take.span.start, at_ms));
+        self.upcoming = take.chapters.clone();
+        self.last_activity = FrameTime { run_ms: take.span.start, at_ms };
         self.capture(take.span.start, true)?;
+
         let interval = self.options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
         while let Some(remaining @ [first, ..]) = events.get(self.applied..range.end) {
             // Events within one interval share a frame, as on the live screen.
@@ -255,11 +266,13 @@ impl<'a, S> Recorder<'a, S> {
             let batch = remaining.iter().map(|record| record.ms).take_while(|ms| *ms < until);
             let count = batch.clone().count();
             let ms = batch.fold(self.run_ms, u64::max);
+
             self.tick_until(first.ms)?;
             self.seek(events, self.applied + count);
-            self.progress.0 += count;
+            self.rendered_events += count;
             self.capture(ms, self.applied == range.end)?;
         }
+
         let end_ms = take.span.end.min(events.last().map_or(0, |last| last.ms));
         self.tick_until(end_ms)?;
         Ok(self.playback_ms(end_ms) + take.hold_ms)
@@ -270,7 +283,7 @@ impl<'a, S> Recorder<'a, S> {
     where
         S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
-        let end = until.min(self.last_activity.0.saturating_add(self.idle_limit()));
+        let end = until.min(self.last_activity.run_ms.saturating_add(self.idle_limit()));
         let mut second = (self.run_ms / 1000 + 1) * 1000;
         while second < end {
             self.capture(second, false)?;
@@ -284,35 +297,45 @@ impl<'a, S> Recorder<'a, S> {
         S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
         self.run_ms = ms;
+        self.begin_chapters(ms);
+        let mut buffer = render_at(&mut self.model, ms, self.options);
+        footer::draw(self.chapters, self.upcoming.start.checked_sub(1), &mut buffer);
+
+        let has_changed = self.last.as_ref() != Some(&buffer);
+        let body_changed = self.has_body_changed(&buffer);
+        let is_within_idle_limit =
+            ms.saturating_sub(self.last_activity.run_ms) <= self.idle_limit();
+        let shows_change = has_changed && (body_changed || force || is_within_idle_limit);
+        if !shows_change && self.pending_chapters.is_empty() {
+            return Ok(());
+        }
+
+        let at_ms = self.playback_ms(ms);
+        if body_changed {
+            self.last_activity = FrameTime { run_ms: ms, at_ms };
+        }
+        let chapters = mem::take(&mut self.pending_chapters);
+        let percent = (100 * self.rendered_events / self.total_events.max(1)) as u64;
+        let frame = Frame { at_ms, run_ms: ms, chapters, percent, buffer: &buffer };
+        (self.on_frame)(&frame)?;
+        self.last = Some(buffer);
+        Ok(())
+    }
+
+    /// Queues the chapters that have begun by `ms` for the next frame.
+    fn begin_chapters(&mut self, ms: u64) {
         let upcoming = self.chapters.get(self.upcoming.clone()).unwrap_or_default();
         for chapter in upcoming.iter().take_while(|chapter| chapter.ms <= ms) {
             self.pending_chapters.push(chapter.clone());
             self.upcoming.start += 1;
         }
-        let mut buffer = render_at(&mut self.model, ms, self.options);
-        footer::draw(self.chapters, self.upcoming.start.checked_sub(1), &mut buffer);
-        let row = usize::from(self.options.columns);
-        let body = |buffer: &Buffer| buffer.content.get(row..).map(<[_]>::to_vec);
-        let body_changed = self.last.as_ref().is_none_or(|last| body(last) != body(&buffer));
-        let changed = self.last.as_ref() != Some(&buffer);
-        let idle_ms = ms.saturating_sub(self.last_activity.0);
-        let should_emit = body_changed
-            || force
-            || !self.pending_chapters.is_empty()
-            || idle_ms <= self.idle_limit();
-        if !changed && self.pending_chapters.is_empty() || !should_emit {
-            return Ok(());
-        }
-        let at_ms = self.playback_ms(ms);
-        if body_changed {
-            self.last_activity = (ms, at_ms);
-        }
-        let chapters = mem::take(&mut self.pending_chapters);
-        let percent = (100 * self.progress.0 / self.progress.1.max(1)) as u64;
-        let frame = Frame { at_ms, run_ms: ms, chapters, percent, buffer: &buffer };
-        (self.on_frame)(&frame)?;
-        self.last = Some(buffer);
-        Ok(())
+    }
+
+    /// Whether `buffer` differs from the last frame below the first row, which has the clock.
+    fn has_body_changed(&self, buffer: &Buffer) -> bool {
+        let body = usize::from(self.options.columns)..;
+        let Some(last) = &self.last else { return true };
+        last.content.get(body.clone()) != buffer.content.get(body)
     }
 }
 

@@ -33,6 +33,7 @@ pub fn animation(
     let options = RenderOptions { frame_interval_ms: FRAME_INTERVAL_MS, ..options.clone() };
     let mut film =
         Film { rasterizer: Rasterizer::new()?, frames: Vec::new(), shown: None, ticks: 0 };
+
     // A frame's delay is known only once the next one differs.
     let mut pending = None::<Buffer>;
     let mut now = 0;
@@ -48,6 +49,7 @@ pub fn animation(
         on_progress(frame.percent);
         Ok::<(), io::Error>(())
     })?;
+
     let last = pending.ok_or_else(|| io::Error::other("the recording has no frames"))?;
     let end = now.max(film.ticks + END_PAUSE_TICKS);
     // Some players ignore the last frame's delay, so a short copy follows it.
@@ -85,8 +87,10 @@ impl Film {
         frame.make_lzw_pre_encoded();
         // The encoder reserves room for a far worse compression.
         frame.buffer.to_mut().shrink_to_fit();
+
         self.frames.push(frame);
-        (self.shown, self.ticks) = (Some(buffer), ticks);
+        self.shown = Some(buffer);
+        self.ticks = ticks;
     }
 
     fn encode(self) -> Result<Image, gif::EncodingError> {

@@ -28,6 +28,7 @@ pub fn page(
     let mut cast_bytes = Vec::new();
     cast::write(events, chapters, options, &mut cast_bytes)?;
     let cast_text = String::from_utf8(cast_bytes).map_err(io::Error::other)?;
+
     let title = svg::escape(&super::start_event(events).map(super::title).unwrap_or_default());
     let mut poster = None;
     let mut list = String::new();
@@ -36,6 +37,7 @@ pub fn page(
         list.extend(frame.chapters.iter().map(|chapter| chapter_button(chapter, frame.at_ms)));
         Ok::<(), io::Error>(())
     })?;
+
     let values = [
         ("TITLE", title),
         ("COLOURS", color_variables()),
@@ -49,6 +51,11 @@ pub fn page(
         // Escape `<` so that the cast cannot close its enclosing element.
         ("CAST", cast_text.replace('<', "\\u003c")),
     ];
+    Ok(fill_template(&values))
+}
+
+/// Replaces each `{{NAME}}` in a single pass, so that a value cannot introduce a placeholder.
+fn fill_template(values: &[(&str, String)]) -> String {
     let mut page = String::new();
     let mut remaining = TEMPLATE;
     while let Some((before, after)) = remaining.split_once("{{") {
@@ -59,7 +66,7 @@ pub fn page(
         remaining = rest;
     }
     page.push_str(remaining);
-    Ok(page)
+    page
 }
 
 /// Returns CSS variables that give the player the same palette as the SVG images.

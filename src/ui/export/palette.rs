@@ -19,7 +19,8 @@ pub(crate) const ANSI_COLORS: [&str; 16] = [
 
 /// Returns the colors of a cell's text and background; `None` stands for the default.
 pub(crate) fn cell_colors(cell: &Cell) -> (Option<String>, Option<String>) {
-    let (mut fill, mut background) = (hex(cell.fg), hex(cell.bg));
+    let mut fill = hex(cell.fg);
+    let mut background = hex(cell.bg);
     if cell.modifier.contains(Modifier::DIM) {
         fill = Some(dim(fill.as_deref()));
     }

@@ -68,9 +68,11 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let records: Vec<_> = runs.iter().map(|run| RunRecord::from_events(&run.events)).collect();
     let latest = result::latest_run(&records);
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
+
     let work = LabWork::of(runs.iter().map(|run| &run.state));
     let effort = effort::measure(&runs);
     let exercises = exercises::list(&runs);
+
     // Live machines and older logs name no course. They get its questions, but no requirements.
     let course = runs.iter().rev().find_map(|run| run.state.course.as_deref());
     let syllabus = course.unwrap_or(&Course::built_in().syllabus);
@@ -82,9 +84,11 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let mut out = render_header(&first.started, &runs, latest, course);
     if let Some(Syllabus { required, .. }) = course {
         let missing = required::missing(required, &work, &exercises);
-        (totals.missing, totals.questions_required) = (missing.len(), required.questions);
+        totals.missing = missing.len();
+        totals.questions_required = required.questions;
         out.push_str(&required::render(&missing));
     }
+
     out.push_str(&render_summary(&runs, &work, &effort));
     out.push_str(&result::render(latest));
     out.push_str(&work::render_steps(&records, &work, &effort));
@@ -95,27 +99,14 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     out.push_str(&work::render_exercises(&runs));
     out.push_str(&work::render_changes(&runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
-    out.push_str("## Problems\n\n");
-    // The run has fixed the findings that its final state no longer has.
-    let mut problems = latest.findings.clone();
-    problems.retain(|(_, finding)| latest.state.findings.contains(finding));
-    // The user has accepted a plan's costs.
-    problems.retain(|(_, finding)| !has_tag(&finding.id, Tag::Cost));
-    if problems.is_empty() && latest.state.change_since_verdict().is_some() {
-        out.push_str("The last run found none. The result above is newer.\n\n");
-    } else if problems.is_empty() {
-        out.push_str(if mistakes.is_empty() { "None.\n\n" } else { "None are left.\n\n" });
-    } else {
-        if latest.state.has_recovered() {
-            out.push_str("The cluster has recovered since these were found.\n\n");
-        }
-        let _ = writeln!(out, "{}", render_findings(&problems));
-    }
+    out.push_str(&render_problems(latest, !mistakes.is_empty()));
+
     out.push_str(&ids::render(&first.started, &runs, &latest.state));
     if detail == Detail::Summary {
         out.push_str(" To add every command that ran: `quorate report --commands`");
     }
     out.push_str("\n\n");
+
     // In the section of the IDs, so that they cannot be copied without another student's token.
     if course.is_some()
         || work.summary().is_some()
@@ -124,9 +115,32 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
         let _ = writeln!(out, "{totals}\n");
     }
     let _ = writeln!(out, "{}", checksums::render(&out));
+
     out.push_str(&answers::render(&questions));
     if detail == Detail::Commands {
         out.push_str(&commands::render(&runs, &records));
+    }
+    out
+}
+
+/// Lists the findings that remain after the latest run.
+fn render_problems(latest: &RunRecord, has_mistakes: bool) -> String {
+    // The run has fixed the findings that its final state no longer has.
+    let mut problems = latest.findings.clone();
+    problems.retain(|(_, finding)| latest.state.findings.contains(finding));
+    // The user has accepted a plan's costs.
+    problems.retain(|(_, finding)| !has_tag(&finding.id, Tag::Cost));
+
+    let mut out = "## Problems\n\n".to_owned();
+    if problems.is_empty() && latest.state.change_since_verdict().is_some() {
+        out.push_str("The last run found none. The result above is newer.\n\n");
+    } else if problems.is_empty() {
+        out.push_str(if has_mistakes { "None are left.\n\n" } else { "None.\n\n" });
+    } else {
+        if latest.state.has_recovered() {
+            out.push_str("The cluster has recovered since these were found.\n\n");
+        }
+        let _ = writeln!(out, "{}", render_findings(&problems));
     }
     out
 }
@@ -137,8 +151,6 @@ fn render_header(
     latest: &RunRecord,
     course: Option<&Syllabus>,
 ) -> String {
-    let name = escape_markdown(first.cluster.as_str());
-    let mut out = format!("# Report: {name}\n\n{}", table_header(&["", ""]));
     let start = |run: Option<&Run>| {
         run.map(|run| escape_markdown(&format_start(&run.started))).unwrap_or_default()
     };
@@ -149,10 +161,15 @@ fn render_header(
         (false, None) => "live machines",
     };
     let version = runs.last().map_or("", |run| run.started.quorate.as_str());
+    let student_row = match student {
+        Some(name) => ("student", escape_markdown(name)),
+        None => (checksums::BLANK_ROW, String::new()),
+    };
+
+    let name = escape_markdown(first.cluster.as_str());
+    let mut out = format!("# Report: {name}\n\n{}", table_header(&["", ""]));
     for (name, value) in [
-        student.map_or((checksums::BLANK_ROW, String::new()), |name| {
-            ("student", escape_markdown(name))
-        }),
+        student_row,
         ("runs", format!("{}, on {machines}", runs.len())),
         ("first run", start(runs.first())),
         ("last run", start(runs.last())),
@@ -161,13 +178,16 @@ fn render_header(
     ] {
         out.push_str(&row([name, &value]));
     }
+
     if let Some(course) = course {
         out.push_str(&row([COURSE_ROW, &escape_markdown(&course.title)]));
         out.push_str(&row([COURSE_VERSION_ROW, &short_digest(&course.digest)]));
         if let Some(criteria) = &course.criteria {
             out.push_str(&row([CRITERIA_ROW, &short_digest(criteria)]));
         }
-        if let Some(first) = runs.first().filter(|_| student.is_none()) {
+        if student.is_none()
+            && let Some(first) = runs.first()
+        {
             out.push_str(&row([FINGERPRINT_ROW, &fingerprint(first)]));
         }
     }
@@ -216,33 +236,27 @@ fn count_totals(
     questions: usize,
 ) -> Totals {
     let predictions = predictions::list(runs);
-    let distinct = |is_counted: fn(&&ExerciseRecord) -> bool| {
-        exercises
-            .iter()
-            .filter(is_counted)
-            .map(|exercise| &exercise.id.name)
-            .collect::<BTreeSet<_>>()
-            .len()
-    };
+    let right = predictions.iter().filter(|prediction| prediction.is_right() == Some(true));
+    let complete = work.procedures.iter().filter(|procedure| procedure.is_complete());
+    let done = exercises.iter().filter(|exercise| exercise.is_done());
+
     Totals {
         steps_by_hand: work.steps.len(),
-        procedures_by_hand: work
-            .procedures
-            .iter()
-            .filter(|procedure| procedure.is_complete())
-            .count(),
+        procedures_by_hand: complete.count(),
         help_uses: work.help_uses,
         mistakes: mistakes::are_logged(runs).then(|| mistakes::list(runs).len()),
-        predictions_right: predictions
-            .iter()
-            .filter(|prediction| prediction.is_right() == Some(true))
-            .count(),
+        predictions_right: right.count(),
         predictions_answered: work.predictions.len(),
         predictions_asked: predictions.len(),
-        exercises_done: distinct(|exercise| exercise.is_done()),
-        exercises_begun: distinct(|_| true),
+        exercises_done: count_distinct(done),
+        exercises_begun: count_distinct(exercises.iter()),
         missing: 0,
         questions,
         questions_required: false,
     }
+}
+
+/// Counts several attempts at an exercise as one.
+fn count_distinct<'a>(attempts: impl Iterator<Item = &'a ExerciseRecord>) -> usize {
+    attempts.map(|attempt| &attempt.id.name).collect::<BTreeSet<_>>().len()
 }

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeMap, ops::Range};
 
+use itertools::Itertools;
+
 use crate::{
     base::units::{elapsed, precise_duration},
     cluster::MemberName,
@@ -22,6 +24,16 @@ pub(crate) struct TaskRecord {
     /// The differences that the first check found.
     pub(crate) differences: Vec<String>,
     pub(crate) output: Vec<String>,
+}
+
+impl TaskRecord {
+    fn set_outcome(&mut self, outcome: &TaskOutcome, took_ms: u64) {
+        // A recheck after a change must not overwrite `Changed`.
+        let has_changed = matches!(self.outcome, Some((TaskOutcome::Changed, _)));
+        if !(has_changed && *outcome == TaskOutcome::Unchanged) {
+            self.outcome = Some((outcome.clone(), took_ms));
+        }
+    }
 }
 
 /// A task, with all nodes it was planned on.
@@ -72,6 +84,7 @@ impl RunRecord {
                 .entry(number)
                 .or_insert_with(|| (ms, self.state.changes.describe_count()));
         }
+
         match event {
             RunEvent::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);
@@ -106,19 +119,13 @@ impl RunRecord {
                 });
             }
             RunEvent::TaskEnded { node, task, outcome, took_ms } => {
-                self.update_record(node, task, |record| {
-                    // A recheck after a change must not overwrite `Changed`.
-                    let changed = matches!(record.outcome, Some((TaskOutcome::Changed, _)));
-                    if !(changed && *outcome == TaskOutcome::Unchanged) {
-                        record.outcome = Some((outcome.clone(), *took_ms));
-                    }
-                });
+                self.update_record(node, task, |record| record.set_outcome(outcome, *took_ms));
             }
             RunEvent::TaskUndone { node, task, .. } => {
                 self.update_record(node, task, |record| *record = TaskRecord::default());
             }
             RunEvent::Found { finding } | RunEvent::Overheard { finding }
-                if !self.findings.iter().any(|(_, known)| known == finding) =>
+                if !self.findings.iter().any(|(_, earlier)| earlier == finding) =>
             {
                 self.findings.push((ms, finding.clone()));
             }
@@ -136,9 +143,10 @@ impl RunRecord {
         });
         let Some(task) = self.tasks.get_mut(index) else { return };
         task.records.entry(node.clone()).or_default();
+
         // A new plan replaces the node's earlier script.
-        task.scripts.iter_mut().for_each(|(_, nodes)| nodes.retain(|known| known != node));
-        match task.scripts.iter_mut().find(|(known, _)| known.change == plan.change) {
+        task.scripts.iter_mut().for_each(|(_, nodes)| nodes.retain(|name| name != node));
+        match task.scripts.iter_mut().find(|(script, _)| script.change == plan.change) {
             Some((_, nodes)) => nodes.push(node.clone()),
             None => task.scripts.push((plan.clone(), vec![node.clone()])),
         }
@@ -171,7 +179,7 @@ impl RunRecord {
     pub(crate) fn step_period(&self, step: Step) -> Option<Range<u64>> {
         let start = self.step_started_ms(step)?;
         let end = self.step_ends.get(&step).copied().unwrap_or(self.state.ms);
-        let starts = self.steps().into_iter().filter_map(|other| self.step_started_ms(other));
+        let starts = self.steps().into_iter().filter_map(|step| self.step_started_ms(step));
         Some(start..starts.filter(|ms| *ms > start).fold(end, u64::min).max(start + 1))
     }
 
@@ -198,35 +206,43 @@ pub(crate) fn outcome_lines(task: &Task) -> Vec<String> {
     let mut groups: Vec<(&str, Vec<(&MemberName, &TaskRecord)>)> = Vec::new();
     for (node, record) in &task.records {
         let label = outcome_label(record);
-        match groups.iter_mut().find(|(known, _)| *known == label) {
+        match groups.iter_mut().find(|(group_label, _)| *group_label == label) {
             Some((_, nodes)) => nodes.push((node, record)),
             None => groups.push((label, vec![(node, record)])),
         }
     }
-    let total = task.records.len();
-    let line = |(label, nodes): &(&str, Vec<(&MemberName, &TaskRecord)>)| {
-        let names: Vec<_> = nodes.iter().map(|(node, _)| node.as_str()).collect();
-        let names = if nodes.len() == total && total > 1 {
-            words::all(total, "node")
-        } else {
-            names.join(", ")
-        };
-        let start_times =
-            format_range(nodes.iter().filter_map(|(_, record)| record.started_ms), elapsed);
-        let took = nodes.iter().filter_map(|(_, record)| Some(record.outcome.as_ref()?.1));
-        let took = format_range(took.filter(|_| *label != "already in place"), precise_duration);
-        let start_suffix =
-            start_times.map(|start_times| format!(", at {start_times}")).unwrap_or_default();
-        let took = took.map(|took| format!(", took {took}")).unwrap_or_default();
-        format!("{label} on {names}{start_suffix}{took}")
+
+    groups.iter().map(|(label, nodes)| outcome_line(label, nodes, task.records.len())).collect()
+}
+
+/// Describes the `nodes` that share an outcome. The task has `total` nodes.
+fn outcome_line(label: &str, nodes: &[(&MemberName, &TaskRecord)], total: usize) -> String {
+    let names = if nodes.len() == total && total > 1 {
+        words::all(total, "node")
+    } else {
+        nodes.iter().map(|(node, _)| node.as_str()).join(", ")
     };
-    groups.iter().map(line).collect()
+    let mut parts = vec![format!("{label} on {names}")];
+
+    let start_times = nodes.iter().filter_map(|(_, record)| record.started_ms);
+    if let Some(range) = format_range(start_times, elapsed) {
+        parts.push(format!("at {range}"));
+    }
+
+    let durations = nodes.iter().filter_map(|(_, record)| Some(record.outcome.as_ref()?.1));
+    if label != "already in place"
+        && let Some(range) = format_range(durations, precise_duration)
+    {
+        parts.push(format!("took {range}"));
+    }
+    parts.join(", ")
 }
 
 /// Formats `values` as "min to max", or as one value if both render the same.
 fn format_range(values: impl Iterator<Item = u64>, render: fn(u64) -> String) -> Option<String> {
     let mut values: Vec<_> = values.collect();
     values.sort_unstable();
-    let (first, last) = (render(*values.first()?), render(*values.last()?));
+    let first = render(*values.first()?);
+    let last = render(*values.last()?);
     Some(if first == last { first } else { format!("{first} to {last}") })
 }

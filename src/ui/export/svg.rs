@@ -54,8 +54,10 @@ fn header(buffer: &Buffer, title: &str, extra_css: &str) -> String {
     let width = format_tenths(width);
     let height = format_tenths(height);
     let margin = format_tenths(MARGIN);
-    let (background, foreground) = (palette::BACKGROUND, palette::FOREGROUND);
+    let background = palette::BACKGROUND;
+    let foreground = palette::FOREGROUND;
     let title = row::escape(title);
+
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
          viewBox=\"0 0 {width} {height}\" role=\"img\">\n<title>{title}</title>\n\

@@ -172,15 +172,38 @@ fn indented(block: &str) -> String {
 }
 
 fn render_step(run: &RunRecord, step: Step, is_shown: IsShown<'_>) -> String {
-    let mut out = String::new();
     let Some(started_ms) = run.step_started_ms(step) else {
         return format!("## {}\n\nNot reached.\n\n", step.title());
     };
-    let _ = writeln!(out, "## {} {}\n", elapsed(started_ms), step.title());
-    out.push_str(&table_header(&["node", "started", "result", "time"]));
+
+    let mut out = format!("## {} {}\n\n", elapsed(started_ms), step.title());
+    out.push_str(&render_step_results(run, step));
+    if step == Step::Preflight {
+        out.push_str(&render_machines(run));
+    }
+    for task in run.tasks.iter().filter(|task| task.id.step == step) {
+        out.push_str(&render_task(task));
+    }
+
+    // A finding belongs to the step during which it was reported.
+    let next = run.steps().into_iter().filter(|s| *s > step).filter_map(|s| run.step_started_ms(s));
+    let until = next.min().unwrap_or(u64::MAX);
+    let is_first = run.steps().first() == Some(&step);
+    let in_step = |ms: u64| (is_first || ms >= started_ms) && ms < until && is_shown(moment(ms));
+    let findings: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
+    if !findings.is_empty() {
+        let _ = writeln!(out, "### Problems\n\n{}", render_findings(&findings));
+    }
+    out
+}
+
+/// Renders a table with a row for each node that has started `step`.
+fn render_step_results(run: &RunRecord, step: Step) -> String {
+    let mut out = table_header(&["node", "started", "result", "time"]);
     for node in &run.state.nodes {
         let node_started_ms = run.step_starts.get(&(step, node.plan.name.clone()));
         let Some(node_started_ms) = node_started_ms else { continue };
+
         let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
         // After a change, the step runs once more, and finds nothing to do.
         let was_changed =
@@ -189,6 +212,7 @@ fn render_step(run: &RunRecord, step: Step, is_shown: IsShown<'_>) -> String {
             StepOutcome::Unchanged if was_changed => step_outcome_label(step, StepOutcome::Done),
             outcome => step_outcome_label(step, *outcome),
         });
+
         let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
         let took = ended.map(|(.., ms)| precise_duration(*ms)).unwrap_or_default();
         out.push_str(&row([
@@ -199,21 +223,6 @@ fn render_step(run: &RunRecord, step: Step, is_shown: IsShown<'_>) -> String {
         ]));
     }
     out.push('\n');
-    if step == Step::Preflight {
-        out.push_str(&render_machines(run));
-    }
-    for task in run.tasks.iter().filter(|task| task.id.step == step) {
-        out.push_str(&render_task(task));
-    }
-    // A finding belongs to the step during which it was reported.
-    let next = run.steps().into_iter().filter(|s| *s > step).filter_map(|s| run.step_started_ms(s));
-    let until = next.min().unwrap_or(u64::MAX);
-    let first = run.steps().first() == Some(&step);
-    let in_step = |ms: u64| (first || ms >= started_ms) && ms < until && is_shown(moment(ms));
-    let findings: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
-    if !findings.is_empty() {
-        let _ = writeln!(out, "### Problems\n\n{}", render_findings(&findings));
-    }
     out
 }
 
@@ -224,6 +233,7 @@ pub(super) fn render_machines(run: &RunRecord) -> String {
     if seen.is_empty() {
         return String::new();
     }
+
     let mut out = table_header(&["node", "system", "etcd", "free disk", "found"]);
     for seen in seen {
         let etcd = match (seen.installed, seen.offered) {

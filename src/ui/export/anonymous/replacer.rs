@@ -153,10 +153,12 @@ impl Replacer {
         let ip: IpAddr = trimmed.parse().ok()?;
         let is_generic = ip.is_loopback() || ip.is_unspecified() || ip.is_multicast();
         // Text with only two groups is more likely a time or module path than an IPv6 address.
-        if is_generic || ip.is_ipv6() && trimmed.matches(':').count() < 3 && !trimmed.contains("::")
-        {
+        let is_ambiguous =
+            ip.is_ipv6() && trimmed.matches(':').count() < 3 && !trimmed.contains("::");
+        if is_generic || is_ambiguous {
             return Some(word.to_owned());
         }
+
         let nth = self.addresses.len() + 1;
         let new = self.addresses.entry(ip).or_insert_with(|| match ip {
             IpAddr::V4(_) => format!("198.51.100.{nth}"),
@@ -257,6 +259,7 @@ mod tests {
         replacer.add_address("198.18.30.32".parse().unwrap(), "192.0.2.1");
         replacer.add_host("icc-etcd-1.icc.example", "node-1");
         replacer.learn_domains("via bastion.lab.test and ICC-etcd-1.rz.uni.test.");
+
         for (old, new) in [
             ("icc-etcd-1=https://198.18.30.32:2380,x", "node-1=https://192.0.2.1:2380,x"),
             ("raft: icc-etcd-1.", "raft: node-1."),

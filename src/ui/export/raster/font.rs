@@ -25,8 +25,9 @@ pub(super) struct Font {
 impl Font {
     pub(super) fn new() -> io::Result<Self> {
         let load = |bytes| FontRef::try_from_slice(bytes).map_err(io::Error::other);
-        let (regular, bold) = (dejavu::sans_mono::regular(), dejavu::sans_mono::bold());
-        Ok(Self { regular: load(regular)?, bold: load(bold)?, missing: BTreeSet::new() })
+        let regular = load(dejavu::sans_mono::regular())?;
+        let bold = load(dejavu::sans_mono::bold())?;
+        Ok(Self { regular, bold, missing: BTreeSet::new() })
     }
 
     /// How much of each pixel of a cell the symbol covers, from 0 to 1, row by row.
@@ -36,6 +37,7 @@ impl Font {
             dots.for_each(|center| draw_dot(center, &mut pixels));
             return pixels;
         }
+
         // The characters after the first are accents and the like, which share its cell.
         for (index, character) in symbol.chars().enumerate() {
             let bold = modifier.contains(Modifier::BOLD).then_some(&self.bold);
@@ -47,6 +49,7 @@ impl Font {
                 draw_glyph(&self.regular, REPLACEMENT, &mut pixels);
             }
         }
+
         let underline = pixels.chunks_mut(CELL_WIDTH.into()).nth(UNDERLINE_ROW);
         if modifier.contains(Modifier::UNDERLINED)
             && let Some(row) = underline
@@ -64,12 +67,15 @@ fn draw_glyph(face: &FontRef<'_>, character: char, pixels: &mut [f32]) {
     let Some(outline) = face.outline_glyph(glyph) else { return };
     let corner = outline.px_bounds().min;
     #[expect(clippy::cast_possible_truncation, reason = "the bounds are a few whole pixels")]
-    let (left, top) = (corner.x as i32, corner.y as i32);
+    let [left, top] = [corner.x, corner.y].map(|edge| edge as i32);
+
     let width = u32::from(CELL_WIDTH);
     outline.draw(|x, y, coverage| {
-        let x = x.checked_add_signed(left).filter(|x| *x < width);
-        let index = x.zip(y.checked_add_signed(top)).map(|(x, y)| (y * width + x) as usize);
-        if let Some(pixel) = index.and_then(|index| pixels.get_mut(index)) {
+        if let Some(x) = x.checked_add_signed(left)
+            && let Some(y) = y.checked_add_signed(top)
+            && x < width
+            && let Some(pixel) = pixels.get_mut((y * width + x) as usize)
+        {
             *pixel = pixel.max(coverage.min(1.0));
         }
     });
@@ -79,7 +85,8 @@ fn draw_dot((quarters, eighths): (u8, u8), pixels: &mut [f32]) {
     let center_x = f32::from(CELL_WIDTH) * f32::from(quarters) / 4.0;
     let center_y = f32::from(CELL_HEIGHT) * f32::from(eighths) / 8.0;
     for (index, pixel) in (0_u16..).zip(pixels) {
-        let (x, y) = (f32::from(index % CELL_WIDTH) + 0.5, f32::from(index / CELL_WIDTH) + 0.5);
+        let x = f32::from(index % CELL_WIDTH) + 0.5;
+        let y = f32::from(index / CELL_WIDTH) + 0.5;
         let distance = (x - center_x).hypot(y - center_y);
         *pixel = pixel.max((DOT_RADIUS + 0.5 - distance).min(1.0));
     }

@@ -5,6 +5,8 @@
 
 use std::{collections::BTreeSet, fmt::Write, ops::Range};
 
+use itertools::Itertools;
+
 use super::{
     cells::{cells, is_row},
     checksums::{self, is_blank_row, significant_text},
@@ -175,25 +177,13 @@ impl<'a> Form<'a> {
             line.strip_prefix(commands::HEADING).is_some_and(|rest| rest.contains("quorate"))
         };
         let end = start + lines.iter().skip(start).take_while(|line| !is_appendix(line)).count();
-        let part = |range: Range<usize>| lines.get(range).unwrap_or_default();
-        let numbered = (start..end).zip(part(start..end));
-        let numbered: Vec<_> =
-            numbered.filter_map(|(at, line)| Some((at, split_number(line)?))).collect();
-        let ends = numbered.iter().skip(1).map(|(at, _)| *at).chain([end]);
-        let candidates = numbered.iter().zip(ends).map(|(&(at, (number, text)), next)| {
-            let rest = part(at + 1..next);
-            let is_question = |line: &&&str| !line.trim().is_empty() && after_label(line).is_none();
-            let wrapped: Vec<_> = rest.iter().take_while(is_question).copied().collect();
-            let has_label = rest.iter().any(|line| after_label(line).is_some());
-            let answer = at + 1 + wrapped.len();
-            Candidate { at, number, text: [text, &wrapped.join(" ")].join(" "), answer, has_label }
-        });
-        let questions = select(candidates.collect(), expected);
+
+        let questions = select(candidates(&lines, start..end), expected);
         let ends = questions.iter().skip(1).map(|next| next.at).chain([end]);
         let items = questions.iter().zip(ends).map(|(question, end)| Item {
             at: question.at,
             number: question.number,
-            text: question.text.split_whitespace().collect::<Vec<_>>().join(" "),
+            text: question.text.split_whitespace().join(" "),
             question: significant_text(&question.text).replace(['.', ':'], ""),
             answer: question.answer..end,
         });
@@ -248,6 +238,30 @@ struct Candidate {
     has_label: bool,
 }
 
+/// The numbered paragraphs among the `lines` in `extent`.
+fn candidates(lines: &[&str], extent: Range<usize>) -> Vec<Candidate> {
+    let part = |range: Range<usize>| lines.get(range).unwrap_or_default();
+    let numbered = extent.clone().zip(part(extent.clone()));
+    let numbered: Vec<_> =
+        numbered.filter_map(|(at, line)| Some((at, split_number(line)?))).collect();
+    let ends = numbered.iter().skip(1).map(|(at, _)| *at).chain([extent.end]);
+
+    let mut candidates = Vec::new();
+    for (&(at, (number, first_line)), end) in numbered.iter().zip(ends) {
+        let rest = part(at + 1..end);
+        let is_question = |line: &&str| !line.trim().is_empty() && after_label(line).is_none();
+        let wrapped: Vec<_> = rest.iter().copied().take_while(is_question).collect();
+        candidates.push(Candidate {
+            at,
+            number,
+            text: [first_line, &wrapped.join(" ")].join(" "),
+            answer: at + 1 + wrapped.len(),
+            has_label: rest.iter().any(|line| after_label(line).is_some()),
+        });
+    }
+    candidates
+}
+
 /// The questions: each paragraph that a label follows, and those whose label was typed over. The
 /// latter have the next number, which no paragraph with a label has.
 fn select(candidates: Vec<Candidate>, expected: Option<usize>) -> Vec<Candidate> {
@@ -256,13 +270,13 @@ fn select(candidates: Vec<Candidate>, expected: Option<usize>) -> Vec<Candidate>
         .filter(|candidate| candidate.has_label)
         .map(|candidate| candidate.number)
         .collect();
+
     let mut questions: Vec<Candidate> = Vec::new();
     for mut candidate in candidates {
         let next = questions.last().map_or(1, |last| last.number.saturating_add(1));
         let is_plausible = expected.map_or(candidate.text.contains('?'), |count| next <= count);
-        if candidate.has_label
-            || candidate.number == next && !labeled.contains(&next) && is_plausible
-        {
+        let has_lost_label = candidate.number == next && !labeled.contains(&next) && is_plausible;
+        if candidate.has_label || has_lost_label {
             // Some formatters give every item of a list the number 1.
             candidate.number = candidate.number.max(next);
             questions.push(candidate);

@@ -2,10 +2,12 @@
 
 use std::fmt::Write;
 
+use itertools::Itertools;
+
 use super::{
     super::{
         markdown::{escape_markdown, fenced},
-        run_record::{RunRecord, outcome_lines},
+        run_record::{RunRecord, Task, outcome_lines},
         transcript::{render_findings, render_machines},
     },
     format_time,
@@ -41,26 +43,30 @@ fn render_tasks(run: &RunRecord) -> String {
         if tasks.is_empty() {
             continue;
         }
+
         let start_time = run.step_started_ms(step).map(elapsed).unwrap_or_default();
         let _ = writeln!(out, "### {} ({start_time})\n", step.title());
-        for task in tasks {
-            let _ = writeln!(out, "**{}** (`{}`)\n", escape_markdown(&task.title), task.id);
-            for line in outcome_lines(task) {
-                let _ = writeln!(out, "- {line}");
-            }
-            for (node, record) in &task.records {
-                if let Some((TaskOutcome::Failed { error, .. }, _)) = &record.outcome {
-                    let _ = writeln!(out, "- {node}: {}", escape_markdown(error));
-                }
-            }
-            for (plan, nodes) in &task.scripts {
-                let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-                let names = names.join(", ");
-                let heading =
-                    if task.scripts.len() > 1 { format!("On {names}:\n\n") } else { String::new() };
-                let _ = writeln!(out, "\n{heading}{}", fenced("sh", &plan.change));
-            }
+        out.extend(tasks.into_iter().map(render_task));
+    }
+    out
+}
+
+fn render_task(task: &Task) -> String {
+    let mut out = format!("**{}** (`{}`)\n\n", escape_markdown(&task.title), task.id);
+    for line in outcome_lines(task) {
+        let _ = writeln!(out, "- {line}");
+    }
+    for (node, record) in &task.records {
+        if let Some((TaskOutcome::Failed { error, .. }, _)) = &record.outcome {
+            let _ = writeln!(out, "- {node}: {}", escape_markdown(error));
         }
+    }
+
+    for (plan, nodes) in &task.scripts {
+        let names = nodes.iter().join(", ");
+        let heading =
+            if task.scripts.len() > 1 { format!("On {names}:\n\n") } else { String::new() };
+        let _ = writeln!(out, "\n{heading}{}", fenced("sh", &plan.change));
     }
     out
 }

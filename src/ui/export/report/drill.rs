@@ -26,6 +26,7 @@ pub(super) fn render_drills(events: &[Record]) -> String {
             drill.apply(record.ms, what);
         }
     }
+
     let mut out = String::new();
     for drill in records {
         let _ = writeln!(out, "## Drill ({})\n\n{}", elapsed(drill.started_ms), drill.render());
@@ -70,6 +71,7 @@ impl DrillRecord {
             let time = format!("{}.{}", elapsed(*ms), ms % 1000 / 100);
             out.push_str(&row([time.as_str(), description]));
         }
+
         let total = self.state.total;
         let _ = writeln!(
             out,
@@ -86,6 +88,7 @@ impl DrillRecord {
                 "While there was no {missing}, {reads} local reads still worked. Those ask only one member."
             );
         }
+
         match self.state.checked {
             Some((written, lost)) => {
                 let _ = writeln!(

@@ -18,33 +18,39 @@ pub(super) type Effort = BTreeMap<(MemberName, Step), u64>;
 pub(super) fn measure(runs: &[Run]) -> Effort {
     let mut effort = Effort::new();
     for run in runs.iter().filter(|run| run.state.changes.is_empty()) {
-        // Release 0.1 did not log which page was open, but only that quorate watched a step.
-        let has_views = run.events.iter().any(|record| matches!(record.event, RunEvent::Looked(_)));
-        let mut open = None;
-        let mut done = BTreeSet::new();
-        let mut last_ms = 0;
-        for record in &run.events {
-            if let Some(work) = open.clone().filter(|work| !done.contains(work)) {
-                let total = effort.entry(work).or_default();
-                *total = total.saturating_add(record.ms.saturating_sub(last_ms));
-            }
-            last_ms = record.ms;
-            match &record.event {
-                RunEvent::Looked(Looked { node, step, by_hand, .. }) => {
-                    open = by_hand.then(|| (node.clone(), *step));
-                }
-                RunEvent::Watching { node, step, .. } if !has_views => {
-                    open = Some((node.clone(), *step));
-                }
-                RunEvent::StepEnded { node, step, by: By::Person, .. } => {
-                    done.insert((node.clone(), *step));
-                }
-                RunEvent::StepUndone { node, step } => {
-                    done.retain(|(other, later)| other != node || later < step);
-                }
-                _ => {}
-            }
-        }
+        add_run(&mut effort, run);
     }
     effort
+}
+
+fn add_run(effort: &mut Effort, run: &Run) {
+    // Release 0.1 did not log which page was open, but only that quorate watched a step.
+    let has_views = run.events.iter().any(|record| matches!(record.event, RunEvent::Looked(_)));
+
+    let mut open = None;
+    let mut done = BTreeSet::new();
+    let mut last_ms = 0;
+    for record in &run.events {
+        if let Some(work) = open.clone().filter(|work| !done.contains(work)) {
+            let total = effort.entry(work).or_default();
+            *total = total.saturating_add(record.ms.saturating_sub(last_ms));
+        }
+        last_ms = record.ms;
+
+        match &record.event {
+            RunEvent::Looked(Looked { node, step, by_hand, .. }) => {
+                open = by_hand.then(|| (node.clone(), *step));
+            }
+            RunEvent::Watching { node, step, .. } if !has_views => {
+                open = Some((node.clone(), *step));
+            }
+            RunEvent::StepEnded { node, step, by: By::Person, .. } => {
+                done.insert((node.clone(), *step));
+            }
+            RunEvent::StepUndone { node, step } => {
+                done.retain(|(done_node, done_step)| done_node != node || done_step < step);
+            }
+            _ => {}
+        }
+    }
 }

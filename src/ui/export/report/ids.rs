@@ -23,28 +23,8 @@ pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> St
         let id = format!("`{}`", member.id);
         out.push_str(&row(["member", member.name.as_str(), &address, &id]));
     }
-    let (listed, _) = member_table::members(latest);
-    // A restore gives every member a new ID, even if another run has to finish it.
-    let restore = runs.iter().rposition(|run| run.state.is_restore() && run.state.went);
-    let after_restore =
-        restore.and_then(|index| runs.iter().skip(index).find(|run| run.succeeded()));
-    let restored = after_restore.map(|run| member_table::members(&run.state).0).unwrap_or_default();
-    // etcd derives the ID of a member that joins later from the time of its join.
-    for known in listed.iter().filter(|known| known.id != MemberId::NONE) {
-        let address = known.peer_urls.first().and_then(|url| Address::in_url(url));
-        let Some((name, address)) = known.name.parse::<MemberName>().ok().zip(address) else {
-            continue;
-        };
-        let kind = match started.members.iter().find(|member| member.name == name) {
-            Some(member) if (member.id, member.address) == (known.id, address) => continue,
-            _ if restored.iter().any(|member| member.id == known.id) => "restored",
-            Some(_) => "rejoined",
-            None => "joined",
-        };
-        let address = address.ip().to_string();
-        let id = format!("`{}`", known.id);
-        out.push_str(&row([kind, name.as_str(), &address, &id]));
-    }
+    out.push_str(&render_later_members(started, runs, latest));
+
     out.push_str(if started.token.is_some() {
         "\nThe IDs follow from the token and the addresses. To check them: `quorate report --verify \
          FILE`."
@@ -52,4 +32,34 @@ pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> St
         "\nThe log of this run does not contain the token, so the IDs cannot be checked."
     });
     out
+}
+
+/// Renders a row for each member that has joined, or has had a new ID or address since the setup.
+fn render_later_members(started: &RunStarted, runs: &[Run], latest: &RunView) -> String {
+    let (listed, _) = member_table::members(latest);
+    // A restore gives every member a new ID, even if another run has to finish it.
+    let restore = runs.iter().rposition(|run| run.state.is_restore() && run.state.went);
+    let after_restore =
+        restore.and_then(|index| runs.iter().skip(index).find(|run| run.succeeded()));
+    let restored = after_restore.map(|run| member_table::members(&run.state).0).unwrap_or_default();
+
+    // etcd derives the ID of a member that joins later from the time of its join.
+    let mut rows = String::new();
+    for member in listed.iter().filter(|member| member.id != MemberId::NONE) {
+        let address = member.peer_urls.first().and_then(|url| Address::in_url(url));
+        let (Ok(name), Some(address)) = (member.name.parse::<MemberName>(), address) else {
+            continue;
+        };
+        let kind = match started.members.iter().find(|planned| planned.name == name) {
+            Some(planned) if planned.id == member.id && planned.address == address => continue,
+            _ if restored.iter().any(|restored| restored.id == member.id) => "restored",
+            Some(_) => "rejoined",
+            None => "joined",
+        };
+
+        let address = address.ip().to_string();
+        let id = format!("`{}`", member.id);
+        rows.push_str(&row([kind, name.as_str(), &address, &id]));
+    }
+    rows
 }

@@ -46,7 +46,7 @@ pub struct Row {
     pub file: String,
     /// The file is a report, and every check that could be made has passed.
     pub verified: bool,
-    /// It verifies, follows the teacher's course, and lacks nothing that is required.
+    /// Whether the report is valid and meets the course's requirements.
     pub complete: Option<bool>,
     /// Its course is not known to have the teacher's requirements and checks.
     pub other_course: bool,
@@ -161,10 +161,15 @@ impl Row {
     fn from_verdict(file: &str, report: &str, verdict: &Verdict) -> Self {
         let stated = &verdict.stated_work;
         let student = verdict.student.as_ref().map(ToString::to_string);
-        let not_checked = [
-            (student.is_none(), SkippedCheck::Name),
-            (verdict.edits.is_none(), SkippedCheck::Edits),
-        ];
+
+        let mut not_checked = Vec::new();
+        if student.is_none() {
+            not_checked.push(SkippedCheck::Name);
+        }
+        if verdict.edits.is_none() {
+            not_checked.push(SkippedCheck::Edits);
+        }
+
         let text = |text: &Option<String>| text.as_deref().map(clean);
         let texts = |texts: &[String], limit| texts.iter().take(limit).map(|t| clean(t)).collect();
         let name = text(&student).or_else(|| text(&stated.submitted_by));
@@ -176,7 +181,7 @@ impl Row {
             file: sanitize::line(file.as_bytes()),
             verified: verdict.has_passed(),
             problems: texts(&verdict.failures(), MAX_PROBLEMS),
-            not_checked: not_checked.iter().filter(|check| check.0).map(|check| check.1).collect(),
+            not_checked,
             totals: stated.totals,
             summary: text(&stated.summary),
             missing: stated.missing.as_deref().map(|missing| texts(missing, MAX_ITEMS)),
@@ -198,7 +203,7 @@ impl Row {
             || self
                 .same_cluster
                 .iter()
-                .any(|other| matches!(other.relation, Relation::OtherName | Relation::OtherFolder))
+                .any(|link| matches!(link.relation, Relation::OtherName | Relation::OtherFolder))
     }
 
     fn name_key(&self) -> Option<String> {
@@ -207,7 +212,7 @@ impl Row {
 
     /// The name in the report, if it is not that of the student who has handed it in.
     fn other_name(&self) -> Option<&str> {
-        self.name_in_report.as_deref().filter(|_| self.name_in_report != self.student)
+        if self.name_in_report == self.student { None } else { self.name_in_report.as_deref() }
     }
 
     /// Everyone who keeps the default token and addresses gets the same ID, and so do namesakes.
@@ -226,10 +231,10 @@ impl Row {
         let folders = self.folder.as_ref().zip(other.folder.as_ref());
 
         match (names, folders) {
-            (Some((own, others)), _) if own != others => {
+            (Some((name, other_name)), _) if name != other_name => {
                 is_same_cluster.then_some(Relation::OtherName)
             }
-            (_, Some((own, others))) if own != others => {
+            (_, Some((folder, other_folder))) if folder != other_folder => {
                 is_same_lab.then_some(Relation::OtherFolder)
             }
             (None, None) => is_same_cluster.then_some(Relation::Unnamed),
@@ -244,7 +249,9 @@ impl Row {
             doubts.push("not your course, or another version of it".to_owned());
         }
         doubts.extend(self.other_name().map(|name| format!("the name in the report is {name}")));
-        doubts.extend(Relation::ALL.into_iter().filter_map(|relation| self.describe(relation)));
+        doubts.extend(
+            Relation::DISPLAY_ORDER.into_iter().filter_map(|relation| self.describe(relation)),
+        );
         doubts
     }
 
@@ -259,6 +266,7 @@ impl Row {
             }
             _ => other.file.clone(),
         };
+
         // A copy has no row of its own, so this is the only place that names it.
         let limit = MAX_NAMED + if relation == Relation::Duplicate { self.copies } else { 0 };
         let mut names: Vec<_> = others.iter().take(limit).map(describe).collect();
@@ -266,6 +274,7 @@ impl Row {
         if total > limit {
             names.push(format!("and {} more", total - limit));
         }
+
         let lead = match relation {
             Relation::Duplicate => "same student and cluster as",
             Relation::OtherName => "same cluster, under another name, as",
@@ -279,8 +288,8 @@ impl Row {
         let total = self.related.entry(relation).or_default();
         *total += 1;
         if *total <= MAX_LINKS + self.copies {
-            let (student, file) = (student.map(str::to_owned), file.to_owned());
-            self.same_cluster.push(SameCluster { relation, student, file });
+            let student = student.map(str::to_owned);
+            self.same_cluster.push(SameCluster { relation, student, file: file.to_owned() });
         }
     }
 
@@ -294,7 +303,8 @@ impl Row {
 }
 
 impl Relation {
-    const ALL: [Self; 4] = [Self::OtherName, Self::OtherFolder, Self::Unnamed, Self::Duplicate];
+    const DISPLAY_ORDER: [Self; 4] =
+        [Self::OtherName, Self::OtherFolder, Self::Unnamed, Self::Duplicate];
 }
 
 fn clean(text: &str) -> String {
@@ -305,10 +315,10 @@ fn clean(text: &str) -> String {
 fn follows(stated: &StatedWork, course: &Syllabus) -> bool {
     let Some(version) = stated.course_version.as_deref() else { return false };
     let is_built_in = course.criteria == Course::built_in().syllabus.criteria;
-    version == short_digest(&course.digest)
-        || stated.criteria.is_some()
-            && stated.criteria == course.criteria.as_ref().map(short_digest)
-        || is_built_in && EARLIER_BUILT_IN.contains(&version)
+    let is_earlier_built_in = is_built_in && EARLIER_BUILT_IN.contains(&version);
+    let has_same_criteria =
+        stated.criteria.is_some() && stated.criteria == course.criteria.as_ref().map(short_digest);
+    version == short_digest(&course.digest) || has_same_criteria || is_earlier_built_in
 }
 
 /// Judges the files of a class. Sorts them by student with the nameless ones last, and links those
@@ -354,11 +364,11 @@ fn merge_copies(mut rows: Vec<Row>) -> Vec<Row> {
     for row in owned {
         let group = groups.entry((row.folder.clone(), row.name_key())).or_default();
 
-        let stands_for_it = |further: &&mut Row| {
+        let includes_row = |further: &&mut Row| {
             let writings = further.writing.as_ref().zip(row.writing.as_ref());
             further.is_same_lab(&row) && writings.is_some_and(|(all, copy)| all.includes(copy))
         };
-        if let Some(further) = group.iter_mut().find(stands_for_it) {
+        if let Some(further) = group.iter_mut().find(includes_row) {
             further.copies += 1;
             further.link(Relation::Duplicate, row.student.as_deref(), &row.file);
         } else {

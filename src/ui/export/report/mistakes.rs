@@ -25,8 +25,8 @@ pub(super) fn are_logged(runs: &[Run]) -> bool {
     runs.iter().all(|Run { state, .. }| {
         let mut steps = state.credits.steps.iter();
         state.course.is_some()
-            || state.exercise_events.is_empty()
-                && steps.all(|done| state.by_hand.commands_seen(&done.node, done.step).is_some())
+            || (state.exercise_events.is_empty()
+                && steps.all(|done| state.by_hand.commands_seen(&done.node, done.step).is_some()))
     })
 }
 
@@ -42,10 +42,10 @@ pub(super) fn render(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> Str
             Work::Exercise { name, step } => {
                 let attempt = exercises.iter().find(|exercise| exercise.id.name == *name);
                 let title = attempt.map_or(name, |exercise| &exercise.title);
-                step.map_or_else(
-                    || title.clone(),
-                    |step| format!("{title}, step {}", step.saturating_add(1)),
-                )
+                match step {
+                    Some(step) => format!("{title}, step {}", step.saturating_add(1)),
+                    None => title.clone(),
+                }
             }
         };
         let reason = sanitize::truncated_line(reason, MAX_REASON_CHARS);

@@ -1,5 +1,7 @@
 //! The report's section on predictions: each question, the student's answer, and the cluster's.
 
+use itertools::Itertools;
+
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{logic::run_view::predictions::Prediction, runtime::history::runs::Run};
 
@@ -14,12 +16,12 @@ pub(super) fn list(runs: &[Run]) -> Vec<&Prediction> {
         .flat_map(|run| run.state.predictions.all())
         .filter(|prediction| prediction.has_begun)
     {
-        let is_same = |known: &&mut &Prediction| {
-            (known.question.step, &known.question.text)
-                == (prediction.question.step, &prediction.question.text)
+        let is_same = |earlier: &&mut &Prediction| {
+            earlier.question.step == prediction.question.step
+                && earlier.question.text == prediction.question.text
         };
         match listed.iter_mut().find(is_same) {
-            Some(known) if rank(prediction) > rank(known) => *known = prediction,
+            Some(earlier) if rank(prediction) > rank(earlier) => *earlier = prediction,
             Some(_) => {}
             None => listed.push(prediction),
         }
@@ -30,11 +32,11 @@ pub(super) fn list(runs: &[Run]) -> Vec<&Prediction> {
 /// `3 right, 1 wrong, 2 skipped`; `None` if no question was asked.
 pub(super) fn summary(runs: &[Run]) -> Option<String> {
     let results: Vec<_> = list(runs).into_iter().map(result).collect();
-    let counts = RESULTS.into_iter().filter_map(|result| {
+    let mut counts = RESULTS.into_iter().filter_map(|result| {
         let count = results.iter().filter(|other| **other == result).count();
         (count > 0).then(|| format!("{count} {}", result.1))
     });
-    (!results.is_empty()).then(|| counts.collect::<Vec<_>>().join(", "))
+    (!results.is_empty()).then(|| counts.join(", "))
 }
 
 /// The symbol and the word for each result.

@@ -1,5 +1,7 @@
 //! What a report says about its student's work, read from the rows that are meant for it.
 
+use itertools::Itertools;
+
 use super::{
     cells::cells,
     checksums::BLANK_ROW,
@@ -44,6 +46,7 @@ impl StatedWork {
             let mut lines = report.lines().filter(|line| line.contains(key));
             lines.find_map(|line| value(&cells(line)?, key))
         };
+
         let totals = Totals::read(intact);
         let missing = values(MISSING_ROW).next();
         let missing: Vec<_> =
@@ -51,12 +54,8 @@ impl StatedWork {
         let course = values(COURSE_ROW).next();
         let is_listed =
             course.is_some() && totals.is_some_and(|totals| totals.missing == missing.len());
-        // The row below the header is the table's delimiter.
-        let summary = rows.iter().skip_while(|row| **row != SUMMARY_COLUMNS).nth(2).map(|row| {
-            let cells =
-                SUMMARY_COLUMNS.iter().zip(row).map(|(name, cell)| format!("{name}: {cell}"));
-            cells.collect::<Vec<_>>().join("; ")
-        });
+        let summary = if totals.is_none() { summary(&rows) } else { None };
+
         Self {
             submitted_by: anywhere(BLANK_ROW),
             first_run: anywhere("first run"),
@@ -67,9 +66,16 @@ impl StatedWork {
             fingerprint: anywhere(FINGERPRINT_ROW),
             totals,
             missing: is_listed.then_some(missing),
-            summary: summary.filter(|_| totals.is_none()),
+            summary,
         }
     }
+}
+
+/// The table at the top as one line.
+fn summary(rows: &[Vec<String>]) -> Option<String> {
+    // The row below the header is the table's delimiter.
+    let row = rows.iter().skip_while(|row| **row != SUMMARY_COLUMNS).nth(2)?;
+    Some(SUMMARY_COLUMNS.iter().zip(row).map(|(name, cell)| format!("{name}: {cell}")).join("; "))
 }
 
 /// The rest of a row that begins with `key`, unless it is empty. A value can contain `|`.

@@ -6,6 +6,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use itertools::Itertools;
 use serde::Serialize;
 
 const LABEL: &str = "Totals:";
@@ -39,13 +40,15 @@ impl Totals {
     pub(super) fn read(lines: &[&str]) -> Option<Self> {
         let start = lines.iter().position(|line| line.trim_start().starts_with(LABEL))?;
         let paragraph = lines.iter().skip(start).take_while(|line| !line.trim().is_empty());
-        let text = paragraph.copied().collect::<Vec<_>>().join(" ");
+        let text = paragraph.copied().join(" ");
+
         let words = text.trim_start().strip_prefix(LABEL)?.split('`').nth(1)?.split_whitespace();
         let values: BTreeMap<_, _> =
             words.map(|word| word.split_once('=')).collect::<Option<_>>()?;
         if !values.keys().all(|key| key.starts_with(|c: char| c.is_ascii_lowercase())) {
             return None;
         }
+
         let number = |key| values.get(key)?.parse::<usize>().ok();
         Some(Self {
             steps_by_hand: number("steps")?,

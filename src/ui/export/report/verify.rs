@@ -70,15 +70,9 @@ impl Verdict {
         failures.extend(self.edits.iter().flatten().cloned());
         failures
     }
-}
 
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let token = &self.token;
-        let members = self.members;
-        if self.is_demo {
-            writeln!(f, "✗ This is the report of quorate's demo, not of anyone's own cluster.")?;
-        }
+    fn write_id_check(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { token, members, .. } = self;
         if self.mismatches.is_empty() {
             writeln!(
                 f,
@@ -87,9 +81,12 @@ impl fmt::Display for Verdict {
         } else {
             writeln!(f, "✗ The IDs do not match the token {token} and the addresses:")?;
         }
-        self.mismatches.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
+        self.mismatches.iter().try_for_each(|line| writeln!(f, "  {line}"))
+    }
+
+    fn write_student_check(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.student {
-            Some(student) if student.owns(token) => {
+            Some(student) if student.owns(&self.token) => {
                 writeln!(f, "✓ The token is that of {student}.")
             }
             Some(student) => {
@@ -99,16 +96,32 @@ impl fmt::Display for Verdict {
                 f,
                 "? Not checked: whose cluster this is. Its token is not derived from a name."
             ),
-        }?;
+        }
+    }
+
+    fn write_edit_check(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.edits.as_deref() {
             Some([]) => writeln!(f, "✓ The sections above the checksums match them."),
-            Some(_) => writeln!(f, "✗ The report was changed after quorate wrote it:"),
+            Some(edits) => {
+                writeln!(f, "✗ The report was changed after quorate wrote it:")?;
+                edits.iter().try_for_each(|line| writeln!(f, "  {line}"))
+            }
             None => writeln!(
                 f,
                 "? Not checked: who did what. The report has no checksums, like those of older versions."
             ),
-        }?;
-        self.edits.iter().flatten().try_for_each(|line| writeln!(f, "  {line}"))?;
+        }
+    }
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_demo {
+            writeln!(f, "✗ This is the report of quorate's demo, not of anyone's own cluster.")?;
+        }
+        self.write_id_check(f)?;
+        self.write_student_check(f)?;
+        self.write_edit_check(f)?;
         writeln!(
             f,
             "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.\n  \
@@ -141,86 +154,138 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
 }
 
 fn verify_exactly(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
-    let mut token = None::<Token>;
-    let mut cluster = None::<ClusterId>;
-    let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
-    let mut joined: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
-    let mut listed = Vec::new();
-    let mut student = None::<Student>;
-    let mut is_demo = false;
-    // An answer can have any table, such as the member list of the exam's cluster.
-    let end = checksums::positions(report).last().unwrap_or(usize::MAX);
-    for cells in report.lines().take(end).filter_map(cells) {
-        match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-            ["token", value, ..] => set_once("token", &mut token, parse("token", value)?)?,
-            ["student", name] => set_once("student", &mut student, parse("student", name)?)?,
-            // An anonymous report of the demo has other IDs.
-            ["first run", time] => {
-                is_demo |= *time == format_start(demo)
-                    || EARLIER_DEMOS.iter().any(|(_, start)| start == time);
+    let rows = IdRows::read(report)?;
+    let token = rows.token.clone().ok_or(ParseError::Missing("token"))?;
+    let student = rows.student.clone().map(|student| with_original_apostrophes(student, &token));
+    let cluster = rows.cluster.ok_or(ParseError::Missing("cluster"))?;
+    if rows.members.is_empty() {
+        return Err(ParseError::Missing("member"));
+    }
+
+    let mut mismatches = rows.id_mismatches(&token, cluster);
+    mismatches.extend(rows.member_list_mismatches());
+
+    let comparison = checksums::compare(report);
+    let intact = comparison.as_ref().map(|comparison| comparison.intact.as_slice());
+    let stated_work = StatedWork::read(report, intact);
+    let had_checksums = student.is_some() || report.contains(checksums::NOTE);
+    let edits = match comparison {
+        Some(comparison) => Some(comparison.edits),
+        None if had_checksums => Some(vec!["the checksums were removed".to_owned()]),
+        None => None,
+    };
+
+    let is_demo = is_demo(cluster, &rows.first_runs, demo);
+    let members = rows.members.len();
+    Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, stated_work })
+}
+
+/// The rows of a report that identify its cluster.
+#[derive(Default)]
+struct IdRows {
+    token: Option<Token>,
+    cluster: Option<ClusterId>,
+    student: Option<Student>,
+    /// The value of each `first run` row.
+    first_runs: Vec<String>,
+    /// The members of the setup.
+    members: BTreeMap<MemberName, (Address, MemberId)>,
+    /// The members whose IDs do not follow from the token.
+    joined: BTreeMap<MemberName, (Address, MemberId)>,
+    listed: Vec<ListedMember>,
+}
+
+/// A row of the member list that etcd returned.
+struct ListedMember {
+    id: String,
+    name: String,
+    peer_url: String,
+}
+
+impl IdRows {
+    fn read(report: &str) -> Result<Self, ParseError> {
+        let mut rows = Self::default();
+        // An answer can have any table, such as the member list of the exam's cluster.
+        let end = checksums::positions(report).last().unwrap_or(usize::MAX);
+        for cells in report.lines().take(end).filter_map(cells) {
+            rows.add(&cells.iter().map(String::as_str).collect::<Vec<_>>())?;
+        }
+        Ok(rows)
+    }
+
+    fn add(&mut self, cells: &[&str]) -> Result<(), ParseError> {
+        match *cells {
+            ["token", value, ..] => set_once("token", &mut self.token, parse("token", value)?)?,
+            ["student", name] => set_once("student", &mut self.student, parse("student", name)?)?,
+            ["first run", time] => self.first_runs.push(time.to_owned()),
+            ["cluster", _, _, id, ..] => {
+                set_once("cluster", &mut self.cluster, parse("cluster", id)?)?;
             }
-            ["cluster", _, _, id, ..] => set_once("cluster", &mut cluster, parse("cluster", id)?)?,
             ["member", name, address, id, ..] => {
                 let member = (parse(name, address)?, parse(name, id)?);
-                let previous = members.insert(parse(name, name)?, member);
+                let previous = self.members.insert(parse(name, name)?, member);
                 if previous.is_some_and(|previous| previous != member) {
-                    let name = (*name).to_owned();
                     let message = "appears twice".to_owned();
-                    return Err(ParseError::InvalidCell(name, message));
+                    return Err(ParseError::InvalidCell(name.to_owned(), message));
                 }
             }
             ["joined" | "rejoined" | "restored", name, address, id, ..] => {
-                joined.insert(parse(name, name)?, (parse(name, address)?, parse(name, id)?));
+                self.joined.insert(parse(name, name)?, (parse(name, address)?, parse(name, id)?));
             }
-            // A row of the member list that etcd returned.
-            [id, "started", name, peer, ..] => {
-                listed.push(((*id).to_owned(), (*name).to_owned(), (*peer).to_owned()));
-            }
+            [id, "started", name, peer_url, ..] => self.listed.push(ListedMember {
+                id: id.to_owned(),
+                name: name.to_owned(),
+                peer_url: peer_url.to_owned(),
+            }),
             _ => {}
         }
+        Ok(())
     }
-    let token = token.ok_or(ParseError::Missing("token"))?;
-    let student = student.map(|student| with_original_apostrophes(student, &token));
-    let cluster = cluster.ok_or(ParseError::Missing("cluster"))?;
-    if members.is_empty() {
-        return Err(ParseError::Missing("member"));
-    }
-    let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
-    let computed = Identity::of(&token, addresses);
-    let mut mismatches = Vec::new();
-    for (name, (address, id)) in &members {
-        let expected = computed.members.get(name).copied();
-        if expected != Some(*id) {
-            let expected = expected.map(|id| id.to_string()).unwrap_or_default();
-            mismatches.push(format!("{name} at {} should be {expected}, not {id}", address.ip()));
+
+    /// One sentence for each ID that does not follow from the token and the addresses.
+    fn id_mismatches(&self, token: &Token, cluster: ClusterId) -> Vec<String> {
+        let addresses = self.members.iter().map(|(name, (address, _))| (name.clone(), *address));
+        let computed = Identity::of(token, addresses);
+
+        let mut mismatches = Vec::new();
+        for (name, (address, id)) in &self.members {
+            let expected = computed.members.get(name).copied();
+            if expected != Some(*id) {
+                let expected = expected.map(|id| id.to_string()).unwrap_or_default();
+                let ip = address.ip();
+                mismatches.push(format!("{name} at {ip} should be {expected}, not {id}"));
+            }
         }
-    }
-    if computed.cluster != cluster {
-        mismatches.push(format!("the cluster should be {}, not {cluster}", computed.cluster));
-    }
-    for (id, name, peer) in listed {
-        let member =
-            name.parse().ok().and_then(|name: MemberName| joined.get(&name).or(members.get(&name)));
-        if member
-            .is_none_or(|(address, known)| known.to_string() != id || address.peer_url() != peer)
-        {
-            mismatches.push(format!("the member list says {name} is {id} at {peer}"));
+        if computed.cluster != cluster {
+            mismatches.push(format!("the cluster should be {}, not {cluster}", computed.cluster));
         }
+        mismatches
     }
-    let had_checksums = student.is_some() || report.contains(checksums::NOTE);
-    let removed = || vec!["the checksums were removed".to_owned()];
-    let comparison = checksums::compare(report);
-    let stated_work = StatedWork::read(
-        report,
-        comparison.as_ref().map(|comparison| comparison.intact.as_slice()),
-    );
-    let edits =
-        comparison.map(|comparison| comparison.edits).or_else(|| had_checksums.then(removed));
-    let is_demo = is_demo
-        || cluster == demo.cluster_id
-        || EARLIER_DEMOS.iter().any(|(id, _)| cluster.to_string() == *id);
-    let members = members.len();
-    Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, stated_work })
+
+    /// One sentence for each row of etcd's member list that the other rows do not explain.
+    fn member_list_mismatches(&self) -> Vec<String> {
+        let mut mismatches = Vec::new();
+        for ListedMember { id, name, peer_url } in &self.listed {
+            let parsed = name.parse::<MemberName>().ok();
+            let stated = parsed.and_then(|name| self.joined.get(&name).or(self.members.get(&name)));
+            let is_explained = stated.is_some_and(|(address, stated_id)| {
+                stated_id.to_string() == *id && address.peer_url() == *peer_url
+            });
+            if !is_explained {
+                mismatches.push(format!("the member list says {name} is {id} at {peer_url}"));
+            }
+        }
+        mismatches
+    }
+}
+
+/// An anonymous report of the demo has other IDs, so the start time counts too.
+fn is_demo(cluster: ClusterId, first_runs: &[String], demo: &RunStarted) -> bool {
+    let is_current = cluster == demo.cluster_id || first_runs.contains(&format_start(demo));
+    let is_earlier = EARLIER_DEMOS.iter().any(|(id, start)| {
+        cluster.to_string() == *id || first_runs.iter().any(|time| time == start)
+    });
+    is_current || is_earlier
 }
 
 /// Undoes an editor that has curled the apostrophe in a name, if the token shows that it has.

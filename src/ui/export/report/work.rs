@@ -23,7 +23,10 @@ use crate::{
         changes::{ChangeRow, ChangeStatus},
         lab_work::LabWork,
     },
-    runtime::history::{exercises, runs::Run},
+    runtime::history::{
+        exercises::{self, ExerciseRecord},
+        runs::Run,
+    },
 };
 
 /// The steps of all runs, in the order in which a run takes them.
@@ -55,6 +58,7 @@ pub(super) fn render_steps(records: &[RunRecord], work: &LabWork, effort: &Effor
             nodes.push(&node.plan.name);
         }
     }
+
     let mut out = "## Who did what\n\n".to_owned();
     let names: Vec<_> = ["node"].into_iter().chain(steps.iter().map(|s| s.title())).collect();
     out.push_str(&table_header(&names));
@@ -68,7 +72,7 @@ pub(super) fn render_steps(records: &[RunRecord], work: &LabWork, effort: &Effor
     out
 }
 
-/// Says who did a step on a node first, and in which later procedures the user did it.
+/// Describes who did a step on a node first, and in which later procedures the user did it.
 fn step_cell(
     history: &[&NodeState],
     place: &(MemberName, Step),
@@ -84,26 +88,31 @@ fn step_cell(
     } else {
         by_quorate(history, step)
     };
-    let mut later = Vec::new();
+
+    match (first, by_hand_in_procedures(place, work)) {
+        // The setup has no such step, so the first attempt may be the user's own.
+        (_, Some(later)) if step == Step::Members => later,
+        (Some(first), Some(later)) => format!("{first}; {later}"),
+        (Some(only), None) | (None, Some(only)) => only,
+        (None, None) if history.iter().any(|node| node.step == Some(step)) => {
+            "not finished".to_owned()
+        }
+        // One node changes the member list for all.
+        (None, None) if step == Step::Members => String::new(),
+        (None, None) => "not reached".to_owned(),
+    }
+}
+
+/// Lists the procedures in which the user did a step on a node; `None` if there are none.
+fn by_hand_in_procedures(place: &(MemberName, Step), work: &LabWork) -> Option<String> {
+    let mut phrases = Vec::new();
     for attempt in work.procedures.iter().filter(|attempt| attempt.steps.contains(place)) {
         let phrase = format!("a {}", attempt.procedure.noun());
-        if !later.contains(&phrase) {
-            later.push(phrase);
+        if !phrases.contains(&phrase) {
+            phrases.push(phrase);
         }
     }
-    let later = (!later.is_empty()).then(|| format!("**by hand in {}**", list(&later)));
-    // The setup has no such step, so the first attempt may be the user's own.
-    let first = first.filter(|_| step != Step::Members || later.is_none());
-    first
-        .into_iter()
-        .chain(later)
-        .reduce(|first, later| format!("{first}; {later}"))
-        .unwrap_or_else(|| match step {
-            _ if history.iter().any(|node| node.step == Some(step)) => "not finished".to_owned(),
-            // One node changes the member list for all.
-            Step::Members => String::new(),
-            _ => "not reached".to_owned(),
-        })
+    (!phrases.is_empty()).then(|| format!("**by hand in {}**", list(&phrases)))
 }
 
 /// Describes the first run in which quorate did the step on a node, or else the last that tried.
@@ -124,15 +133,7 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
         let surprise = if exercise.id.is_surprise { " (a surprise)" } else { "" };
         let nodes: Vec<_> = exercise.nodes.iter().map(MemberName::as_str).collect();
         let help = exercise.help_summary().unwrap_or_else(|| "none".to_owned());
-        let result = exercise.end.map_or_else(
-            || if exercise.id.is_tutorial { "not finished" } else { "not repaired" }.to_owned(),
-            |(ending, time)| {
-                let ms = u64::try_from(time.duration_since(exercise.started_at).as_millis());
-                let outcome =
-                    exercise.describe_attempts().unwrap_or_else(|| ending.label().to_owned());
-                format!("{outcome}, after {}", precise_duration(ms.unwrap_or_default()))
-            },
-        );
+        let result = exercise_result(&exercise);
         rows.push_str(&row([
             &format_time(Some(exercise.started_at)),
             &format!("{}{surprise}", escape_markdown(&exercise.title)),
@@ -142,6 +143,16 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
         ]));
     }
     render_table("Exercises", &["started (UTC)", "exercise", "on", "help", "result"], &rows)
+}
+
+fn exercise_result(exercise: &ExerciseRecord) -> String {
+    let Some((ending, time)) = exercise.end else {
+        return if exercise.id.is_tutorial { "not finished" } else { "not repaired" }.to_owned();
+    };
+
+    let ms = u64::try_from(time.duration_since(exercise.started_at).as_millis());
+    let outcome = exercise.describe_attempts().unwrap_or_else(|| ending.label().to_owned());
+    format!("{outcome}, after {}", precise_duration(ms.unwrap_or_default()))
 }
 
 /// Renders a table of the changes to the running cluster; nothing if there were none.

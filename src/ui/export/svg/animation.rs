@@ -89,19 +89,10 @@ impl Animation {
 
     /// Renders the animation. `loop_ms` stretches or compresses it to that length.
     pub fn finish(self, title: &str, loop_ms: Option<u64>) -> String {
-        let total_ms = self.end_ms + END_PAUSE_MS;
-        let mut css = String::new();
-        for (y, strip) in self.strips.iter().enumerate().filter(|(_, s)| s.variants.len() > 1) {
-            let seconds = crate::ui::export::cast::Seconds(loop_ms.unwrap_or(total_ms));
-            let _ = writeln!(css, "#q{y}{{animation:q{y} {seconds}s step-end infinite}}");
-            css.push_str(&strip.keyframes(&format!("q{y}"), total_ms));
-        }
-        css.push_str(
-            "@media(prefers-reduced-motion:reduce){.quorate g{animation:none!important}}\n",
-        );
-        let mut svg = header(&self.still, title, &css);
+        let mut svg = header(&self.still, title, &self.css(loop_ms));
         let width = format_tenths(u32::from(self.still.area.width) * CELL_WIDTH);
         let height = format_tenths(CELL_HEIGHT);
+
         for (y, strip) in (0..).zip(&self.strips) {
             if strip.variants.iter().all(Row::is_empty) {
                 continue;
@@ -121,5 +112,18 @@ impl Animation {
         }
         svg.push_str("</g>\n</svg>\n");
         svg
+    }
+
+    /// Renders the rules that animate each row with more than one variant.
+    fn css(&self, loop_ms: Option<u64>) -> String {
+        let total_ms = self.end_ms + END_PAUSE_MS;
+        let seconds = crate::ui::export::cast::Seconds(loop_ms.unwrap_or(total_ms));
+
+        let mut css = String::new();
+        for (y, strip) in self.strips.iter().enumerate().filter(|(_, s)| s.variants.len() > 1) {
+            let _ = writeln!(css, "#q{y}{{animation:q{y} {seconds}s step-end infinite}}");
+            css.push_str(&strip.keyframes(&format!("q{y}"), total_ms));
+        }
+        css + "@media(prefers-reduced-motion:reduce){.quorate g{animation:none!important}}\n"
     }
 }

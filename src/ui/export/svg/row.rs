@@ -42,6 +42,21 @@ struct TextStyle {
     classes: String,
 }
 
+/// Adjacent characters with the same style.
+struct TextSpan {
+    column: u32,
+    text: String,
+    style: TextStyle,
+}
+
+/// The rectangle of a block character, which is as wide as its cell.
+struct BlockShape {
+    /// The SVG attribute; empty if the block is opaque.
+    opacity: &'static str,
+    top: u32,
+    bottom: u32,
+}
+
 impl Row {
     pub(super) fn is_empty(&self) -> bool {
         self.rects.is_empty() && self.paths.is_empty() && self.text.is_empty()
@@ -49,22 +64,15 @@ impl Row {
 
     pub(super) fn from_cells(cells: &[Cell]) -> Self {
         let mut row = Self::default();
-        let mut span: Option<(u32, String, TextStyle)> = None;
+        let mut span: Option<TextSpan> = None;
         let mut covered = false;
         for (column, cell) in (0..).zip(cells) {
-            let (mut text_style, background) = cell_style(cell);
+            let (mut style, background) = cell_style(cell);
             let is_blank = background.is_none() && cell.symbol() == " ";
             if let Some(background) = background {
-                let (left, right) = (column * CELL_WIDTH, (column + 1) * CELL_WIDTH);
-                row.push_rect(Rect {
-                    left,
-                    right,
-                    top: 0,
-                    bottom: CELL_HEIGHT,
-                    fill: background,
-                    opacity: "",
-                });
+                row.draw_background(column, background);
             }
+
             // The second half of a wide character.
             if covered || cell.diff_option == CellDiffOption::Skip {
                 covered = false;
@@ -72,42 +80,58 @@ impl Row {
             }
             let symbol = cell.symbol();
             covered = unicode_width::UnicodeWidthStr::width(symbol) > 1;
-            if row.draw_symbol(column, symbol, &text_style) {
+
+            if row.draw_symbol(column, symbol, &style) {
                 row.push_span(span.take());
                 continue;
             }
-            // A non-ASCII symbol gets its own span: a fallback font can have a different width.
-            let is_ascii = symbol.is_ascii();
+
             // A space inherits the preceding style.
-            if let (true, Some((.., previous))) = (is_blank, &span) {
-                text_style = previous.clone();
+            if is_blank && let Some(previous) = &span {
+                style = previous.style.clone();
             }
-            match &mut span {
-                Some((_, text, current)) if is_ascii && *current == text_style => {
-                    text.push_str(symbol);
-                }
-                _ => {
-                    row.push_span(span.take());
-                    span = Some((column, symbol.to_owned(), text_style));
-                }
-            }
-            if !is_ascii {
-                row.push_span(span.take());
-            }
+            span = row.append_text(span, TextSpan { column, text: symbol.to_owned(), style });
         }
+
         // Trim trailing spaces, so that they are not copied with the text.
-        row.push_span(
-            span.map(|(column, text, text_style)| (column, text.trim_end().to_owned(), text_style)),
-        );
+        row.push_span(span.map(|span| TextSpan { text: span.text.trim_end().to_owned(), ..span }));
         row
     }
 
+    fn draw_background(&mut self, column: u32, fill: String) {
+        let left = column * CELL_WIDTH;
+        let right = left + CELL_WIDTH;
+        self.push_rect(Rect { left, right, top: 0, bottom: CELL_HEIGHT, fill, opacity: "" });
+    }
+
+    /// Adds one cell's text to the `open` span, or finishes that span. Returns the span now open.
+    fn append_text(&mut self, open: Option<TextSpan>, cell: TextSpan) -> Option<TextSpan> {
+        // A non-ASCII symbol gets its own span: a fallback font can have a different width.
+        if !cell.text.is_ascii() {
+            self.push_span(open);
+            self.push_span(Some(cell));
+            return None;
+        }
+
+        match open {
+            Some(mut span) if span.style == cell.style => {
+                span.text.push_str(&cell.text);
+                Some(span)
+            }
+            finished => {
+                self.push_span(finished);
+                Some(cell)
+            }
+        }
+    }
+
     /// Appends a finished span unless it is blank.
-    fn push_span(&mut self, span: Option<(u32, String, TextStyle)>) {
-        let Some((column, text, text_style)) = span else { return };
+    fn push_span(&mut self, span: Option<TextSpan>) {
+        let Some(TextSpan { column, text, style }) = span else { return };
         if text.trim().is_empty() {
             return;
         }
+
         let x = format_tenths(column * CELL_WIDTH);
         let count = u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
         let text_length = if text.is_ascii() && count > 1 {
@@ -115,10 +139,10 @@ impl Row {
         } else {
             String::new()
         };
-        let fill = text_style.fill.map(|fill| format!(" fill=\"{fill}\"")).unwrap_or_default();
-        let style = text_style.classes;
+        let fill = style.fill.map(|fill| format!(" fill=\"{fill}\"")).unwrap_or_default();
+        let classes = style.classes;
         let escaped = escape(&text);
-        let _ = write!(self.text, "<tspan x=\"{x}\"{text_length}{style}{fill}>{escaped}</tspan>");
+        let _ = write!(self.text, "<tspan x=\"{x}\"{text_length}{classes}{fill}>{escaped}</tspan>");
     }
 
     /// Appends `rect`, or extends the previous rectangle if the two match and touch.
@@ -134,49 +158,67 @@ impl Row {
 
     /// Draws a box-drawing, block or braille character as shapes. Returns false for any other symbol.
     fn draw_symbol(&mut self, column: u32, symbol: &str, text_style: &TextStyle) -> bool {
-        let (left, right) = (column * CELL_WIDTH, (column + 1) * CELL_WIDTH);
-        let (center_x, center_y) = (left + CELL_WIDTH / 2, CELL_HEIGHT / 2);
+        let left = column * CELL_WIDTH;
         let fill = text_style.fill.clone().unwrap_or_else(|| palette::FOREGROUND.to_owned());
-        if let Some((opacity, top, bottom)) = block_shape(symbol) {
-            self.push_rect(Rect { left, right, top, bottom, fill, opacity });
-            return true;
-        }
-        if let Some((x, y)) = corner_ends(symbol) {
-            let [x, y, center_x, center_y] = [left + x, y, center_x, center_y].map(format_tenths);
-            let _ = write!(
-                self.paths,
-                "<path d=\"M{x} {center_y}Q{center_x} {center_y} {center_x} {y}\" fill=\"none\" \
-                 stroke=\"{fill}\"/>"
-            );
-            return true;
-        }
-        if let Some(dots) = braille_dots(symbol, left) {
+
+        if let Some(BlockShape { opacity, top, bottom }) = block_shape(symbol) {
+            self.push_rect(Rect { left, right: left + CELL_WIDTH, top, bottom, fill, opacity });
+        } else if let Some(ends) = corner_ends(symbol) {
+            self.draw_corner(left, ends, &fill);
+        } else if let Some(dots) = braille_dots(symbol, left) {
             let _ = write!(self.paths, "<path class=\"d\" d=\"{dots}\" stroke=\"{fill}\"/>");
-            return true;
-        }
-        let Some([to_left, to_right, up, down]) = arms(symbol) else { return false };
-        if to_left || to_right {
-            let left = if to_left { left } else { center_x - HALF_STROKE };
-            let right = if to_right { right } else { center_x + HALF_STROKE };
-            let top = center_y - HALF_STROKE;
-            let bottom = center_y + HALF_STROKE;
-            let fill = fill.clone();
-            self.push_rect(Rect { left, right, top, bottom, fill, opacity: "" });
-        }
-        if up || down {
-            let top = if up { 0 } else { center_y };
-            let bottom = if down { CELL_HEIGHT } else { center_y };
-            let (left, right) = (center_x - HALF_STROKE, center_x + HALF_STROKE);
-            self.push_rect(Rect { left, right, top, bottom, fill, opacity: "" });
+        } else if let Some(arms) = arms(symbol) {
+            self.draw_arms(left, arms, fill);
+        } else {
+            return false;
         }
         true
+    }
+
+    fn draw_corner(&mut self, cell_left: u32, (x, y): (u32, u32), stroke: &str) {
+        let x = format_tenths(cell_left + x);
+        let y = format_tenths(y);
+        let center_x = format_tenths(cell_left + CELL_WIDTH / 2);
+        let center_y = format_tenths(CELL_HEIGHT / 2);
+        let _ = write!(
+            self.paths,
+            "<path d=\"M{x} {center_y}Q{center_x} {center_y} {center_x} {y}\" fill=\"none\" \
+             stroke=\"{stroke}\"/>"
+        );
+    }
+
+    fn draw_arms(&mut self, cell_left: u32, arms: [bool; 4], fill: String) {
+        let [to_left, to_right, up, down] = arms;
+        let center_x = cell_left + CELL_WIDTH / 2;
+        let center_y = CELL_HEIGHT / 2;
+
+        if to_left || to_right {
+            self.push_rect(Rect {
+                left: if to_left { cell_left } else { center_x - HALF_STROKE },
+                right: if to_right { cell_left + CELL_WIDTH } else { center_x + HALF_STROKE },
+                top: center_y - HALF_STROKE,
+                bottom: center_y + HALF_STROKE,
+                fill: fill.clone(),
+                opacity: "",
+            });
+        }
+        if up || down {
+            self.push_rect(Rect {
+                left: center_x - HALF_STROKE,
+                right: center_x + HALF_STROKE,
+                top: if up { 0 } else { center_y },
+                bottom: if down { CELL_HEIGHT } else { center_y },
+                fill,
+                opacity: "",
+            });
+        }
     }
 }
 
 impl fmt::Display for Rect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (width, height) =
-            (format_tenths(self.right - self.left), format_tenths(self.bottom - self.top));
+        let width = format_tenths(self.right - self.left);
+        let height = format_tenths(self.bottom - self.top);
         write!(
             f,
             "<path d=\"M{} {}h{width}v{height}h-{width}z\"",
@@ -201,9 +243,8 @@ impl fmt::Display for Row {
     }
 }
 
-/// Returns a block character's opacity attribute, top and bottom.
-fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
-    Some(match symbol {
+fn block_shape(symbol: &str) -> Option<BlockShape> {
+    let (opacity, top, bottom) = match symbol {
         "█" => ("", 0, CELL_HEIGHT),
         "▀" => ("", 0, CELL_HEIGHT / 2),
         "░" => (" opacity=\".25\"", 0, CELL_HEIGHT),
@@ -216,14 +257,16 @@ fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
                 (1..).zip(["▁", "▂", "▃", "▄", "▅", "▆", "▇"]).find(|(_, s)| *s == symbol)?.0;
             ("", CELL_HEIGHT - CELL_HEIGHT * eighths / 8, CELL_HEIGHT)
         }
-    })
+    };
+    Some(BlockShape { opacity, top, bottom })
 }
 
 /// Returns a path with a point for each dot.
 fn braille_dots(symbol: &str, left: u32) -> Option<String> {
     let mut path = String::new();
-    for (x, y) in braille::dots(symbol)? {
-        let (x, y) = (left + CELL_WIDTH * u32::from(x) / 4, CELL_HEIGHT * u32::from(y) / 8);
+    for (quarters, eighths) in braille::dots(symbol)? {
+        let x = left + CELL_WIDTH * u32::from(quarters) / 4;
+        let y = CELL_HEIGHT * u32::from(eighths) / 8;
         let _ = write!(path, "M{} {}h0", format_tenths(x), format_tenths(y));
     }
     Some(path)
@@ -242,7 +285,8 @@ fn corner_ends(symbol: &str) -> Option<(u32, u32)> {
 
 /// Returns whether a box-drawing character extends left, right, up and down.
 fn arms(symbol: &str) -> Option<[bool; 4]> {
-    let (y, n) = (true, false);
+    let y = true;
+    let n = false;
     Some(match symbol {
         "─" => [y, y, n, n],
         "│" => [n, n, y, y],
@@ -270,7 +314,9 @@ fn cell_style(cell: &Cell) -> (TextStyle, Option<String>) {
     for (modifier, class) in
         [(Modifier::BOLD, "b"), (Modifier::ITALIC, "i"), (Modifier::UNDERLINED, "u")]
     {
-        classes.extend(cell.modifier.contains(modifier).then_some(class));
+        if cell.modifier.contains(modifier) {
+            classes.push(class);
+        }
     }
     let classes = if classes.is_empty() {
         String::new()

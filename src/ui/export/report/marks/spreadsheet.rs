@@ -2,6 +2,7 @@
 //! an empty cell.
 
 use csv::{Terminator, WriterBuilder};
+use itertools::Itertools;
 
 use super::{Relation, Row};
 
@@ -38,14 +39,16 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
     let text = |text: &Option<String>| text.as_deref().map(as_text);
     let number = |number: Option<usize>| number.map(|number| number.to_string());
     let yes_or_no = |is_true: bool| if is_true { "yes" } else { "no" }.to_owned();
+
     let same_cluster: Vec<_> =
-        Relation::ALL.iter().filter_map(|relation| row.describe(*relation)).collect();
+        Relation::DISPLAY_ORDER.iter().filter_map(|relation| row.describe(*relation)).collect();
     let missing = row.missing.as_ref().map(|missing| match missing.as_slice() {
         [] => "nothing".to_owned(),
         missing => missing.join("; "),
     });
-    let unanswered = row.unanswered.iter().flatten().map(|number| format!("Q{number}"));
+    let unanswered = row.unanswered.iter().flatten().map(|number| format!("Q{number}")).join(" ");
     let totals = row.totals;
+
     vec![
         ("student", text(&row.student)),
         ("verified", Some(yes_or_no(row.verified))),
@@ -64,7 +67,7 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
         ("questions", number(totals.map(|totals| totals.questions))),
         ("questions_required", totals.map(|totals| yes_or_no(totals.questions_required))),
         ("unanswered", number(row.unanswered.as_ref().map(Vec::len))),
-        ("unanswered_questions", Some(unanswered.collect::<Vec<_>>().join(" "))),
+        ("unanswered_questions", Some(unanswered)),
         ("not_checked", Some(row.describe_unchecked().join("; "))),
         ("summary", text(&row.summary)),
         ("course", text(&row.course)),
@@ -89,6 +92,7 @@ fn as_text(text: &str) -> String {
         && text.contains(|c: char| c.is_ascii_digit());
     let is_word = text.is_empty() || text.starts_with(|c: char| c.is_alphabetic() || c == '/');
     let is_safe = is_word && !is_date && !["true", "false"].contains(&lower.trim());
+
     // Where the list separator is a semicolon, Excel begins a new cell after each.
     let text = text.split(';').map(str::trim_start).enumerate().map(|(index, part)| match index {
         0 => part.to_owned(),
