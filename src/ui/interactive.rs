@@ -11,8 +11,9 @@ pub(crate) mod replay;
 mod services;
 pub(crate) mod wizard;
 
-use std::{ops::ControlFlow, sync::Arc};
+use std::{ops::ControlFlow, path::Path, sync::Arc};
 
+use jiff::Timestamp;
 use openssl::x509::X509;
 
 pub(crate) use self::next_run::NextAction;
@@ -37,7 +38,7 @@ use crate::{
     },
     pki::{Authority, describe::issuer},
     runtime::{
-        engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
+        engine::{RunCommand, RunConfig, Vault, connector::ssh::SshConnector},
         history::{run_log::RunLog, runs},
         ssh::{network::Network, ssh_config},
     },
@@ -98,12 +99,14 @@ pub(crate) fn run_loop(
     let edits = PendingEdits::new(&loaded.file);
     edits.adapt_to_kept_cluster(&mut loaded, &mut config)?;
     edits.add_certificates(&loaded, &mut config)?;
+
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
     let mut history = History::default();
     let own_login = SharedLogin::new(connector);
     let login = origin.and_then(|(_, login)| login).unwrap_or(&own_login);
     let mut key_offer = KeyOffer::new(login, origin.map(|(page, _)| page));
+
     loop {
         if !confirm_disposable(terminal, &loaded)? {
             return Ok(NextAction::Exit(Exit::Stopped));
@@ -133,10 +136,11 @@ pub(crate) fn run_loop(
         if let ControlFlow::Break(action) = next.decide(outcome) {
             return Ok(action);
         }
-        (config.intent, config.approved, config.request) =
-            (next.intent, next.approved, Arc::clone(&next.request));
-        log.take_if(|_| next.starts_over);
-        config.reviewed.take_if(|_| !next.keeps_reviewed_plan);
+
+        configure_next_run(&mut config, &next);
+        if next.starts_over {
+            log = None;
+        }
         // Only a plan that applies the file shows what an edit does.
         if !config.applies_file() {
             edits.discard();
@@ -145,6 +149,15 @@ pub(crate) fn run_loop(
         if !reload(terminal, &mut loaded, &mut config, &edits, &gone.concat())? {
             return Ok(NextAction::Exit(Exit::Usage));
         }
+    }
+}
+
+fn configure_next_run(config: &mut RunConfig, next: &NextRun) {
+    config.intent = next.intent;
+    config.approved = next.approved;
+    config.request = Arc::clone(&next.request);
+    if !next.keeps_reviewed_plan {
+        config.reviewed = None;
     }
 }
 
@@ -180,10 +193,12 @@ fn confirm_disposable(terminal: &mut terminal::Session, loaded: &LoadedCluster) 
         ..Context::default()
     });
     let exit = terminal::show_page(terminal, model).failed_to("use the terminal")?;
-    (exit == screen::Exit::Rerun)
-        .then(|| disposable::confirm(loaded))
-        .transpose()
-        .map(|done| done.is_some())
+    if exit != screen::Exit::Rerun {
+        return Ok(false);
+    }
+
+    disposable::confirm(loaded)?;
+    Ok(true)
 }
 
 fn run_once(
@@ -194,48 +209,39 @@ fn run_once(
     shared_log: &mut Option<RunLog>,
     preface: Vec<Entry>,
 ) -> Result<terminal::Outcome> {
-    let now = jiff::Timestamp::now();
+    let now = Timestamp::now();
     set_start_time(&mut config, now);
     let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
+
     let continues_lab = config.is_lab() && config.intent != Intent::Reset;
-    let earlier_runs = continues_lab.then(|| {
-        let started = config.start_event("");
-        let earlier = runs::newest_first(claim.log_path());
-        runs::continued_lab(earlier.filter(|run| run.has_same_cluster(&started)))
-    });
-    let earlier_runs = earlier_runs.unwrap_or_default();
+    let earlier_runs =
+        if continues_lab { earlier_lab_runs(&config, claim.log_path()) } else { Vec::new() };
     let course = config.course.unwrap_or_default();
     let live = live::State::after(course, &earlier_runs);
     config.begun_by_hand = live.earlier.unfinished().map(|(node, _)| node.clone()).collect();
+
     let (prompter, questions) = terminal::prompter();
     login.relay.set(Some(Arc::new(prompter)));
     let connector = for_cluster(&login.connector, loaded);
     let connector = Arc::new(connector.with_replaced(config.request.operation.replaced().cloned()));
+
     let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
+    let RunConfig { intent, approved: is_approved, .. } = config;
+    let request = Arc::clone(&config.request);
     let vault = Arc::clone(&config.vault);
-    let first = vault.node_files().values().next();
-    let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
-    let signer = signer.map(|certificate| issuer(&certificate));
+    let signer = certificate_issuer(&vault);
+
     let log_path = claim.log_path().to_owned();
     let mut services =
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
-    let RunConfig { intent, approved: is_approved, .. } = config;
-    let request = Arc::clone(&config.request);
     let (run, events) = Run::start(config, connector, edits.clone(), claim)?;
     if continues_lab {
         services.enable_exercises(run.commands());
     }
-    // Without the key of its own CA, a renewal says where to find it. There is no CA team to ask.
-    let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
-        || ca_key::is_own(&loaded.cluster.tls.ca)
-        || new_ca::is_needed(loaded);
-    let members_are_due = expiry_warning(loaded, now).is_some();
-    let zone = jiff::tz::TimeZone::system();
+
+    let renew = can_renew(loaded, now);
     let mut model = Model::from(Context {
         signer,
-        expiring_clients: client_expiry::warnings(loaded, now.as_second(), members_are_due),
-        spec: Some(loaded.spec.clone()),
-        used_for: loaded.used_for,
         opens_drill,
         is_approved,
         is_unattended,
@@ -243,17 +249,12 @@ fn run_once(
         request,
         course,
         live,
-        home: Some(ssh_config::home()),
-        practice_dir: loaded.custom_practice_dir(),
-        is_disposable: loaded.disposable && !loaded.practice,
-        is_rootless: network(loaded) != Network::Host,
-        appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
-        offset: Some(zone.to_offset(now)),
         capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
-        ..Context::default()
+        ..cluster_context(loaded, now)
     });
     model.run.earlier = last_seen.cloned();
     model.run.history.clone_from(history);
+
     let backend = terminal::RunBackend {
         events,
         commands: run.commands(),
@@ -262,13 +263,56 @@ fn run_once(
     };
     let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal")?;
     if outcome.ended.is_none() {
-        // The run may take a while to stop, unless it only waits at its plan or for the user.
-        if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check | screen::Exit::Rerun) {
-            terminal.release()?;
-        }
-        // The user left, so begin no new change.
-        run.send(RunCommand::Stop { at_once: outcome.exit == screen::Exit::Terminated });
+        stop_run(terminal, &run, outcome.exit)?;
     }
     *shared_log = run.finish()?.log;
     Ok(outcome)
+}
+
+/// The runs of the lab that a run with this `config` and `log` continues.
+fn earlier_lab_runs(config: &RunConfig, log: &Path) -> Vec<runs::Run> {
+    let started = config.start_event("");
+    runs::continued_lab(runs::newest_first(log).filter(|run| run.has_same_cluster(&started)))
+}
+
+/// The issuer of the first node's certificate.
+fn certificate_issuer(vault: &Vault) -> Option<String> {
+    let files = vault.node_files().values().next()?;
+    let certificate = X509::from_pem(files.cert.as_bytes()).ok()?;
+    Some(issuer(&certificate))
+}
+
+fn can_renew(loaded: &LoadedCluster, now: Timestamp) -> bool {
+    // Without the key of its own CA, a renewal says where to find it. There is no CA team to ask.
+    Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
+        || ca_key::is_own(&loaded.cluster.tls.ca)
+        || new_ca::is_needed(loaded)
+}
+
+/// The part of the screen's context that depends on the cluster and this computer, not on the run.
+fn cluster_context(loaded: &LoadedCluster, now: Timestamp) -> Context {
+    let members_are_due = expiry_warning(loaded, now).is_some();
+    let zone = jiff::tz::TimeZone::system();
+    Context {
+        expiring_clients: client_expiry::warnings(loaded, now.as_second(), members_are_due),
+        spec: Some(loaded.spec.clone()),
+        used_for: loaded.used_for,
+        home: Some(ssh_config::home()),
+        practice_dir: loaded.custom_practice_dir(),
+        is_disposable: loaded.disposable && !loaded.practice,
+        is_rootless: network(loaded) != Network::Host,
+        appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
+        offset: Some(zone.to_offset(now)),
+        ..Context::default()
+    }
+}
+
+/// Keeps a run from beginning new changes, after the user has left its screen with `exit`.
+fn stop_run(terminal: &mut terminal::Session, run: &Run, exit: screen::Exit) -> Result<()> {
+    // The run may take a while to stop, unless it only waits at its plan or for the user.
+    if !matches!(exit, screen::Exit::Back | screen::Exit::Check | screen::Exit::Rerun) {
+        terminal.release()?;
+    }
+    run.send(RunCommand::Stop { at_once: exit == screen::Exit::Terminated });
+    Ok(())
 }

@@ -85,13 +85,23 @@ impl<W: Write> Reporter<W> {
         let previous = current(&self.state);
         self.state.apply(event);
         let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
+
         if self.options.json {
             serde_json::to_writer(&mut self.out, event)?;
             self.out.write_all(b"\n")?;
             return self.out.flush();
         }
+
+        for line in self.format(event, begins_change) {
+            writeln!(self.out, "{}", wrap::wrap(&line, self.width))?;
+        }
+        self.out.flush()
+    }
+
+    /// The lines to print for an event that is already applied to the state.
+    fn format(&self, event: &Record, begins_change: bool) -> Vec<String> {
         let paint = lines::Paint(self.options.color);
-        let lines = match (self.options.verbosity, &event.event) {
+        match (self.options.verbosity, &event.event) {
             // Print blocking findings even with `--quiet`.
             (Verbosity::Quiet, RunEvent::Found { finding })
                 if finding.severity == Severity::Stop =>
@@ -105,11 +115,7 @@ impl<W: Write> Reporter<W> {
             (verbosity, _) => {
                 lines::format_event(&self.state, event, paint, verbosity == Verbosity::Verbose)
             }
-        };
-        for line in lines {
-            writeln!(self.out, "{}", wrap::wrap(&line, self.width))?;
         }
-        self.out.flush()
     }
 
     /// Prints how the run ended. `table` is shown if a member has responded.

@@ -33,6 +33,7 @@ fn try_run(
 ) -> Result<BackupReport> {
     let dir = backup::default_dir(&loaded.file);
     let nodes = || backups::nodes(loaded, Arc::clone(ssh));
+
     Ok(match job {
         BackupJob::Poll => listed(backups::status(loaded, ssh)),
         BackupJob::List => listed(backup::list(&backups::listing_nodes(loaded, ssh), &dir)),

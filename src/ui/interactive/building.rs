@@ -4,10 +4,12 @@
 
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
-    process::Stdio,
+    process::{Child, Stdio},
     sync::mpsc::{Receiver, channel},
     thread,
 };
+
+use itertools::Itertools;
 
 use crate::{
     app::{
@@ -41,52 +43,61 @@ pub(crate) fn build(
         Some(SampleAction::Replace) => Vec::new(),
         _ => practice::status(options).unwrap_or_default(),
     };
-    let up = machines.iter().filter(|machine| machine.state == State::Running).count();
-    let is_own = options.student.is_none() || options.student == practice::student(&options.dir);
-    let matches_options =
-        options.machines.is_none_or(|wanted| wanted == up) && options.etcd.is_none() && is_own;
-    if up > 0 && up == machines.len() && matches_options {
+    if are_up_as_requested(&machines, options) {
         return Ok(BuildOutcome::Up);
     }
+
+    let machines_exist = !machines.is_empty();
     let uses_sudo = Mode::of(options) == Mode::Sudo;
     if let Err(error) = ensure_startable(options) {
-        return show_progress(terminal, model, !machines.is_empty(), move |_| {
-            Err(JobError::new(error))
-        });
+        return show_progress(terminal, model, machines_exist, move |_| Err(JobError::new(error)));
     }
     if uses_sudo {
         terminal.release()?;
         write!(io::stderr(), "{}", sudo_notice(options))?;
     }
-    let mut command = privileged_command(options)?;
-    command.args(["practice", "up", "--json", "--yes", "--with-parent"]).args(to_args(options));
-    // The child's stdin carries no data. Closing it cancels the build.
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().failed_to("start building the machines")?;
+
+    let mut child = spawn_build(options)?;
     let stdin = child.stdin.take();
     let stderr_lines = child.stderr.take().map(capture_stderr).transpose()?;
     let mut lines = child.stdout.take().map(|out| BufReader::new(out).lines());
+
     // sudo may wait indefinitely for a password. The first line shows that the child has started.
     let first = lines.as_mut().and_then(Iterator::next).and_then(Result::ok);
     let Some(first) = first else {
         let status = child.wait().failed_to("wait for sudo")?;
-        let stderr_lines = stderr_lines
-            .map(|stderr_lines| stderr_lines.iter().collect::<Vec<_>>().join("\n"))
-            .unwrap_or_default();
-        let reason = if stderr_lines.is_empty() { status.to_string() } else { stderr_lines };
+        let stderr = stderr_lines.map(|lines| lines.iter().join("\n")).unwrap_or_default();
+        let reason = if stderr.is_empty() { status.to_string() } else { stderr };
         let problem = if uses_sudo { "No root access." } else { "The build did not start." };
-        return show_progress(terminal, model, !machines.is_empty(), move |_| {
+        return show_progress(terminal, model, machines_exist, move |_| {
             Err(JobError::new(format!("{problem}\n{reason}")))
         });
     };
+
     let lines = lines.into_iter().flatten();
-    let outcome = show_progress(terminal, model, !machines.is_empty(), move |on_progress| {
+    let outcome = show_progress(terminal, model, machines_exist, move |on_progress| {
         forward_progress(first, lines, stderr_lines, on_progress)
     });
     drop(stdin);
     // With its stdin closed, the child cleans up and exits.
     let _ = child.wait();
     outcome
+}
+
+fn are_up_as_requested(machines: &[practice::Status], options: &Options) -> bool {
+    let up = machines.iter().filter(|machine| machine.state == State::Running).count();
+    let is_own = options.student.is_none() || options.student == practice::student(&options.dir);
+    let matches_options =
+        options.machines.is_none_or(|wanted| wanted == up) && options.etcd.is_none() && is_own;
+    up > 0 && up == machines.len() && matches_options
+}
+
+fn spawn_build(options: &Options) -> Result<Child> {
+    let mut command = privileged_command(options)?;
+    command.args(["practice", "up", "--json", "--yes", "--with-parent"]).args(to_args(options));
+    // The child's stdin carries no data. Closing it cancels the build.
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command.spawn().failed_to("start building the machines")
 }
 
 fn show_progress(
@@ -129,9 +140,8 @@ fn forward_progress(
             Err(_) => {}
         }
     }
-    let stderr_lines: Vec<_> =
-        stderr_lines.map(|stderr_lines| stderr_lines.try_iter().collect()).unwrap_or_default();
-    let stderr = stderr_lines.join("\n");
+
+    let stderr = stderr_lines.map(|lines| lines.try_iter().join("\n")).unwrap_or_default();
     Err(JobError::new(format!("quorate stopped before the machines were ready.\n{stderr}")))
 }
 

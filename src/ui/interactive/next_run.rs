@@ -72,7 +72,7 @@ impl NextRun {
     /// Where Esc leads. `wizard_page` began the session, unless a command did.
     pub(super) fn opened_from(&self, wizard_page: Option<OpenedFrom>) -> Option<OpenedFrom> {
         let cluster_page = OpenedFrom::Cluster { in_wizard: wizard_page.is_some() };
-        self.is_from_cluster_page.then_some(cluster_page).or(wizard_page)
+        if self.is_from_cluster_page { Some(cluster_page) } else { wizard_page }
     }
 
     /// Takes in how the user has left this run, and becomes the following one, if there is any.
@@ -86,22 +86,12 @@ impl NextRun {
         self.is_up = (self.is_up || succeeded) && !was_reset;
         self.is_from_cluster_page &= !was_reset;
         self.starts_over = false;
+
         match exit {
-            // After a reset, review the setup.
-            Exit::Rerun if was_reset && ended == Some(Ended::Well) => {
-                self.starts_over =
-                    self.request.operation == Operation::Reset { remove_packages: true };
-                self.approved = self.is_approved_setup && !self.starts_over;
-                (self.intent, self.request) = (Intent::Up, self.apply_request());
-            }
+            Exit::Rerun if was_reset && ended == Some(Ended::Well) => self.set_up_after_reset(),
             Exit::Rerun => {}
-            Exit::UndoAll | Exit::StartOver => {
-                let operation = Operation::Reset { remove_packages: exit == Exit::StartOver };
-                let consents = self.request.consents.clone();
-                self.request = Arc::new(Request { operation, consents });
-                (self.intent, self.approved, self.keeps_reviewed_plan) =
-                    (Intent::Reset, true, false);
-            }
+            Exit::UndoAll => self.reset(Operation::Reset { remove_packages: false }),
+            Exit::StartOver => self.reset(Operation::Reset { remove_packages: true }),
             Exit::Check | Exit::CheckForDrill => self.check(),
             // The Cluster page needs a new verdict.
             Exit::Back if self.is_from_cluster_page && !succeeded => self.check(),
@@ -128,15 +118,33 @@ impl NextRun {
         ended == Some(Ended::Refused) && !self.is_up && !self.is_from_cluster_page
     }
 
+    fn reset(&mut self, operation: Operation) {
+        self.intent = Intent::Reset;
+        self.request = Arc::new(Request { operation, consents: self.request.consents.clone() });
+        self.approved = true;
+        self.keeps_reviewed_plan = false;
+    }
+
+    fn set_up_after_reset(&mut self) {
+        self.starts_over = self.request.operation == Operation::Reset { remove_packages: true };
+        self.approved = self.is_approved_setup && !self.starts_over;
+        self.intent = Intent::Up;
+        self.request = self.apply_request();
+    }
+
     /// A check compares the cluster with its file, whatever the last run was asked to do.
     fn check(&mut self) {
-        (self.intent, self.request, self.is_from_cluster_page) =
-            (Intent::Check, Arc::default(), false);
+        self.intent = Intent::Check;
+        self.request = Arc::default();
+        self.is_from_cluster_page = false;
     }
 
     fn change(&mut self, request: Arc<Request>) {
-        (self.intent, self.request, self.is_from_cluster_page) = (Intent::Up, request, true);
-        (self.approved, self.keeps_reviewed_plan) = (false, false);
+        self.intent = Intent::Up;
+        self.request = request;
+        self.is_from_cluster_page = true;
+        self.approved = false;
+        self.keeps_reviewed_plan = false;
     }
 
     /// A repair keeps the command's consents, but must never repeat its operation, such as a restore.

@@ -68,7 +68,8 @@ impl RunServices {
         log: PathBuf,
         edits: PendingEdits,
     ) -> Self {
-        let (cluster, network) = (Arc::clone(&loaded.cluster), connector.network().clone());
+        let cluster = Arc::clone(&loaded.cluster);
+        let network = connector.network().clone();
         let shell_opener =
             ShellOpener { cluster: Arc::clone(&cluster), connector: Arc::clone(&connector) };
         // A status poll never prompts.

@@ -50,6 +50,7 @@ pub(crate) fn open(
     let mut model = initial_model(options, select_practice);
     let syllabus = course.map(|chosen| &chosen.course.syllabus);
     model.notice = syllabus.map(|syllabus| format!("Course: {}", syllabus.title));
+
     let mut terminal = terminal::Session::default();
     if select_practice && has_lab(options) {
         match run_practice(&mut terminal, options, course, &mut model)? {
@@ -57,16 +58,16 @@ pub(crate) fn open(
             NextAction::Back { is_up } => model = reopen(model, is_up),
         }
     }
+
     let login = SharedLogin::new(None);
     let own_file = Arc::default();
     loop {
         // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
         let (prompter, questions) = terminal::prompter();
         let accepts_prompts = Arc::new(AtomicBool::new(false));
-        login.relay.set(Some(Arc::new(terminal::GatedPrompter::new(
-            prompter.clone(),
-            Arc::clone(&accepts_prompts),
-        ))));
+        let gated = terminal::GatedPrompter::new(prompter.clone(), Arc::clone(&accepts_prompts));
+        login.relay.set(Some(Arc::new(gated)));
+
         let services = Arc::new(WizardServices {
             options: options.clone(),
             connector: Arc::clone(&login.connector),
@@ -82,35 +83,45 @@ pub(crate) fn open(
             terminal::wizard(&mut terminal, model, backend).failed_to("use the terminal")?;
         model = updated;
         login.relay.set(None);
-        let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);
-        let next = match choice {
-            None => return save_draft_and_exit(&mut terminal, &model, exit),
-            Some(MenuItem::Practice) => run_practice(&mut terminal, options, course, &mut model)?,
-            Some(MenuItem::KnownCluster(name, resume)) => {
-                let intent = if resume { Intent::Up } else { Intent::Check };
-                run_known_cluster(&mut terminal, &name, intent, course, &mut model)?
-            }
-            Some(MenuItem::NewCluster(path)) => {
-                run_new_cluster(&mut terminal, &path, &login, &model)?
-            }
-            Some(MenuItem::Imported(path)) => {
-                let of_import = services.importer.take_connector().map(|connector| SharedLogin {
-                    connector: Arc::new(connector),
-                    relay: Arc::clone(&login.relay),
-                });
-                open_imported(&mut terminal, &path, of_import.as_ref().unwrap_or(&login))?
-            }
-            Some(MenuItem::Watch) => {
-                play_demo(&mut terminal)?;
-                NextAction::Back { is_up: false }
-            }
-            Some(MenuItem::OwnServers | MenuItem::Import | MenuItem::ResumeDraft) => {
-                NextAction::Back { is_up: false }
-            }
+
+        let (screen::Exit::MenuChoice, Some(choice)) = (exit, model.menu_choice.take()) else {
+            return save_draft_and_exit(&mut terminal, &model, exit);
         };
-        match next {
+        match open_menu_item(&mut terminal, choice, &services, &login, course, &mut model)? {
             NextAction::Exit(exit) => return Ok(exit),
             NextAction::Back { is_up } => model = reopen(model, is_up),
+        }
+    }
+}
+
+fn open_menu_item(
+    terminal: &mut terminal::Session,
+    item: MenuItem,
+    services: &WizardServices,
+    login: &SharedLogin,
+    course: Option<&ChosenCourse>,
+    model: &mut Model,
+) -> Result<NextAction> {
+    match item {
+        MenuItem::Practice => run_practice(terminal, &services.options, course, model),
+        MenuItem::KnownCluster(name, resume) => {
+            let intent = if resume { Intent::Up } else { Intent::Check };
+            run_known_cluster(terminal, &name, intent, course, model)
+        }
+        MenuItem::NewCluster(path) => run_new_cluster(terminal, &path, login, model),
+        MenuItem::Imported(path) => {
+            let import_login = services.importer.take_connector().map(|connector| SharedLogin {
+                connector: Arc::new(connector),
+                relay: Arc::clone(&login.relay),
+            });
+            open_imported(terminal, &path, import_login.as_ref().unwrap_or(login))
+        }
+        MenuItem::Watch => {
+            play_demo(terminal)?;
+            Ok(NextAction::Back { is_up: false })
+        }
+        MenuItem::OwnServers | MenuItem::Import | MenuItem::ResumeDraft => {
+            Ok(NextAction::Back { is_up: false })
         }
     }
 }
@@ -134,18 +145,20 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
         home: Some(ssh_config::home()),
         ..Context::default()
     });
+
     let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
     model.pages.welcome.unfinished = saved;
     let named = options.course.as_ref().map(|course| course.names.len());
     model.practice_machines = options.machines.or_else(|| existing_machines(options)).or(named);
     model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
+
     // The command line asked for practice, so keep it selected.
     model.pages.welcome.has_user_selection = select_practice;
     if !select_practice {
         // Cluster status is slow to load. List the names now, so that the menu does not default to
         // building machines.
-        known_clusters::emit_placeholders(options, &mut |known| {
-            model.pages.welcome.add_known_cluster(&model.cx, known);
+        known_clusters::emit_placeholders(options, &mut |cluster| {
+            model.pages.welcome.add_known_cluster(&model.cx, cluster);
         });
         model.pages.welcome.select_most_urgent(&model.cx);
     }
@@ -210,8 +223,8 @@ fn run_known_cluster(
     model: &mut Model,
 ) -> Result<NextAction> {
     // Use the file that the page shows: the name `practice` may mean other machines.
-    let known = model.pages.welcome.known.iter().find(|known| known.name == *name);
-    let cluster = known.map_or_else(|| name.to_string(), |known| known.file.clone());
+    let known = model.pages.welcome.known.iter().find(|cluster| cluster.name == *name);
+    let cluster = known.map_or_else(|| name.to_string(), |cluster| cluster.file.clone());
     let loaded = cluster_file::find(Some(&cluster));
     if let Some(options) = loaded.as_ref().ok().and_then(options_if_all_off) {
         match building::build(terminal, &options, model)? {
@@ -231,9 +244,12 @@ fn open_from_welcome(
     model: &mut Model,
 ) -> Result<NextAction> {
     let opened = loaded.and_then(|loaded| {
-        course.map(|chosen| chosen.assign_to(&loaded)).transpose()?;
+        if let Some(chosen) = course {
+            chosen.assign_to(&loaded)?;
+        }
         run_config(&loaded, intent).map(|config| (loaded, config))
     });
+
     match opened {
         Ok((loaded, config)) => run_loop(
             terminal,
@@ -261,8 +277,8 @@ fn open_imported(
     login: &SharedLogin,
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
-    let (config, origin) =
-        (run_config(&loaded, Intent::Check)?, (OpenedFrom::Welcome, Some(login)));
+    let config = run_config(&loaded, Intent::Check)?;
+    let origin = (OpenedFrom::Welcome, Some(login));
     run_loop(terminal, &loaded, &config, None, Some(origin), Vec::new())
 }
 
@@ -274,8 +290,10 @@ fn run_new_cluster(
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
     let config = run_config(&loaded, Intent::Up)?;
-    let (origin, answers) = ((OpenedFrom::Pages, Some(login)), screen::replay::wizard::entries(cx));
+    let origin = (OpenedFrom::Pages, Some(login));
+    let answers = screen::replay::wizard::entries(cx);
     let next = run_loop(terminal, &loaded, &config, None, Some(origin), answers)?;
+
     if matches!(next, NextAction::Exit(_)) && path.with_file_name("ca-key.pem").exists() {
         terminal.release()?;
         writeln!(io::stderr(), "{}", gitignore::ADVICE)?;

@@ -25,23 +25,10 @@ impl Prompter for TerminalPrompter {
         /// Serializes prompts from different threads.
         static PROMPT_LOCK: Mutex<()> = Mutex::new(());
         let _guard = PROMPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+
         match request {
             Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
-                let mut text = match replaces {
-                    None => format!(
-                        "{host} is new here: its host key is not in known_hosts.\n  \
-                         {key_type} {fingerprint}\n"
-                    ),
-                    Some(known) => format!(
-                        "{host} has another host key, as a new machine does.\n  \
-                         {key_type} {fingerprint}\n  The old machine had {known}.\n"
-                    ),
-                };
-                text += "On the machine's own console, run: ";
-                text += &fingerprint_command(key_type);
-                text += "\nDo they match? (yes or no) ";
-                let yes = line(&text)?.trim() == "yes";
-                Some(if yes { Reply::Yes } else { Reply::No })
+                confirm_host_key(host, key_type, fingerprint, replaces.as_deref())
             }
             Prompt::Passphrase { file, is_retry } => {
                 read_secret(*is_retry, &format!("Passphrase for {}: ", file.display()))
@@ -70,6 +57,29 @@ impl Prompter for TerminalPrompter {
             }
         }
     }
+}
+
+/// `replaces` is the fingerprint of the machine that this one replaces.
+fn confirm_host_key(
+    host: &str,
+    key_type: &str,
+    fingerprint: &str,
+    replaces: Option<&str>,
+) -> Option<Reply> {
+    let mut text = match replaces {
+        None => format!(
+            "{host} is new here: its host key is not in known_hosts.\n  {key_type} {fingerprint}\n"
+        ),
+        Some(known) => format!(
+            "{host} has another host key, as a new machine does.\n  \
+             {key_type} {fingerprint}\n  The old machine had {known}.\n"
+        ),
+    };
+    text += "On the machine's own console, run: ";
+    text += &fingerprint_command(key_type);
+    text += "\nDo they match? (yes or no) ";
+
+    Some(if line(&text)?.trim() == "yes" { Reply::Yes } else { Reply::No })
 }
 
 fn read_secret(is_retry: bool, text: &str) -> Option<Reply> {

@@ -18,7 +18,11 @@ pub fn all_match(state: &RunState) -> bool {
 
 /// A table of nodes and steps. Each difference is listed once below it.
 pub fn report(state: &RunState, paint: Paint) -> String {
-    let mut out = String::from("\n");
+    format!("\n{}{}", format_table(state, paint), format_differences(state))
+}
+
+fn format_table(state: &RunState, paint: Paint) -> String {
+    let mut out = String::new();
     let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
     // Writing to a String cannot fail.
     let _ = write!(out, "{:width$}", "");
@@ -26,6 +30,7 @@ pub fn report(state: &RunState, paint: Paint) -> String {
         let _ = write!(out, "  {:12}", step.id());
     }
     out.push('\n');
+
     for node in &state.nodes {
         let _ = write!(out, "{:width$}", node.plan.name);
         for step in STEPS {
@@ -38,6 +43,11 @@ pub fn report(state: &RunState, paint: Paint) -> String {
         }
         out.push('\n');
     }
+    out
+}
+
+fn format_differences(state: &RunState) -> String {
+    let mut out = String::new();
     for step in STEPS {
         for (message, nodes) in differences(state, step) {
             let location = match nodes.as_slice() {
@@ -56,7 +66,7 @@ fn differences(state: &RunState, step: Step) -> Vec<(&str, Vec<&str>)> {
     for node in &state.nodes {
         for message in node_differences(node, step) {
             let name = node.plan.name.as_str();
-            match groups.iter_mut().find(|(known, _)| *known == message) {
+            match groups.iter_mut().find(|(difference, _)| *difference == message) {
                 Some((_, nodes)) if nodes.last() == Some(&name) => {}
                 Some((_, nodes)) => nodes.push(name),
                 None => groups.push((message, vec![name])),

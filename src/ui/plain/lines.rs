@@ -1,9 +1,12 @@
 //! Formats run events as lines of text: time, node, step and message.
 
+use itertools::Itertools;
+
 use crate::{
     base::units,
+    cluster::MemberName,
     event::{
-        Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskOutcome,
+        Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskId, TaskOutcome,
         observation::{NodeSeen, room},
         state::NodeState,
     },
@@ -40,39 +43,59 @@ impl Paint {
     }
 }
 
+/// How many lines of a failed task's output to print.
+const MAX_TAIL_LINES: usize = 8;
+
+/// The columns of an event's lines: time, node, step and message.
+struct RowFormat {
+    ms: u64,
+    node_width: usize,
+}
+
+impl RowFormat {
+    fn new(state: &RunView, ms: u64) -> Self {
+        let names = state.nodes.iter().map(|node| node.plan.name.as_str());
+        Self { ms, node_width: names.map(str::len).max().unwrap_or(0) }
+    }
+
+    fn format(&self, node: &str, step: &str, text: &str) -> String {
+        let width = self.node_width;
+        format!("{:>6}  {node:width$}  {step:12}  {text}", units::short_duration(self.ms))
+    }
+}
+
 /// Formats an event, which must already be applied to `state`.
 pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
     if let Some(Detail::ReleaseNotes { notes }) = event.detail.as_deref() {
         return notes.iter().map(ToString::to_string).collect();
     }
 
-    let row = |node: &str, step: &str, text: &str| {
-        let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
-        format!("{:>6}  {node:width$}  {step:12}  {text}", units::short_duration(event.ms))
-    };
-    let output_row = |line: &str| row("", "", &format!("| {line}"));
+    let rows = RowFormat::new(state, event.ms);
+    let is_brief_check = state.has_intent(Intent::Check) && !verbose;
     match &event.event {
         RunEvent::RunStarted(_) => format_header(state, paint),
         RunEvent::Connected { .. } | RunEvent::Seen { what: Observation::Node(_) }
-            if state.has_intent(Intent::Check) && !verbose =>
+            if is_brief_check =>
         {
             Vec::new()
         }
         RunEvent::Connected { node, user, root, .. } => {
             let root = if root == "root" { String::new() } else { format!(", using {root}") };
-            vec![row(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
+            vec![rows.format(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
         }
         RunEvent::Lost { node, reason, again } => {
             let suffix = if *again { "; retrying" } else { "; giving up" };
-            vec![row(node.as_str(), "connect", &paint.yellow(&format!("{reason}{suffix}")))]
+            vec![rows.format(node.as_str(), "connect", &paint.yellow(&format!("{reason}{suffix}")))]
         }
-        RunEvent::Waiting { node, doing } => vec![row(node.as_str(), "", &paint.yellow(doing))],
+        RunEvent::Waiting { node, doing } => {
+            vec![rows.format(node.as_str(), "", &paint.yellow(doing))]
+        }
         // Print only the preflight survey, not those that follow each change.
         RunEvent::Seen { what: Observation::Node(seen) }
             if !state.went
                 && state.node(&seen.node).and_then(|n| n.step) == Some(Step::Preflight) =>
         {
-            vec![row(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
+            vec![rows.format(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
         }
         RunEvent::Seen { what: Observation::Changes { .. } }
             if !state.went && !state.changes.is_empty() =>
@@ -82,46 +105,31 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
         | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
         RunEvent::StepEnded { outcome: StepOutcome::Differs | StepOutcome::Unchanged, .. }
-            if state.has_intent(Intent::Check) && !verbose =>
+            if is_brief_check =>
         {
             Vec::new()
         }
         RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
             let node_state = state.node(node);
             let text = format_step_outcome(node_state, *step, *outcome, paint);
-            vec![row(node.as_str(), step.id(), &format!("{text}  {}", units::seconds(*took_ms)))]
+            vec![rows.format(
+                node.as_str(),
+                step.id(),
+                &format!("{text}  {}", units::seconds(*took_ms)),
+            )]
         }
         RunEvent::TaskEnded { node, task, outcome, took_ms } => {
-            let row = |text: &str| row(node.as_str(), task.step.id(), text);
-            let title = state
-                .node(node)
-                .and_then(|n| n.tasks.iter().find(|t| &t.plan.id == task))
-                .map_or_else(|| task.to_string(), |t| t.plan.title.clone());
-            match outcome {
-                TaskOutcome::Failed { error, tail } => {
-                    let last = tail.iter().skip(tail.len().saturating_sub(8));
-                    let failed = row(&paint.red(&format!("{title}: {error}")));
-                    std::iter::once(failed).chain(last.map(|line| output_row(line))).collect()
-                }
-                TaskOutcome::Stopped => {
-                    vec![row(&paint.yellow(&format!("{title}: stopped")))]
-                }
-                // Without `-v`, the summary lists each difference once for all nodes.
-                TaskOutcome::Differs { says: message } if verbose => {
-                    message.iter().map(|s| row(s)).collect()
-                }
-                TaskOutcome::Changed if verbose || task.step == Step::Members => {
-                    vec![row(&format!("{title}  {}", units::seconds(*took_ms)))]
-                }
-                TaskOutcome::Unchanged if verbose => {
-                    vec![row(&format!("{title}: no change needed"))]
-                }
-                _ => Vec::new(),
-            }
+            let title = task_title(state, node, task);
+            let row = |text: &String| rows.format(node.as_str(), task.step.id(), text);
+            let texts = format_task_outcome(&title, task.step, outcome, *took_ms, paint, verbose);
+            let tail =
+                output_tail(outcome).iter().map(|line| rows.format("", "", &format!("| {line}")));
+            texts.iter().map(row).chain(tail).collect()
         }
-        RunEvent::Output { node, task, lines, .. } if verbose => {
-            lines.iter().map(|l| row(node.as_str(), task.step.id(), &format!("| {l}"))).collect()
-        }
+        RunEvent::Output { node, task, lines, .. } if verbose => lines
+            .iter()
+            .map(|line| rows.format(node.as_str(), task.step.id(), &format!("| {line}")))
+            .collect(),
         // On a node where nothing is set up, etcd is not expected to answer.
         RunEvent::Found { finding }
             if finding.id == FindingId::NoAnswer && is_on_fresh_node(state, finding) =>
@@ -147,6 +155,38 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
         _ => Vec::new(),
     }
+}
+
+fn task_title(state: &RunView, node: &MemberName, id: &TaskId) -> String {
+    let task = state.node(node).and_then(|node| node.tasks.iter().find(|task| task.plan.id == *id));
+    task.map_or_else(|| id.to_string(), |task| task.plan.title.clone())
+}
+
+fn format_task_outcome(
+    title: &str,
+    step: Step,
+    outcome: &TaskOutcome,
+    took_ms: u64,
+    paint: Paint,
+    verbose: bool,
+) -> Vec<String> {
+    match outcome {
+        TaskOutcome::Failed { error, .. } => vec![paint.red(&format!("{title}: {error}"))],
+        TaskOutcome::Stopped => vec![paint.yellow(&format!("{title}: stopped"))],
+        // Without `-v`, the summary lists each difference once for all nodes.
+        TaskOutcome::Differs { says: differences } if verbose => differences.clone(),
+        TaskOutcome::Changed if verbose || step == Step::Members => {
+            vec![format!("{title}  {}", units::seconds(took_ms))]
+        }
+        TaskOutcome::Unchanged if verbose => vec![format!("{title}: no change needed")],
+        _ => Vec::new(),
+    }
+}
+
+/// The last lines of a task's output, if the task has failed.
+fn output_tail(outcome: &TaskOutcome) -> &[String] {
+    let TaskOutcome::Failed { tail, .. } = outcome else { return &[] };
+    tail.get(tail.len().saturating_sub(MAX_TAIL_LINES)..).unwrap_or_default()
 }
 
 fn format_changes(state: &RunView) -> Vec<String> {
@@ -214,7 +254,7 @@ fn format_survey(seen: &NodeSeen) -> String {
         some => format!("found: {}", some.join(", ")),
     };
     let parts = [Some(seen.system.clone()), etcd, Some(free), Some(existing)];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    parts.into_iter().flatten().join(", ")
 }
 
 fn format_step_outcome(

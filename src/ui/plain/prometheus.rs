@@ -77,6 +77,7 @@ impl Metrics<'_> {
             "How many more members can fail before writes stop.",
             single(known.map(Status::spare_voters)),
         );
+
         self.gauge(
             "member_up",
             "Whether the member serves a linearizable read.",
@@ -134,6 +135,7 @@ impl Metrics<'_> {
             "When the last good backup was taken.",
             single(taken),
         );
+
         let schedules = || backups.schedules.iter();
         let answered = schedules().map(|schedule| labeled("member", &schedule.node, 1));
         let silent = backups.unreachable.iter().map(|(node, _)| labeled("member", node, 0));
@@ -142,10 +144,14 @@ impl Metrics<'_> {
             "Whether the node could be asked about its scheduled backups.",
             answered.chain(silent).collect(),
         );
+
         let failed = schedules()
             .map(|schedule| labeled("member", &schedule.node, u8::from(schedule.has_failed)));
-        self.gauge("backup_failed", "Whether the node's last scheduled backup failed or is damaged, or its timer is missing.",
-            failed.collect());
+        self.gauge(
+            "backup_failed",
+            "Whether the node's last scheduled backup failed or is damaged, or its timer is missing.",
+            failed.collect(),
+        );
         self.gauge(
             "backup_due_timestamp_seconds",
             "When the node's next scheduled backup is due.",

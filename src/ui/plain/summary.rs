@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use itertools::Itertools;
+
 use super::lines::Paint;
 use crate::{
     base::units,
@@ -119,13 +121,14 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
             up => format!("{name} has no quorum: {up} of {count} members answered. Writes fail."),
         },
     };
+
     match state.repair() {
         Repair::Complete => format!("{headline} To repair: {up}"),
         Repair::Partial | Repair::NeedsConsent | Repair::Nothing => headline,
     }
 }
 
-/// Says why the cluster's state is unknown.
+/// Explains why the cluster's state is unknown.
 fn describe_unknown(state: &RunView, name: &ClusterName, poll: Option<&Status>) -> String {
     let found = state.diagnoses();
     let reason = if found.iter().any(|found| found.is(Key::NO_ANSWER_OTHER_ADDRESS)) {
@@ -171,21 +174,26 @@ pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose
         write_proofs(state, table, &mut out);
     }
 
-    let changes = matches!(started.intent, Intent::Up | Intent::Reset);
-    let last = match ended {
+    for reminder in state.reminders() {
+        let _ = writeln!(out, "{} {reminder}", paint.yellow("!"));
+    }
+    let _ = writeln!(out, "{}", describe_result(state, started, ended, paint));
+    out
+}
+
+fn describe_result(state: &RunView, started: &RunStarted, ended: Ended, paint: Paint) -> String {
+    let is_change = matches!(started.intent, Intent::Up | Intent::Reset);
+    match ended {
         Ended::Well if started.intent == Intent::Up => {
             let verdict = verdict(state, started, ended);
             let steps = started.steps.iter().chain([&Step::Members]);
-            let prefix = if steps.map(|step| state.changed(*step).count()).sum::<usize>() == 0 {
-                "No changes. "
-            } else {
-                ""
-            };
+            let changes: usize = steps.map(|step| state.changed(*step).count()).sum();
+            let prefix = if changes == 0 { "No changes. " } else { "" };
             let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
             paint.green(&format!("✓ {prefix}{verdict} Done in {duration}."))
         }
         Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
-        Ended::Stopped | Ended::Incomplete | Ended::WithFindings if changes => {
+        Ended::Stopped | Ended::Incomplete | Ended::WithFindings if is_change => {
             describe_unfinished(state, started, ended, paint)
         }
         // Degraded: writes still work.
@@ -194,18 +202,29 @@ pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose
         }
         Ended::WithFindings => paint.yellow(&format!("! {}", verdict(state, started, ended))),
         _ => paint.red(&format!("✗ {}", verdict(state, started, ended))),
-    };
-    for reminder in state.reminders() {
-        let _ = writeln!(out, "{} {reminder}", paint.yellow("!"));
     }
-    out.push_str(&last);
-    out.push('\n');
-    out
 }
 
 fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     // Writing to a String cannot fail.
     let _ = writeln!(out, "\n{table}");
+    let _ = writeln!(out, "{}", cluster_facts(state).join(" · "));
+    for (n, proof) in proof_lines(state).iter().enumerate() {
+        let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
+    }
+    write_kubeadm(state, out);
+
+    // Skip connections to members that are down, which are reported separately.
+    let up = |path: &&PathSeen| state.node(&path.to).is_some_and(|to| to.member.is_some());
+    for path in state.nodes.iter().flat_map(|n| &n.paths).filter(up) {
+        if let Some(fault) = &path.fault {
+            let _ = writeln!(out, "  ✗ {} → {}  {fault}", path.from, path.to);
+        }
+    }
+}
+
+/// The leader, the term, the versions, the database size and the latencies.
+fn cluster_facts(state: &RunView) -> Vec<String> {
     let answered: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let mut facts = Vec::new();
     if let Some(leader) = state.leader() {
@@ -215,11 +234,10 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     if let Some(term) = answered.iter().map(|m| m.term).max() {
         facts.push(format!("raft term {term}"));
     }
-    let mut versions: Vec<_> = answered.iter().map(|m| m.version).collect();
-    versions.sort_unstable();
-    versions.dedup();
-    let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
-    facts.push(format!("etcd {}", versions.join(", ")));
+
+    let versions = answered.iter().map(|m| m.version).sorted_unstable().dedup().join(", ");
+    facts.push(format!("etcd {versions}"));
+
     if let Some(bytes) = answered.iter().map(|m| m.db_bytes).max() {
         facts.push(format!("database {} kB", bytes / 1000));
     }
@@ -229,18 +247,7 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     if let Some((us, _)) = state.nodes.iter().filter_map(|n| n.fsync).max() {
         facts.push(format!("99% of disk writes within {} ms", us.div_ceil(1000)));
     }
-    let _ = writeln!(out, "{}", facts.join(" · "));
-    for (n, proof) in proof_lines(state).iter().enumerate() {
-        let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
-    }
-    write_kubeadm(state, out);
-    // Skip connections to members that are down, which are reported separately.
-    let up = |path: &&PathSeen| state.node(&path.to).is_some_and(|to| to.member.is_some());
-    for path in state.nodes.iter().flat_map(|n| &n.paths).filter(up) {
-        if let Some(fault) = &path.fault {
-            let _ = writeln!(out, "  ✗ {} → {}  {fault}", path.from, path.to);
-        }
-    }
+    facts
 }
 
 fn write_kubeadm(state: &RunView, out: &mut String) {
@@ -265,6 +272,7 @@ pub fn proof_lines(state: &RunView) -> Vec<String> {
     let working = paths.iter().filter(|p| p.fault.is_none()).count();
     let restarted = state.findings.iter().filter(|f| f.id == FindingId::Restarted).count();
     let cluster = cluster.map(|id| id.to_string()).unwrap_or_default();
+
     let mut proofs = vec![
         format!("member IDs: {matching_ids} of {count} as planned"),
         format!("cluster ID: {in_cluster} of {count} as planned, {cluster}"),
@@ -296,27 +304,10 @@ fn describe_unfinished(
     ended: Ended,
     paint: Paint,
 ) -> String {
-    let mut out = String::new();
-    let failed: Vec<_> = state
-        .nodes
-        .iter()
-        .filter_map(|n| {
-            let (step, ..) = n.ended.iter().find(|(_, o, _)| *o == StepOutcome::Failed)?;
-            Some(format!("{} failed in {}", n.plan.name, step.id()))
-        })
-        .collect();
     let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
     let problems: Vec<_> = blockers.filter(|f| f.id != FindingId::Unfinished).collect();
-    let headline = match (ended, problems.len()) {
-        (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
-        _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
-        (_, 0) => paint.red("✗ Not finished."),
-        (_, 1) => paint.red("✗ Not finished: fix the problem above first."),
-        (_, n) => {
-            paint.red(&format!("✗ Not finished: fix the {} problems above first.", number(n)))
-        }
-    };
-    let _ = writeln!(out, "{headline}");
+    let mut out = format!("{}\n", unfinished_headline(state, ended, problems.len(), paint));
+
     if let Some(observed) = state.final_state() {
         let _ = writeln!(out, "  now       {}", observed.says);
         let rolled_back = problems.iter().filter(|f| has_tag(&f.id, Tag::Rollback));
@@ -328,16 +319,41 @@ fn describe_unfinished(
     } else {
         let _ = writeln!(out, "  changed   {}", describe_changes(state));
     }
+
+    // Until then, the same command would fail in the same way.
+    let after = if problems.is_empty() { "" } else { "once that is fixed: " };
+    let _ = write!(out, "  continue  {after}{}", continue_command(state, started));
+    out
+}
+
+fn unfinished_headline(state: &RunView, ended: Ended, problems: usize, paint: Paint) -> String {
+    let failed: Vec<_> = state
+        .nodes
+        .iter()
+        .filter_map(|n| {
+            let (step, ..) = n.ended.iter().find(|(_, o, _)| *o == StepOutcome::Failed)?;
+            Some(format!("{} failed in {}", n.plan.name, step.id()))
+        })
+        .collect();
+
+    match (ended, problems) {
+        (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
+        _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
+        (_, 0) => paint.red("✗ Not finished."),
+        (_, 1) => paint.red("✗ Not finished: fix the problem above first."),
+        (_, n) => {
+            paint.red(&format!("✗ Not finished: fix the {} problems above first.", number(n)))
+        }
+    }
+}
+
+fn continue_command(state: &RunView, started: &RunStarted) -> String {
     let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
-    let command = match &state.continue_with {
+    match &state.continue_with {
         Some(command) => command.clone(),
         None if state.is_restore() => "the same `quorate restore` again".to_owned(),
         None => format!("quorate {verb} {}", state.cluster_argument()),
-    };
-    // Until then, the same command would fail in the same way.
-    let after = if problems.is_empty() { "" } else { "once that is fixed: " };
-    let _ = write!(out, "  continue  {after}{command}");
-    out
+    }
 }
 
 fn describe_changes(state: &RunView) -> String {

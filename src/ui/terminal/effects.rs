@@ -107,7 +107,8 @@ impl EffectRunner {
 
     pub(super) fn start_job(&self, job: Job, messages: &SyncSender<Msg>) {
         let Some(services) = self.services.clone() else { return };
-        let (name, cancel) = (jobs::thread_name(&job), self.cancel.clone());
+        let name = jobs::thread_name(&job);
+        let cancel = self.cancel.clone();
         let started = jobs::spawn(name.clone(), messages, move |progress| {
             services.run(job, &cancel, progress)
         });

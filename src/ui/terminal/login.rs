@@ -59,6 +59,7 @@ fn log_in_and_survey(
     let mut login = route.login.or(&request.cluster.login);
     login.identity = login.identity.map(|file| expand_tilde(&file.to_string_lossy()));
     progress(JobProgress::RouteResolved { name: request.name.clone(), route });
+
     let address = address?;
     let member = Member { name: request.name.clone(), address, login, ssh_host };
     let started_at = Instant::now();
@@ -73,7 +74,8 @@ fn log_in_and_survey(
             );
             let facts = survey.ok().and_then(Result::ok).map(Box::new);
             let has_firewall = facts.as_ref().is_some_and(|facts| facts.firewall.is_some());
-            let caller = has_firewall.then(|| observe::caller(connection.host.as_mut())).flatten();
+            let caller =
+                if has_firewall { observe::caller(connection.host.as_mut()) } else { None };
             let Connection { user, auth_method, root, .. } = connection;
             LoginResult::LoggedIn { user, auth_method, root, took_ms, facts, caller }
         }
@@ -103,25 +105,21 @@ fn resolve_route(request: &LoginRequest) -> SshRoute {
     let address = request.address.map(|address| address.ip().to_string());
     let destination = typed_host.clone().or(address);
     let entry = Settings::for_alias(&request.alias).ok().flatten().filter(|entry| {
-        request.target.is_empty()
-            || destination.as_ref().is_none_or(|host| *host == entry.host)
-                && typed.port.is_none_or(|port| port == entry.port)
+        let is_same_server = destination.as_ref().is_none_or(|host| *host == entry.host)
+            && typed.port.is_none_or(|port| port == entry.port);
+        request.target.is_empty() || is_same_server
     });
+
     let (host, login, settings) = if let Some(entry) = entry {
-        let is_other_key =
-            |file: &PathBuf| !entry.identities.contains(&expand_tilde(&file.to_string_lossy()));
-        let login = Login {
-            user: typed.user.filter(|user| *user != entry.user),
-            identity: typed.identity.filter(is_other_key),
-            ..Login::default()
-        };
-        (Some(request.alias.clone()), login, Some(entry))
+        (Some(request.alias.clone()), overrides(typed, &entry), Some(entry))
+    } else if request.target.is_empty() {
+        (typed_host, typed, None)
     } else {
-        let destination = destination.filter(|_| !request.target.is_empty());
         let settings =
             destination.and_then(|host| Settings::for_host(&host, None, typed.port).ok());
         (typed_host, typed, settings)
     };
+
     let target = settings.as_ref().map_or(&request.alias, |settings| &settings.host).clone();
     let is_other_port = settings.as_ref().is_some_and(|settings| settings.port != SSH_PORT);
     let address = member_address(&target, is_other_port);
@@ -139,6 +137,17 @@ fn resolve_route(request: &LoginRequest) -> SshRoute {
         address,
         via: settings.map(|settings| settings.jump).unwrap_or_default(),
         target: Some(target),
+    }
+}
+
+/// The typed user and key, as far as they differ from the entry in ssh's configuration.
+fn overrides(typed: Login, entry: &Settings) -> Login {
+    let is_other_key =
+        |file: &PathBuf| !entry.identities.contains(&expand_tilde(&file.to_string_lossy()));
+    Login {
+        user: typed.user.filter(|user| *user != entry.user),
+        identity: typed.identity.filter(is_other_key),
+        ..Login::default()
     }
 }
 

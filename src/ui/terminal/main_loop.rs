@@ -30,29 +30,26 @@ pub(crate) fn run<B: Backend>(
     mut perform: impl FnMut(Effect, &mut Terminal<B>) -> Result<ControlFlow<Exit>, B::Error>,
 ) -> Result<Exit, B::Error> {
     let started_at = Instant::now();
-    let (mut dirty, mut has_input) = (true, false);
+    let mut dirty = true;
+    let mut has_input = false;
     let mut last_draw: Option<Instant> = None;
     loop {
         let interval = if has_input { INPUT_FRAME_INTERVAL } else { FRAME_INTERVAL };
         let wait = last_draw.map_or(Duration::ZERO, |at| interval.saturating_sub(at.elapsed()));
         if dirty && wait.is_zero() {
             screen.draw(|frame| view(model, frame))?;
-            (dirty, has_input, last_draw) = (false, false, Some(Instant::now()));
+            dirty = false;
+            has_input = false;
+            last_draw = Some(Instant::now());
             continue;
         }
-        let first = match (dirty, model.redraw_after()) {
-            (true, _) => inbox.recv_timeout(wait),
-            (false, Some(timeout)) => inbox.recv_timeout(timeout),
-            (false, None) => inbox.recv().map_err(RecvTimeoutError::from),
-        };
-        let first = match first {
-            Ok(msg) => Some(msg),
-            Err(RecvTimeoutError::Timeout) => None,
-            // The threads that wait for keys and signals have both ended.
-            Err(RecvTimeoutError::Disconnected) => Some(Msg::Terminate),
-        };
+
+        let timeout = if dirty { Some(wait) } else { model.redraw_after() };
+        let first = receive(&inbox, timeout);
+
         let tick = Msg::Tick(started_at.elapsed());
-        let (mut has_message, mut has_started_job) = (false, false);
+        let mut has_message = false;
+        let mut has_started_job = false;
         let batch = std::iter::once(tick).chain(first).chain(inbox.try_iter().take(MAX_BATCH));
         for msg in batch {
             has_input |=
@@ -70,8 +67,23 @@ pub(crate) fn run<B: Backend>(
                 }
             }
         }
+
         // A timer that only starts a poll changes nothing on the screen; the poll's result does.
         dirty |= has_message || !has_started_job;
+    }
+}
+
+/// Waits for a message. Returns `None` after the timeout, if there is one.
+fn receive(inbox: &Receiver<Msg>, timeout: Option<Duration>) -> Option<Msg> {
+    let received = match timeout {
+        Some(timeout) => inbox.recv_timeout(timeout),
+        None => inbox.recv().map_err(RecvTimeoutError::from),
+    };
+    match received {
+        Ok(msg) => Some(msg),
+        Err(RecvTimeoutError::Timeout) => None,
+        // The threads that wait for keys and signals have both ended.
+        Err(RecvTimeoutError::Disconnected) => Some(Msg::Terminate),
     }
 }
 

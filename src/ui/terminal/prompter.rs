@@ -91,7 +91,7 @@ impl GatedPrompter {
 
 impl Prompter for GatedPrompter {
     fn ask(&self, prompt: &Prompt) -> Option<Reply> {
-        self.enabled.load(Ordering::SeqCst).then(|| self.screen.ask(prompt))?
+        if self.enabled.load(Ordering::SeqCst) { self.screen.ask(prompt) } else { None }
     }
 
     fn report_host_key(&self, key: &PresentedHostKey) {

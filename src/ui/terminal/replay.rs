@@ -46,7 +46,7 @@ pub struct ReplayOptions {
 
 impl ReplayOptions {
     fn timeline(&self, reader: &RunLogReader) -> (Timeline, Vec<Chapter>) {
-        let idle = self.max_idle_ms.filter(|_| !self.follow);
+        let idle = if self.follow { None } else { self.max_idle_ms };
         // A log that is still being written can lack a chapter that the excerpt names.
         let chapters = self.excerpt.chapters(reader.chapters(), reader.end_ms());
         let chapters =
@@ -66,13 +66,14 @@ pub fn replay(
     options: &ReplayOptions,
 ) -> io::Result<Exit> {
     let (LoadedReplay { state, run }, mut events) = initial_state(&reader, options)?;
-    let (following, pause_at_chapters, position_ms) =
-        (state.following, state.pause_at_chapters, state.run_ms());
+    let State { following, pause_at_chapters, .. } = state;
+    let position_ms = state.run_ms();
     let mut model = replay::open(model, state, run, !pause_at_chapters);
     let notes = reader.notes().join(" ");
     if !notes.is_empty() && !following && reader.is_fully_indexed() {
         model.notice = Some(notes);
     }
+
     let (seek_tx, seek_rx) = channel();
     let options = options.clone();
     let start_threads = move |_: &EffectRunner, messages: &SyncSender<Msg>| {
@@ -87,6 +88,7 @@ pub fn replay(
         })?;
         Ok(())
     };
+
     let mut effects = EffectRunner { seek_tx: Some(seek_tx), ..EffectRunner::default() };
     session.show(&mut model, view, &mut effects, start_threads)
 }
@@ -97,24 +99,25 @@ fn initial_state(
 ) -> io::Result<(LoadedReplay, Events)> {
     let following = options.follow && reader.ended().is_none();
     let (timeline, chapters) = options.timeline(reader);
+
     // The narration may skip that chapter.
     let from = reader.chapters().iter().find(|c| Some(&c.key) == options.start_chapter.as_ref());
     let position_ms = match from {
         _ if following => timeline.duration_ms(),
         from => from.map_or(0, |chapter| timeline.to_playback_ms(chapter.ms)),
     };
+
     let first_event_ms = reader.events(0).next_ms()?.unwrap_or_default();
     let (run, mut events) = reader.seek(timeline.to_run_ms(position_ms).max(first_event_ms));
     let next_ms = events.next_ms()?;
-    let (speed, pause_at_chapters) =
-        (options.speed_percent, options.pause_at_chapters && !following);
+
     let state = State {
         timeline,
         first_event_ms,
         chapters,
         position_ms,
-        speed,
-        pause_at_chapters,
+        speed: options.speed_percent,
+        pause_at_chapters: options.pause_at_chapters && !following,
         following,
         next_ms,
         ..State::default()
@@ -222,17 +225,20 @@ fn follow(
         if !reader.refresh().ok()? {
             continue;
         }
+
         let (timeline, chapters) = options.timeline(reader);
         let running = reader.ended().is_none();
         messages
             .send(Msg::LogExtended { timeline, chapters, running, notes: String::new() })
             .ok()?;
+
         let mut batch = Vec::new();
         while !read_until(events, u64::MAX, &mut batch) {}
         let result =
             SeekResult { to_ms: reader.end_ms(), update: StateUpdate::Apply(batch), next_ms: None };
         messages.send(Msg::SeekDone(Box::new(result))).ok()?;
     }
+
     let (_, rest) = reader.seek(reader.end_ms());
     let position_ms = reader.end_ms();
     serve_seeks(reader, (position_ms, rest), options, seek_rx, messages)

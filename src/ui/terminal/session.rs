@@ -83,10 +83,12 @@ impl Session {
         };
         let ActiveTerminal { screen, signals, .. } = self.active.insert(active);
         model.window = crossterm::terminal::size()?;
+
         let (messages, inbox) = sync_channel(INBOX_CAPACITY);
         signals.set_listener(messages.clone());
         let input = Input::start(messages.clone())?;
         start_threads(effects, &messages)?;
+
         model.mouse.is_off = self.is_mouse_off.unwrap_or_else(|| {
             std::env::var_os("QUORATE_NO_MOUSE").is_some_and(|value| !value.is_empty())
         });
@@ -97,6 +99,7 @@ impl Session {
         let exit = main_loop::run(screen, model, inbox, view, |effect, screen| {
             effects.perform(effect, screen, &messages)
         });
+
         // Keys that are typed from now on are for the next screen, or for the shell.
         drop(input);
         // Until the next screen, nothing reads the reports.

@@ -2,6 +2,7 @@
 //! and has its default effect.
 
 use std::{
+    ffi::c_int,
     io,
     sync::{
         Arc, Mutex, OnceLock, PoisonError,
@@ -38,20 +39,12 @@ impl SignalThread {
         let mut signals = Signals::new([SIGTERM, SIGHUP, SIGINT, SIGTSTP, SIGCONT, SIGWINCH])?;
         use_default.store(false, Ordering::SeqCst);
         let handle = signals.handle();
+
         let listener = Arc::new(Mutex::new(None::<SyncSender<Msg>>));
         let current = Arc::clone(&listener);
         let thread = thread::Builder::new().name("signals".to_owned()).spawn(move || {
             for signal in signals.forever() {
-                let msg = match signal {
-                    SIGTSTP => Msg::Suspend,
-                    SIGCONT => Msg::Redraw,
-                    SIGWINCH => match crossterm::terminal::size() {
-                        Ok((columns, rows)) => Msg::Resized(columns, rows),
-                        Err(_) => continue,
-                    },
-                    SIGINT => Msg::Interrupt,
-                    _ => Msg::Terminate,
-                };
+                let Some(msg) = message_for(signal) else { continue };
                 let is_fatal = matches!(msg, Msg::Terminate | Msg::Interrupt);
                 let screen = current.lock().unwrap_or_else(PoisonError::into_inner).clone();
                 let delivered = screen.is_some_and(|screen| screen.send(msg).is_ok());
@@ -80,6 +73,20 @@ impl Drop for SignalThread {
             drop(thread.join());
         }
     }
+}
+
+/// Returns `None` for a resize if the new size cannot be read.
+fn message_for(signal: c_int) -> Option<Msg> {
+    Some(match signal {
+        SIGTSTP => Msg::Suspend,
+        SIGCONT => Msg::Redraw,
+        SIGWINCH => {
+            let (columns, rows) = crossterm::terminal::size().ok()?;
+            Msg::Resized(columns, rows)
+        }
+        SIGINT => Msg::Interrupt,
+        _ => Msg::Terminate,
+    })
 }
 
 /// Registers conditional default actions once per process, because signal-hook never restores them

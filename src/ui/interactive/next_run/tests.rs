@@ -66,6 +66,7 @@ fn each_way_out_of_a_run_leads_to_the_right_next_run() {
             true,
         ),
     ];
+
     for (turns, intent, operation, approved, has_consents) in table {
         let (next, flow) = play(false, turns);
         assert!(flow.is_continue(), "{turns:?}");

@@ -39,10 +39,13 @@ impl Services for WizardServices {
         Some(match job {
             Job::Scan { check_host } => {
                 // The known clusters come first, since they may need attention.
-                known_clusters::emit_statuses(&self.options, &mut |known| {
-                    progress(JobProgress::ClusterFound(known));
+                known_clusters::emit_statuses(&self.options, &mut |cluster| {
+                    progress(JobProgress::ClusterFound(cluster));
                 });
-                JobResult::HostChecked(check_host.then(|| practice::check(&self.options))?)
+                if !check_host {
+                    return None;
+                }
+                JobResult::HostChecked(practice::check(&self.options))
             }
             Job::TryLogin(request) => {
                 terminal::try_login(self.connector.as_ref(), &request, cancel, progress)?
