@@ -21,6 +21,7 @@ use model::{
     pairs::Feature,
 };
 use quorate::logic::plan::{Rule, Rules};
+use strum::VariantArray;
 
 const HISTORIES: Range<u64> = 0..4_000;
 
@@ -225,7 +226,7 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
 #[test]
 #[expect(clippy::print_stdout, reason = "the new seeds")]
 fn without_any_one_rule_a_history_ends_badly() {
-    for rule in Rule::ALL {
+    for rule in Rule::VARIANTS {
         let (script, pinned) = counterexample(*rule);
         let ending = match rule {
             Rule::MoveNewestData | Rule::KeepWrittenCluster => Ending::MoveToTls,

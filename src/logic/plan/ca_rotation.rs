@@ -30,43 +30,56 @@ pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStag
     if situation.is_restricted() {
         return CaStage::AcceptBoth;
     }
-    let is_done = |node: &Node| {
-        node.trust == Trust::New
-            && node.runs_with_new_ca
-            && node.certificate != CertificateState::OldCa
-    };
-    let mut with_data = situation.nodes().filter(|(_, node)| node.data.is_some());
-    let is_on_node = |answer: &MemberReport| {
-        situation.nodes().any(|(_, node)| node.data.is_some_and(|data| data.member == answer.id))
-    };
-    let all_done = with_data.all(|(_, node)| is_done(node))
-        && situation.observed.reports.iter().all(|answer| answer.has_new_ca || is_on_node(answer));
-    if all_done || !situation.rules.has(Rule::AcceptNewCaFirst) {
+    if is_complete(situation) || !situation.rules.has(Rule::AcceptNewCaFirst) {
         return CaStage::OnlyNew;
     }
-    // Members that are not in the file cannot be given the new CA, and may be needed for the
-    // quorum.
-    let has_new_ca =
-        |member: &MemberEntry| situation.report(member.id).is_some_and(|answer| answer.has_new_ca);
-    let can_get_new_ca =
-        |member: &&MemberEntry| situation.data_of(member).is_some() || has_new_ca(member);
-    let cannot_get_new_ca =
-        |member: &MemberEntry| situation.report(member.id).is_some() && !can_get_new_ca(&member);
-    let votes = members.iter().filter(|member| !member.learner).filter(can_get_new_ca).count();
-    if members.iter().any(cannot_get_new_ca) || votes < quorum(voters(members)) {
+    if !enough_can_get_new_ca(situation, members) {
         return CaStage::AcceptBoth;
     }
+
     let nodes = || members.iter().filter_map(|member| situation.node(situation.data_of(member)?.0));
     if !nodes().all(|node| node.runs_with_new_ca || situation.is_locked_out(node)) {
         CaStage::AcceptBoth
     } else if nodes().any(|node| node.certificate == CertificateState::OldCa)
-        || !members.iter().all(|m| can_get_new_ca(&m))
+        || !members.iter().all(|member| can_get_new_ca(situation, member))
     {
         // A member that is down may come back with a certificate from the old CA.
         CaStage::Replace
     } else {
         CaStage::OnlyNew
     }
+}
+
+/// Whether all members use and trust only the new CA.
+fn is_complete(situation: Situation<'_>) -> bool {
+    let is_done = |node: &Node| {
+        node.trust == Trust::New
+            && node.runs_with_new_ca
+            && node.certificate != CertificateState::OldCa
+    };
+    let is_on_node = |report: &MemberReport| {
+        situation.nodes().any(|(_, node)| node.data.is_some_and(|data| data.member == report.id))
+    };
+
+    let mut with_data = situation.nodes().filter(|(_, node)| node.data.is_some());
+    with_data.all(|(_, node)| is_done(node))
+        && situation.observed.reports.iter().all(|report| report.has_new_ca || is_on_node(report))
+}
+
+/// Whether every running member, and a quorum of the voters, can get the new CA.
+fn enough_can_get_new_ca(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
+    let mut running = members.iter().filter(|member| situation.report(member.id).is_some());
+    let votes = members
+        .iter()
+        .filter(|member| !member.learner && can_get_new_ca(situation, member))
+        .count();
+    running.all(|member| can_get_new_ca(situation, member)) && votes >= quorum(voters(members))
+}
+
+/// A member that is not in the file cannot be given the new CA, but may already have it.
+fn can_get_new_ca(situation: Situation<'_>, member: &MemberEntry) -> bool {
+    situation.data_of(member).is_some()
+        || situation.report(member.id).is_some_and(|report| report.has_new_ca)
 }
 
 /// Whether the members accept certificates from the new CA, which joining members have.
@@ -84,6 +97,7 @@ pub(super) fn is_refused(
     if situation.is_healthy(member.id) {
         return false;
     }
+
     let node = situation.data_of(member).and_then(|(index, _)| situation.node(index));
     let renewed = node.is_some_and(|node| {
         matches!(node.certificate, CertificateState::Current | CertificateState::Differs)

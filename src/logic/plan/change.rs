@@ -285,6 +285,7 @@ impl ChangeKind {
             Switch,
             Enable,
         ];
+
         #[rustfmt::skip]
         let rounds: &[&[Action]] = match self {
             Self::SetUp => &[&[

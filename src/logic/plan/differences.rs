@@ -74,7 +74,7 @@ impl NextChange {
     }
 
     fn obstacle(&mut self, reason: Reason) {
-        if self.obstacle.is_none_or(|known| reason.rank() > known.rank()) {
+        if self.obstacle.is_none_or(|current| reason.rank() > current.rank()) {
             self.obstacle = Some(reason);
         }
     }
@@ -90,12 +90,14 @@ pub(super) fn next(
         Scope::Files => &FILE_DIFFERENCES,
         Scope::Database => &DATABASE_DIFFERENCES,
     };
+
     for difference in differences {
         difference(situation, members, &mut next);
         if next.change.is_some() {
             return Ok(next.change);
         }
     }
+
     unsettled(situation, members, &mut next);
     next.obstacle.map_or(Ok(None), Err)
 }
@@ -109,18 +111,14 @@ fn old_cluster(situation: Situation<'_>, _: &[MemberEntry], next: &mut NextChang
 /// Starts members that are down, including those that peers reject for an expired certificate.
 fn stopped_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members {
+        let Some((index, _)) = situation.data_of(member) else { continue };
+
         // If no other member can update its peer URL, a stranded member restarts at its new address
         // and sends the request itself.
-        let must_move = |index| {
-            situation
-                .node(index)
-                .is_some_and(|node| node.old_address.is_some() && !node.second_address)
-                && !situation.can_send_requests(members)
-        };
-        if let Some((index, _)) = situation
-            .data_of(member)
-            .filter(|(index, _)| !situation.is_running(*index) || must_move(*index))
-        {
+        let is_stranded = situation
+            .node(index)
+            .is_some_and(|node| node.old_address.is_some() && !node.second_address);
+        if !situation.is_running(index) || (is_stranded && !situation.can_send_requests(members)) {
             next.offer_with_release(situation, Change::for_nodes(ChangeKind::Start, vec![index]));
         }
     }
@@ -145,6 +143,7 @@ fn unprotected_votes(situation: Situation<'_>, members: &[MemberEntry], next: &m
     if !situation.rules.has(Rule::JoinedNamesOnlyItself) {
         return;
     }
+
     let is_listed = |id| members.iter().any(|member| member.id == id);
     let nodes = situation.nodes().filter(|(_, node)| {
         node.install_source != InstallSource::Foreign
@@ -166,13 +165,11 @@ fn unfinished_joins(situation: Situation<'_>, members: &[MemberEntry], next: &mu
             }
             continue;
         }
-        let belongs_to_member = |index: &NodeIndex| {
-            situation.member_at(*index, members).is_some_and(|m| m.id == member.id)
-        };
-        let node =
-            member.node.filter(|index| situation.node(*index).is_some()).filter(belongs_to_member);
+
         if !member.started
-            && let Some(index) = node
+            && let Some(index) = member.node
+            && situation.node(index).is_some()
+            && situation.member_at(index, members).is_some_and(|there| there.id == member.id)
         {
             let change =
                 Change::for_nodes(ChangeKind::FinishJoin, vec![index]).with_member(member.id);
@@ -187,6 +184,7 @@ fn changed_addresses(situation: Situation<'_>, members: &[MemberEntry], next: &m
         (member.node != Some(index)).then_some((index, member.id))
     });
     let mut moved: Vec<_> = moved.collect();
+
     // Members that still have their old address move last, as they connect the others meanwhile.
     // The exception is a member that is already listed at its new address: it restarts there first.
     moved.sort_by_key(|(index, id)| {
@@ -194,6 +192,7 @@ fn changed_addresses(situation: Situation<'_>, members: &[MemberEntry], next: &m
             situation.report(*id).is_some_and(|answer| answer.location == MemberLocation::Moved);
         (situation.node(*index).is_some_and(|node| node.second_address), !is_listed_at_new_address)
     });
+
     let listed_at = |index| members.iter().find(|member| member.node == Some(index));
     for &(index, id) in moved.iter().filter(|(index, _)| listed_at(*index).is_none()) {
         next.offer(
@@ -201,10 +200,11 @@ fn changed_addresses(situation: Situation<'_>, members: &[MemberEntry], next: &m
             Change::for_nodes(ChangeKind::MoveAddress, vec![index]).with_member(id),
         );
     }
+
     // The remaining members have swapped URLs. Dead members are removed instead of moved.
-    for other in moved.iter().filter_map(|(index, _)| listed_at(*index)) {
-        if situation.data_of(other).is_some() {
-            next.offer(situation, Change::for_member(ChangeKind::FreeAddress, other));
+    for occupant in moved.iter().filter_map(|(index, _)| listed_at(*index)) {
+        if situation.data_of(occupant).is_some() {
+            next.offer(situation, Change::for_member(ChangeKind::FreeAddress, occupant));
         }
     }
 }
@@ -229,28 +229,29 @@ fn dead_entries(situation: Situation<'_>, members: &[MemberEntry], next: &mut Ne
         if member.learner && !is_in_file(situation, member, members) {
             // A learner has no vote, but blocks joins: etcd accepts only one learner.
             remove_if_agreed(situation, member, next);
-            continue;
-        }
-        if is_refused(situation, member, members) {
+        } else if is_refused(situation, member, members) {
             next.offer(situation, removal(situation, member));
-            continue;
+        } else if situation.is_gone(member) {
+            remove_gone_member(situation, member, next);
         }
-        if !situation.is_gone(member) {
-            continue;
-        }
-        let has_its_data = |node: &Node| node.data.is_some_and(|data| data.member == member.id);
-        let damaged =
-            situation.nodes().find(|(_, node)| has_its_data(node)).map(|(index, _)| index);
-        if let Some(index) = damaged.filter(|index| !situation.request.move_aside.contains(index)) {
-            next.obstacle(Reason::Damaged(index));
-            continue;
-        }
-        let reached = member.node.is_some_and(|index| situation.node(index).is_some());
-        if reached || damaged.is_some() || situation.request.replace.contains(&member.id) {
-            next.offer(situation, removal(situation, member));
-        } else if member.node.is_none() {
-            remove_if_agreed(situation, member, next);
-        }
+    }
+}
+
+fn remove_gone_member(situation: Situation<'_>, member: &MemberEntry, next: &mut NextChange) {
+    let has_its_data = |node: &Node| node.data.is_some_and(|data| data.member == member.id);
+    let damaged = situation.nodes().find(|(_, node)| has_its_data(node)).map(|(index, _)| index);
+    if let Some(index) = damaged
+        && !situation.request.move_aside.contains(&index)
+    {
+        next.obstacle(Reason::Damaged(index));
+        return;
+    }
+
+    let reached = member.node.is_some_and(|index| situation.node(index).is_some());
+    if reached || damaged.is_some() || situation.request.replace.contains(&member.id) {
+        next.offer(situation, removal(situation, member));
+    } else if member.node.is_none() {
+        remove_if_agreed(situation, member, next);
     }
 }
 
@@ -263,6 +264,7 @@ fn missing_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut
             next.obstacle(Reason::NotReached(index));
             continue;
         }
+
         let knows_learners = situation.version().is_none_or(EtcdVersion::knows_learners);
         let kind = if knows_learners { ChangeKind::JoinAsLearner } else { ChangeKind::JoinAsVoter };
         next.offer_with_release(situation, Change::for_nodes(kind, vec![index]));
@@ -334,6 +336,7 @@ fn defragmentation(situation: Situation<'_>, members: &[MemberEntry], next: &mut
     if situation.request.compact {
         return next.offer(situation, Change::for_nodes(ChangeKind::Compact, Vec::new()));
     }
+
     let votes = |id| members.iter().any(|member| member.id == id && !member.learner);
     for (index, node) in leader_last(situation, members) {
         if situation.request.defragment.contains(&index)
@@ -370,10 +373,12 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
             && node.old_address.is_none()
             && node.settings.up_to_date
             && node.install_source != InstallSource::Foreign
-            && (node.trust, node.certificate) == (Trust::New, CertificateState::Current)
+            && node.trust == Trust::New
+            && node.certificate == CertificateState::Current
     });
     let mut nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     nodes.sort_unstable();
+
     if !nodes.is_empty() {
         next.offer(situation, Change::for_nodes(ChangeKind::Repair, nodes));
     }
@@ -441,31 +446,42 @@ fn unsettled(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextC
     if !situation.rules.has(Rule::NoChangesIfSettled) {
         return;
     }
-    let revision = situation
+
+    let cluster_revision = situation
         .reports()
-        .filter(|answer| answer.consistent)
-        .filter_map(|answer| answer.revision)
+        .filter(|report| report.consistent)
+        .filter_map(|report| report.revision)
         .max();
     for member in members {
-        let data = situation.data_of(member);
-        match (member.node.and_then(|index| Some((index, situation.node(index)?))), data) {
-            _ if !situation.is_healthy(member.id) => {
-                let revisions =
-                    data.and_then(|(index, data)| Some((index, data.revision?, revision?)));
-                next.obstacle(match revisions {
-                    Some((node, theirs, ours)) if theirs > ours => {
-                        Reason::NewerData { node, theirs, ours }
-                    }
-                    _ => Reason::not_answering(member),
-                });
-            }
-            (Some((node, there)), None) if there.data.is_none() => {
-                next.obstacle(Reason::MovedAway { node, member: member.id });
-            }
-            _ => {}
+        if let Some(reason) = member_fault(situation, member, cluster_revision) {
+            next.obstacle(reason);
         }
     }
-    if let Some(index) = situation.observed.nodes.iter().position(Option::is_none) {
+
+    if let Some(index) = situation.first_unreached() {
         next.obstacle(Reason::NotReached(index));
     }
+}
+
+/// Why a member does not serve from its node; `None` if nothing shows a fault.
+fn member_fault(
+    situation: Situation<'_>,
+    member: &MemberEntry,
+    cluster_revision: Option<u64>,
+) -> Option<Reason> {
+    let data = situation.data_of(member);
+    if situation.is_healthy(member.id) {
+        let index = member.node?;
+        let has_moved_away = situation.node(index)?.data.is_none() && data.is_none();
+        return has_moved_away.then_some(Reason::MovedAway { node: index, member: member.id });
+    }
+
+    if let Some((node, data)) = data
+        && let Some(theirs) = data.revision
+        && let Some(ours) = cluster_revision
+        && theirs > ours
+    {
+        return Some(Reason::NewerData { node, theirs, ours });
+    }
+    Some(Reason::not_answering(member))
 }

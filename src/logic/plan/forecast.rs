@@ -67,29 +67,37 @@ pub fn plan(situation: Situation<'_>) -> Plan {
             Ok(Some(change)) if change.kind.settles_tls_move() => {
                 changes.extend(end_of_tls_move(now, change));
                 let is_undone = changes.iter().any(|c| c.kind == ChangeKind::RollBackTlsMove);
-                let unreached = now.observed.nodes.iter().position(Option::is_none);
-                let blocker = is_undone.then_some(Reason::RolledBack);
-                return Plan { changes, blocker: blocker.or(unreached.map(Reason::NotReached)) };
+                let blocker = if is_undone {
+                    Some(Reason::RolledBack)
+                } else {
+                    now.first_unreached().map(Reason::NotReached)
+                };
+                return Plan { changes, blocker };
             }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
                 expected = Some(Forecast::after(now, &change));
                 changes.push(change);
             }
             Ok(Some(_)) => return Plan { changes: Vec::new(), blocker: Some(Reason::Cycle) },
-            Err(reason) => {
-                if reason.rejects_file() {
-                    changes = changes.into_iter().take_while(restores_service).collect();
-                    changes.pop_if(|last| last.kind == ChangeKind::OpenFirewall);
-                }
-                // A compaction cannot be undone, and frees no space by itself.
-                let defragments = changes.iter().any(|c| c.kind == ChangeKind::Defragment);
-                if situation.request.scope == Scope::Database && !defragments {
-                    changes.clear();
-                }
-                return Plan { changes, blocker: Some(reason) };
-            }
+            Err(reason) => return blocked_plan(changes, reason, situation.request.scope),
         }
     }
+}
+
+/// The plan with those `changes` that are still worth making, although `reason` blocks the rest.
+fn blocked_plan(mut changes: Vec<Change>, reason: Reason, scope: Scope) -> Plan {
+    if reason.rejects_file() {
+        changes = changes.into_iter().take_while(restores_service).collect();
+        changes.pop_if(|last| last.kind == ChangeKind::OpenFirewall);
+    }
+
+    // A compaction cannot be undone, and frees no space by itself.
+    let defragments = changes.iter().any(|change| change.kind == ChangeKind::Defragment);
+    if scope == Scope::Database && !defragments {
+        changes.clear();
+    }
+
+    Plan { changes, blocker: Some(reason) }
 }
 
 /// A restore replaces every member, so what follows it does not depend on the cluster's state.
@@ -106,10 +114,11 @@ fn whole_restore(situation: Situation<'_>, restore: Change) -> Vec<Change> {
 /// The changes that finish or roll back a move to TLS, beginning with `first`. The list is fixed:
 /// halfway through a move, the nodes have data of two clusters, so [`Forecast`] does not apply.
 fn end_of_tls_move(situation: Situation<'_>, first: Change) -> Vec<Change> {
-    let then = |kind| Change { kind, ..first.clone() };
     let stale = situation.observed.firewalls.with_stale_rules.clone();
     let rest = match first.kind {
-        ChangeKind::HaltTlsMove => vec![then(ChangeKind::RollBackTlsMove)],
+        ChangeKind::HaltTlsMove => {
+            vec![Change { kind: ChangeKind::RollBackTlsMove, ..first.clone() }]
+        }
         // As after a takeover, a repair installs the remaining files, such as the backup timer.
         ChangeKind::FinishTlsMove => vec![
             Change::for_nodes(ChangeKind::Repair, situation.nodes().map(|(at, _)| at).collect()),
@@ -147,39 +156,54 @@ impl Forecast<'_> {
         let cluster = situation.cluster().unwrap_or(situation.observed.bootstrap_id);
         let observed = situation.observed.clone();
         let mut expected = Forecast { change, observed, cluster, members };
-        let rounds =
-            change.kind.rounds().iter().filter(|round| !is_redundant(situation, change, round));
-        let outside_before = expected.members_outside_file();
-        rounds.copied().flatten().for_each(|action| expected.apply(*action));
-        for id in outside_before.difference(&expected.members_outside_file()) {
-            expected.observed.firewalls.release(*id);
-        }
-        if change.kind.is_firewall() && !firewall::is_cause_of_outage(situation, &expected.members)
+
+        expected.apply_rounds(situation);
+        if !change.kind.is_firewall() || firewall::is_cause_of_outage(situation, &expected.members)
         {
-            return expected.observed;
+            if matches!(change.kind, ChangeKind::BringBackAddress | ChangeKind::OpenFirewall) {
+                expected.end_waiting();
+            }
+            expected.update_reports(situation);
         }
-        let changed: Vec<_> =
-            change.nodes.iter().filter_map(|index| expected.member(*index)).collect();
+        expected.observed
+    }
+
+    fn apply_rounds(&mut self, before: Situation<'_>) {
+        let change = self.change;
+        let outside_before = self.members_outside_file();
+
+        let rounds =
+            change.kind.rounds().iter().filter(|round| !is_redundant(before, change, round));
+        for action in rounds.copied().flatten() {
+            self.apply(*action);
+        }
+
+        for id in outside_before.difference(&self.members_outside_file()) {
+            self.observed.firewalls.release(*id);
+        }
+    }
+
+    /// Predicts which members serve after the change, and gives all of them the new member list.
+    fn update_reports(&mut self, before: Situation<'_>) {
+        let change = self.change;
+        let changed: Vec<_> = change.nodes.iter().filter_map(|index| self.member(*index)).collect();
         let revives = !matches!(
             change.kind,
             ChangeKind::ProtectVotes | ChangeKind::Repair | ChangeKind::FreeAddress
         );
-        if matches!(change.kind, ChangeKind::BringBackAddress | ChangeKind::OpenFirewall) {
-            expected.end_waiting();
-        }
-        let refused = refused_members(&expected.observed);
-        let was_refused = refused_members(situation.observed);
-        for answer in &mut expected.observed.reports {
-            if Some(answer.id) == change.about && change.kind == ChangeKind::MoveAddress {
-                answer.location = MemberLocation::Listed;
+        let refused = refused_members(&self.observed);
+        let was_refused = refused_members(before.observed);
+
+        for report in &mut self.observed.reports {
+            if Some(report.id) == change.about && change.kind == ChangeKind::MoveAddress {
+                report.location = MemberLocation::Listed;
             }
-            let is_helped = situation.members().is_none()
-                || revives && changed.contains(&answer.id)
-                || was_refused.contains(&answer.id);
-            answer.consistent |= is_helped && !refused.contains(&answer.id);
-            answer.members = Some(expected.members.clone());
+            let is_helped = before.members().is_none()
+                || (revives && changed.contains(&report.id))
+                || was_refused.contains(&report.id);
+            report.consistent |= is_helped && !refused.contains(&report.id);
+            report.members = Some(self.members.clone());
         }
-        expected.observed
     }
 
     fn members_outside_file(&self) -> BTreeSet<MemberId> {
@@ -229,33 +253,38 @@ impl Forecast<'_> {
                 self.observed.corrupt &= self.observed.restore.take().is_none();
                 self.observed.unrecorded_restore.retain(|index| !change.nodes.contains(index));
             }
-            Action::UpdateAddress | Action::UpdateToPlaceholder => {
-                if let Some(member) = self.entry(change.about) {
-                    member.node = if action == Action::UpdateAddress {
-                        change.nodes.first().copied()
-                    } else {
-                        None
-                    };
-                }
-            }
+            Action::UpdateAddress => self.list_member_at(change.nodes.first().copied()),
+            Action::UpdateToPlaceholder => self.list_member_at(None),
             _ => {
                 for index in change.nodes.iter().filter(|index| change.applies(action, **index)) {
-                    if let Some(Some(node)) = self.observed.nodes.get_mut(*index) {
-                        change_node(node, action, change);
-                        // If the local CA file has both CAs, a node that trusts both matches that
-                        // file, which is what `Trust::New` means.
-                        if (self.observed.keeps_old_ca || change.lifts_restriction)
-                            && node.trust == Trust::Both
-                        {
-                            node.trust = Trust::New;
-                        }
-                    }
-                    self.change_membership(action, *index);
-                    if action == Action::WriteCertificates {
-                        self.install_root_user(*index);
-                    }
+                    self.apply_to_node(action, *index);
                 }
             }
+        }
+    }
+
+    /// Gives the member that the change is about the peer URL of `node`, or one outside the file.
+    fn list_member_at(&mut self, node: Option<NodeIndex>) {
+        if let Some(member) = self.entry(self.change.about) {
+            member.node = node;
+        }
+    }
+
+    fn apply_to_node(&mut self, action: Action, index: NodeIndex) {
+        let change = self.change;
+        if let Some(Some(node)) = self.observed.nodes.get_mut(index) {
+            change_node(node, action, change);
+            // If the local CA file has both CAs, a node that trusts both matches that file, which
+            // is what `Trust::New` means.
+            if (self.observed.keeps_old_ca || change.lifts_restriction) && node.trust == Trust::Both
+            {
+                node.trust = Trust::New;
+            }
+        }
+
+        self.change_membership(action, index);
+        if action == Action::WriteCertificates {
+            self.install_root_user(index);
         }
     }
 
@@ -269,7 +298,7 @@ impl Forecast<'_> {
         if *lacking_root_user == [index] && *access == Some(Access::Denied) {
             *access = Some(Access::Granted);
         }
-        lacking_root_user.retain(|other| *other != index);
+        lacking_root_user.retain(|node| *node != index);
     }
 
     fn change_membership(&mut self, action: Action, index: NodeIndex) {
@@ -303,6 +332,7 @@ impl Forecast<'_> {
         if let Some(member) = self.entry(Some(id)) {
             member.started = true;
         }
+
         let Some(Some(node)) = self.observed.nodes.get_mut(index) else { return };
         let data = *node.data.get_or_insert(Data {
             cluster: self.cluster,
@@ -313,12 +343,13 @@ impl Forecast<'_> {
             has_v2_keys: None,
             damaged: false,
         });
-        let answers = &mut self.observed.reports;
-        if let Some(answer) = answers.iter_mut().find(|answer| answer.id == id) {
-            answer.version = node.installed_version;
+
+        let reports = &mut self.observed.reports;
+        if let Some(report) = reports.iter_mut().find(|report| report.id == id) {
+            report.version = node.installed_version;
             return;
         }
-        answers.push(MemberReport {
+        reports.push(MemberReport {
             id,
             cluster: self.cluster,
             version: node.installed_version,
@@ -348,7 +379,9 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
         }
         Action::StartAlone => node.data = node.data.map(|data| Data { damaged: false, ..data }),
         Action::MoveAside => {
-            (node.data, node.unit, node.moves_data) = (None, Unit::Stopped, false);
+            node.data = None;
+            node.unit = Unit::Stopped;
+            node.moves_data = false;
             node.refuses_new_certificates = false;
         }
         Action::ScheduleBackups => node.needs_housekeeping = false,
@@ -358,7 +391,8 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
         }
         Action::AddSecondAddress => node.second_address = true,
         Action::WriteJoinSettings | Action::WriteMemberSettings => {
-            (node.old_address, node.second_address) = (None, false);
+            node.old_address = None;
+            node.second_address = false;
         }
         Action::MarkJoined => node.settings.initial = InitialState::Joined,
         Action::Start => {
@@ -400,8 +434,10 @@ fn refused_members(observed: &Observed) -> Vec<MemberId> {
     if nodes().all(|node| !node.unit.has_process() || node.runs_with_new_ca) {
         return Vec::new();
     }
-    let new = |node: &&Node| {
-        matches!(node.certificate, CertificateState::Current | CertificateState::Differs)
-    };
-    nodes().filter(new).filter_map(|node| Some(node.data?.member)).collect()
+    nodes()
+        .filter(|node| {
+            matches!(node.certificate, CertificateState::Current | CertificateState::Differs)
+        })
+        .filter_map(|node| Some(node.data?.member))
+        .collect()
 }

@@ -1,5 +1,7 @@
 //! Describes changes to the user.
 
+use itertools::Itertools;
+
 use super::{
     ca_rotation::CaStage,
     change::{Change, ChangeKind},
@@ -27,10 +29,9 @@ impl<'a> PlanFormatter<'a> {
 
     /// Describes a change in one line.
     pub fn describe_change(&self, change: &Change) -> String {
-        let nodes: Vec<_> = change.nodes.iter().map(|index| self.name(*index)).collect();
-        let nodes = nodes.join(", ");
-        let member = change.about.map_or_else(String::new, |id| id.to_string());
-        let accepts = change.ca_stage == CaStage::AcceptBoth;
+        let nodes = change.nodes.iter().map(|index| self.name(*index)).join(", ");
+        let member = change.about.map(|id| id.to_string()).unwrap_or_default();
+
         match change.kind {
             ChangeKind::SetUp => format!("Set up a new cluster on {nodes}"),
             ChangeKind::EndAttempt => format!("End the unused etcd on {nodes}"),
@@ -45,7 +46,7 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::Restart if change.lifts_restriction => {
                 format!("Restart {nodes}, so that it accepts the new certificates")
             }
-            ChangeKind::Restart if accepts => {
+            ChangeKind::Restart if change.ca_stage == CaStage::AcceptBoth => {
                 format!("Restart {nodes}, so that it accepts the new CA")
             }
             ChangeKind::RenewCertificates => format!("Renew the certificates of {nodes}"),

@@ -22,20 +22,32 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         kind if kind.moves_to_tls() => return tls_move::check(situation),
         _ => {}
     }
+
+    check_can_join(situation, change)?;
+    let Some(members) = situation.members() else { return check_without_quorum(change) };
+    check_alarms(situation, change, members)?;
+    check_requests(situation, change, members)?;
+    check_availability(situation, change, members)
+}
+
+/// Checks that the nodes can join: in this change, or after it has removed their members.
+fn check_can_join(situation: Situation<'_>, change: &Change) -> Result<(), Reason> {
     // A join needs the node's data disk. So does a removal, because the node then has to join
     // again.
-    let awaits_mount = |index: &&NodeIndex| situation.node(**index).is_some_and(|n| n.awaits_mount);
+    let awaits_mount = |index| situation.node(index).is_some_and(|node| node.awaits_mount);
     if (change.kind.joins() || change.kind == ChangeKind::Remove)
-        && let Some(index) = change.nodes.iter().find(awaits_mount)
+        && let Some(index) = change.nodes.iter().find(|index| awaits_mount(**index))
     {
         return Err(Reason::NotMounted(*index));
     }
+
     // The same goes for a pending change of the CA.
     let rejoins = change.kind == ChangeKind::Remove
         && change.nodes.iter().any(|index| situation.node(*index).is_some());
     if (change.kind.joins() || rejoins) && situation.observed.kept_trust == Some(Trust::Old) {
         return Err(Reason::CaChangePending);
     }
+
     if change.kind.joins() {
         with_release(situation, change.clone())?;
         // While an unfinished join blocks the quorum, a running member's own list is the best
@@ -43,10 +55,18 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         let members = situation.members_or_last_known();
         change.nodes.iter().try_for_each(|index| check_move_aside(situation, *index, &members))?;
     }
-    let Some(members) = situation.members() else { return check_without_quorum(change) };
+    Ok(())
+}
+
+fn check_alarms(
+    situation: Situation<'_>,
+    change: &Change,
+    members: &[MemberEntry],
+) -> Result<(), Reason> {
     if situation.observed.space != Space::Enough && !situation.rules.has(Rule::ChangeWithoutSpace) {
         return Err(Reason::NoSpace);
     }
+
     // Until the corrupt member is gone, its data could spread to others.
     let is_safe_under_alarm = match change.kind {
         ChangeKind::Start | ChangeKind::Remove => true,
@@ -58,6 +78,15 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
     if situation.observed.corrupt && !is_safe_under_alarm {
         return Err(Reason::Corrupt);
     }
+    Ok(())
+}
+
+/// Checks that the change's requests to etcd are allowed, and that a node can send them.
+fn check_requests(
+    situation: Situation<'_>,
+    change: &Change,
+    members: &[MemberEntry],
+) -> Result<(), Reason> {
     if situation.observed.access == Some(Access::Denied)
         && change.kind.actions().any(Action::needs_root_role)
     {
@@ -66,6 +95,15 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
     if change.kind.actions().any(Action::is_request) && !situation.can_send_requests(members) {
         return Err(Reason::NoMemberInFile);
     }
+    Ok(())
+}
+
+/// Checks that enough members stay healthy, and can reach each other, during and after the change.
+fn check_availability(
+    situation: Situation<'_>,
+    change: &Change,
+    members: &[MemberEntry],
+) -> Result<(), Reason> {
     let has_to_move =
         |index: &NodeIndex| situation.node(*index).is_some_and(|node| node.old_address.is_some());
     match change.kind {
@@ -75,21 +113,26 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         ChangeKind::FinishJoin if !accepts_newcomers(situation, members) => Err(Reason::OldCa),
         ChangeKind::JoinAsLearner => check_add(situation, members),
         ChangeKind::JoinAsVoter => {
-            check_add(situation, members).and_then(|()| check_new_voter(situation, members))
+            check_add(situation, members)?;
+            check_new_voter(situation, members)
         }
         ChangeKind::Promote => check_new_voter(situation, members),
-        ChangeKind::FreeAddress => keep_one_at_listed_address(situation, change.about, members)
-            .and_then(|()| check_can_spare(situation, change.about, members)),
+        ChangeKind::FreeAddress => {
+            keep_one_at_listed_address(situation, change.about, members)?;
+            check_can_spare(situation, change.about, members)
+        }
         ChangeKind::MoveAddress if change.nodes.iter().any(has_to_move) => {
-            keep_old_address(situation, change, members)
-                .and_then(|()| check_can_spare(situation, change.about, members))
+            keep_old_address(situation, change, members)?;
+            check_can_spare(situation, change.about, members)
         }
         ChangeKind::Restart
         | ChangeKind::MoveData
         | ChangeKind::TakeOver
         | ChangeKind::Defragment => check_restart(situation, change, members),
-        ChangeKind::Upgrade => check_all_healthy(situation, members)
-            .and_then(|()| check_restart(situation, change, members)),
+        ChangeKind::Upgrade => {
+            check_all_healthy(situation, members)?;
+            check_restart(situation, change, members)
+        }
         _ => Ok(()),
     }
 }
@@ -138,25 +181,24 @@ fn keep_old_address(
     change: &Change,
     members: &[MemberEntry],
 ) -> Result<(), Reason> {
-    if !change
-        .nodes
-        .iter()
-        .filter_map(|index| situation.node(*index))
-        .any(|node| node.second_address)
-    {
+    let mut nodes = change.nodes.iter().filter_map(|index| situation.node(*index));
+    if !nodes.any(|node| node.second_address) {
         return Ok(());
     }
-    let unread = situation.observed.nodes.iter().position(Option::is_none);
+
+    let unreached = situation.first_unreached();
     let has_arrived = |index| situation.node(index).is_some_and(|node| node.old_address.is_none());
-    let mut others =
-        members.iter().filter(|m| Some(m.id) != change.about && situation.is_healthy(m.id));
-    others.try_for_each(|member| match (situation.data_of(member), unread) {
-        (Some((index, _)), _) if member.node != Some(index) && has_arrived(index) => {
-            Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) })
+    let others = members.iter().filter(|member| Some(member.id) != change.about);
+    for member in others.filter(|member| situation.is_healthy(member.id)) {
+        match (situation.data_of(member), unreached) {
+            (Some((index, _)), _) if member.node != Some(index) && has_arrived(index) => {
+                return Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) });
+            }
+            (None, Some(index)) if member.node.is_none() => return Err(Reason::NotReached(index)),
+            _ => {}
         }
-        (None, Some(index)) if member.node.is_none() => Err(Reason::NotReached(index)),
-        _ => Ok(()),
-    })
+    }
+    Ok(())
 }
 
 /// Keeps one peer at its listed address, since a moved member can reach the cluster only through
@@ -219,8 +261,10 @@ fn check_can_spare(
 /// Requires all members to be healthy: one that misses an upgrade could fall too many versions
 /// behind.
 fn check_all_healthy(situation: Situation<'_>, members: &[MemberEntry]) -> Result<(), Reason> {
-    let down = members.iter().find(|member| !situation.is_healthy(member.id));
-    match down.filter(|_| situation.rules.has(Rule::UpgradeAllMembers)) {
+    if !situation.rules.has(Rule::UpgradeAllMembers) {
+        return Ok(());
+    }
+    match members.iter().find(|member| !situation.is_healthy(member.id)) {
         Some(member) => Err(Reason::waits_for(member)),
         None => Ok(()),
     }
@@ -260,22 +304,30 @@ fn check_move_aside(
     members: &[MemberEntry],
 ) -> Result<(), Reason> {
     let Some(data) = situation.node(index).and_then(|node| node.data) else { return Ok(()) };
-    // Removed members can still be running, with data of their own.
-    let others = || situation.reports().filter(|answer| answer.id != data.member);
-    let serving = others().filter(|answer| answer.consistent).filter_map(|a| a.revision).max();
-    let revision = serving.or_else(|| others().filter_map(|answer| answer.revision).max());
     if members.iter().any(|member| member.id == data.member) {
         return Err(Reason::DataInUse { node: index, member: data.member });
     }
-    match data.revision.zip(revision) {
-        _ if !situation.rules.has(Rule::KeepNewerData) => Ok(()),
-        Some((theirs, ours)) if theirs > ours => {
+    if !situation.rules.has(Rule::KeepNewerData) {
+        return Ok(());
+    }
+
+    match (data.revision, revision_of_others(situation, data.member)) {
+        (Some(theirs), Some(ours)) if theirs > ours => {
             Err(Reason::NewerData { node: index, theirs, ours })
         }
-        None if !situation.request.move_aside.contains(&index) => {
+        (None, _) | (_, None) if !situation.request.move_aside.contains(&index) => {
             // Stopping etcd does not make a damaged database readable.
             Err(if data.damaged { Reason::Damaged(index) } else { Reason::UnknownRevision(index) })
         }
         _ => Ok(()),
     }
+}
+
+/// The highest revision of the other members, preferring those that serve: removed members can
+/// still be running, with data of their own.
+fn revision_of_others(situation: Situation<'_>, member: MemberId) -> Option<u64> {
+    let others = || situation.reports().filter(|report| report.id != member);
+    let serving = others().filter(|report| report.consistent);
+    let revision = serving.filter_map(|report| report.revision).max();
+    revision.or_else(|| others().filter_map(|report| report.revision).max())
 }

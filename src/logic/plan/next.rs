@@ -6,7 +6,7 @@ use super::{
     ca_rotation::{self, CaStage},
     change::{Change, ChangeKind},
     differences, firewall,
-    first_quorum::sort_newest_first,
+    first_quorum::{Voter, sort_newest_first},
     guard,
     maintenance::back_up_first,
     observed::{
@@ -27,12 +27,12 @@ use crate::cluster::quorum;
 pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     // An unmounted disk may explain any other refusal, so it is reported instead.
     let or_unmounted = |reason| situation.observed.unmounted.map_or(reason, Reason::NotMounted);
-    let change = change(situation).map_err(or_unmounted);
-    let Some(change) =
-        firewall::open_before(situation, &change).map_or(change, |open| Ok(Some(open)))?
-    else {
-        return Ok(None);
-    };
+    let mut wanted = change(situation).map_err(or_unmounted);
+    if let Some(open) = firewall::open_before(situation, &wanted) {
+        wanted = Ok(Some(open));
+    }
+    let Some(change) = wanted? else { return Ok(None) };
+
     if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore)
         || change.kind.starts_over()
         || change.kind.is_firewall()
@@ -41,9 +41,15 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         return Ok(Some(change));
     }
     let change = back_up_first(situation, renew_instead(situation, change));
+    Ok(Some(with_side_effects(situation, change)))
+}
+
+/// Adds what the change does to the certificate files, and whether it pauses writes.
+fn with_side_effects(situation: Situation<'_>, change: Change) -> Change {
     let members = situation.members_or_last_known();
     let interrupts = change.kind.switches() || change.kind == ChangeKind::Defragment;
     let pauses_writes = interrupts && voters(&members) <= 2;
+
     let ca_stage = match situation.observed.kept_trust {
         None => ca_rotation::stage(situation, &members),
         Some(_) if change.kind.joins() => CaStage::OnlyNew,
@@ -51,7 +57,8 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     };
     let lifts_restriction =
         situation.is_restricted() && situation.nodes().all(|(_, node)| node.trust == Trust::New);
-    Ok(Some(Change { ca_stage, pauses_writes, lifts_restriction, ..change }))
+
+    Change { ca_stage, pauses_writes, lifts_restriction, ..change }
 }
 
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
@@ -63,34 +70,33 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     if situation.observed.older_file && situation.rules.has(Rule::RefuseOlderFile) {
         return Err(Reason::OlderFile);
     }
+
     if let Some(request) = situation.request.tls {
         return tls_move::change(situation, request);
     }
     if let Some(change) = tls_move::before_other_changes(situation)? {
         return Ok(Some(change));
     }
+
     if situation.request.restore.is_some() {
         return restore::change(situation).map(Some);
     }
     if situation.observed.restore == Some(RestoreProgress::Mixed) {
         return Err(Reason::RestoreInterrupted);
     }
+
+    change_for_state(situation)
+}
+
+/// The change that the cluster's state calls for, when no restore or move to TLS comes first.
+fn change_for_state(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     let members = situation.members_or_last_known();
     let change = match State::classify(situation) {
         State::ForeignData(node, cluster) => return Err(Reason::ForeignData { node, cluster }),
         State::InConflict => return Err(conflict(situation)),
-        State::DataUnknown => {
-            return Err(Reason::DataUnknown(
-                situation.observed.nodes.iter().position(Option::is_none),
-            ));
-        }
+        State::DataUnknown => return Err(Reason::DataUnknown(situation.first_unreached())),
         State::New if situation.request.needs_cluster => return Err(Reason::NoCluster),
-        State::New => {
-            if let Some(change) = start_over::change(situation)? {
-                return Ok(Some(change));
-            }
-            Change::for_nodes(ChangeKind::SetUp, (0..situation.observed.nodes.len()).collect())
-        }
+        State::New => return set_up(situation).map(Some),
         State::Lost if situation.request.recover => {
             Change::for_nodes(ChangeKind::ContinueAlone, vec![newest_survivor(situation)?])
         }
@@ -108,19 +114,36 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         State::Disconnected => {
             reconnect::change(situation, &members)?.ok_or(Reason::Disconnected)?
         }
-        State::Waiting => {
-            let waiting =
-                |member: &MemberEntry| Some((state::can_join(situation, member)?, member.id));
-            let mut voters = members.iter().filter(|member| !member.learner);
-            let (index, id) = voters.find_map(waiting).ok_or(Reason::QuorumDataLost)?;
-            Change::for_nodes(ChangeKind::FinishJoin, vec![index]).with_member(id)
-        }
+        State::Waiting => finish_waiting_join(situation, &members)?,
     };
-    if change.kind == ChangeKind::SetUp {
-        return Ok(Some(change.with_version(situation.observed.target_version)));
-    }
+
     guard::check(situation, &change)?;
     with_release(situation, change).map(Some)
+}
+
+/// The setup, or the end of an earlier attempt that has to precede it.
+fn set_up(situation: Situation<'_>) -> Result<Change, Reason> {
+    if let Some(change) = start_over::change(situation)? {
+        return Ok(change);
+    }
+
+    let nodes = (0..situation.observed.nodes.len()).collect();
+    Ok(Change::for_nodes(ChangeKind::SetUp, nodes).with_version(situation.observed.target_version))
+}
+
+/// Starts the first voter that was added, but has never run.
+fn finish_waiting_join(
+    situation: Situation<'_>,
+    members: &[MemberEntry],
+) -> Result<Change, Reason> {
+    for member in members.iter().filter(|member| !member.learner) {
+        if let Some(index) = state::can_join(situation, member) {
+            return Ok(
+                Change::for_nodes(ChangeKind::FinishJoin, vec![index]).with_member(member.id)
+            );
+        }
+    }
+    Err(Reason::QuorumDataLost)
 }
 
 /// Replaces a start with a certificate renewal, for members whose only fault is an expired
@@ -138,6 +161,7 @@ fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
         .copied()
         .filter(|index| situation.node(*index).is_some_and(only_expired));
     let nodes: Vec<_> = nodes.collect();
+
     if change.kind.starts() && !nodes.is_empty() && !situation.is_restricted() {
         Change::for_nodes(ChangeKind::RenewCertificates, nodes)
     } else {
@@ -150,23 +174,27 @@ fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
 fn start_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Change {
     let voters_only = members.iter().filter(|member| !member.learner);
     let up = voters_only.filter(|member| situation.is_up(member.id)).count();
-    let with_data = situation.nodes().filter_map(|(index, node)| Some((index, node, node.data?)));
-    let usable = with_data.filter(|(_, _, data)| situation.is_accepted(data));
+    let with_data =
+        situation.nodes().filter_map(|(index, node)| Some(Voter { index, node, data: node.data? }));
+    let usable = with_data.filter(|voter| situation.is_accepted(&voter.data));
     let (mut running, mut down): (Vec<_>, Vec<_>) =
-        usable.partition(|(index, ..)| situation.is_running(*index));
+        usable.partition(|voter| situation.is_running(voter.index));
+
     if situation.rules.has(Rule::HighestRevisionFirst) {
         let entry = |data: &Data| members.iter().find(|member| member.id == data.member);
-        running.retain(|(_, _, data)| entry(data).is_some_and(|member| !member.learner));
+        running.retain(|voter| entry(&voter.data).is_some_and(|member| !member.learner));
         // Among equal revisions, members at their listed addresses come first: moved members can
         // reach the cluster only through them.
-        down.sort_by_key(|(index, _, data)| {
-            entry(data).is_some_and(|member| member.node != Some(*index))
+        down.sort_by_key(|voter| {
+            entry(&voter.data).is_some_and(|member| member.node != Some(voter.index))
         });
+
         let needed = quorum(voters(members));
         sort_newest_first(&mut down, &running, needed);
         down.truncate(needed.saturating_sub(up).max(1));
     }
-    let nodes: Vec<NodeIndex> = down.into_iter().map(|(index, ..)| index).collect();
+
+    let nodes = down.iter().map(|voter| voter.index).collect();
     Change::for_nodes(ChangeKind::StartQuorum, nodes)
 }
 
@@ -182,6 +210,7 @@ fn newest_survivor(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
             && !data.unused
             && !listed(data).is_some_and(|member| member.learner)
     };
+
     let left = situation
         .nodes()
         .filter_map(|(index, node)| Some((index, node.data.filter(can_continue)?)));
@@ -189,12 +218,14 @@ fn newest_survivor(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
     if left.iter().any(|(_, data)| situation.is_accepted(data)) {
         left.retain(|(_, data)| situation.is_accepted(data));
     }
+
     let unknown = left.iter().find(|(_, data)| data.revision.is_none());
     if left.len() > 1
         && let Some((index, _)) = unknown
     {
         return Err(Reason::UnknownRevision(*index));
     }
+
     let newest = left
         .iter()
         .max_by_key(|(index, data)| (listed(data).is_some(), data.revision, Reverse(*index)));
@@ -205,7 +236,8 @@ fn conflict(situation: Situation<'_>) -> Reason {
     if let Some((node, other)) = state::duplicate_member(situation) {
         return Reason::DuplicateMember { node, other };
     }
-    state::copy_of_running(situation).map_or(Reason::ConflictingMemberLists, |(node, member)| {
-        Reason::CopyOfRunning { node, member }
-    })
+    if let Some((node, member)) = state::copy_of_running(situation) {
+        return Reason::CopyOfRunning { node, member };
+    }
+    Reason::ConflictingMemberLists
 }

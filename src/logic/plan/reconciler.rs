@@ -8,7 +8,7 @@ use super::{
     forecast::Plan,
     guard,
     next::next,
-    observed::{NodeIndex, TlsRequest},
+    observed::{NodeIndex, ResolvedRequest, TlsRequest},
     reason::Reason,
     rules::Rule,
     situation::Situation,
@@ -66,19 +66,41 @@ impl Permit {
         };
         let permit =
             |node, member| Self { kind, node, member, pauses_writes: change.pauses_writes };
+
+        // It makes no difference to the user which nodes do these.
+        if matches!(kind, ChangeKind::FreeAddress | ChangeKind::BackUp | ChangeKind::FinishRestore)
+            || kind.settles_tls_move()
+        {
+            return vec![permit(None, None)];
+        }
         match change.nodes.as_slice() {
-            // It makes no difference to the user which nodes do these.
-            _ if matches!(
-                kind,
-                ChangeKind::FreeAddress | ChangeKind::BackUp | ChangeKind::FinishRestore
-            ) || kind.settles_tls_move() =>
-            {
-                vec![permit(None, None)]
-            }
             [] => vec![permit(None, change.about)],
             nodes => nodes.iter().map(|node| permit(Some(*node), None)).collect(),
         }
     }
+}
+
+/// The permits that the user gives by approving a plan.
+fn permits_for(plan: &Plan) -> Vec<Permit> {
+    let mut permits = Vec::new();
+    for change in &plan.changes {
+        permits.extend(Permit::all_for(change));
+        // Approving a change also approves a repair of its nodes afterwards.
+        let repair = Change::for_nodes(ChangeKind::Repair, change.nodes.clone());
+        permits.extend(Permit::all_for(&repair));
+    }
+
+    // Members that were just restarted at unlisted addresses may need another start.
+    let moves = plan.changes.iter().filter(|change| change.kind == ChangeKind::BringBackAddress);
+    for index in moves.flat_map(|change| change.nodes.iter().skip(1)) {
+        permits.extend(Permit::all_for(&Change::for_nodes(ChangeKind::Start, vec![*index])));
+    }
+
+    permits.retain(|permit| !permit.kind.settles_tls_move());
+    if plan.changes.iter().any(|change| change.kind.moves_to_tls()) {
+        permits.extend(permits_to_settle());
+    }
+    permits
 }
 
 /// Approving a move to TLS also approves halting, finishing or rolling it back. Each is permitted
@@ -92,25 +114,8 @@ fn permits_to_settle() -> impl Iterator<Item = Permit> {
 
 impl Reconciler {
     pub fn new(plan: &Plan) -> Self {
-        // Approving a change also approves a repair of its nodes afterwards.
-        let cleanup = |change: &Change| Change::for_nodes(ChangeKind::Repair, change.nodes.clone());
-        // Members that were just restarted at unlisted addresses may need another start.
-        let moves =
-            plan.changes.iter().filter(|change| change.kind == ChangeKind::BringBackAddress);
-        let nodes = moves.flat_map(|change| change.nodes.iter().skip(1));
-        let starts = nodes
-            .flat_map(|index| Permit::all_for(&Change::for_nodes(ChangeKind::Start, vec![*index])));
-        let permits = plan.changes.iter().flat_map(|change| {
-            [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
-        });
-        let moves_to_tls = plan.changes.iter().any(|change| change.kind.moves_to_tls());
-        let mut permits: Vec<_> = permits.chain(starts).collect();
-        permits.retain(|permit| !permit.kind.settles_tls_move());
-        if moves_to_tls {
-            permits.extend(permits_to_settle());
-        }
         Self {
-            permits,
+            permits: permits_for(plan),
             expected_blocker: plan.blocker,
             current: None,
             finished: Vec::new(),
@@ -124,7 +129,11 @@ impl Reconciler {
         if next.is_err() && self.abandon() {
             next = self.next_round(situation);
         }
-        next.map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
+        match next {
+            Ok(Some(round)) => Decision::Run(round),
+            Ok(None) => Decision::Done,
+            Err(reason) => Decision::Stop(reason),
+        }
     }
 
     /// Call after a round has failed. Returns whether the run has to continue: after a failed move
@@ -135,7 +144,8 @@ impl Reconciler {
         else {
             return false;
         };
-        (self.abandoned, self.expected_blocker) = (Some(change), Some(Reason::RolledBack));
+        self.abandoned = Some(change);
+        self.expected_blocker = Some(Reason::RolledBack);
         true
     }
 
@@ -161,7 +171,8 @@ impl Reconciler {
                 if matches!(decision, Decision::Run(_)) && !may_begin(&self.finished, change) =>
             {
                 let change = change.clone();
-                (self.permits, self.current) = (permits, None);
+                self.permits = permits;
+                self.current = None;
                 Err(change)
             }
             _ => Ok(decision),
@@ -184,19 +195,26 @@ impl Reconciler {
 
     /// Whether a stop now would not harm the cluster.
     pub fn can_stop(&self, is_in_round: bool) -> bool {
-        let committed = self.current.iter().filter(|(change, begun)| change.is_committed(*begun));
-        let is_halfway =
-            |(change, begun): &(Change, usize)| is_in_round || *begun < change.kind.rounds().len();
-        let begun = self.current.iter().filter(|current| is_halfway(current));
-        let mut later: Vec<_> = begun.flat_map(|(change, _)| Permit::all_for(change)).collect();
-        later.extend(&self.permits);
-        let is_followed_up = |change: &Change| {
+        if self.abandoned.is_some() {
+            return false;
+        }
+
+        let mut later = self.permits.clone();
+        let mut made: Vec<&Change> = self.finished.iter().collect();
+        if let Some((change, begun)) = &self.current {
+            let is_halfway = is_in_round || *begun < change.kind.rounds().len();
+            match (change.is_committed(*begun), is_halfway) {
+                (true, true) => return false,
+                (true, false) => made.push(change),
+                (false, true) => later.extend(Permit::all_for(change)),
+                (false, false) => {}
+            }
+        }
+
+        !made.iter().any(|change| {
             change.requires_the_rest()
                 || later.iter().any(|permit| change.requires(permit.kind, permit.node))
-        };
-        self.abandoned.is_none()
-            && !committed.clone().any(is_halfway)
-            && !committed.map(|(change, _)| change).chain(&self.finished).any(is_followed_up)
+        })
     }
 
     /// Whether the reviewed plan predicted this blocker.
@@ -206,50 +224,53 @@ impl Reconciler {
 
     fn next_round(&mut self, situation: Situation<'_>) -> Result<Option<Round>, Reason> {
         if let Some((change, index)) = self.current.clone() {
-            let actions = change.kind.rounds().get(index);
-            if let Some(actions) =
-                actions.filter(|actions| !is_redundant(situation, &change, actions))
+            if let Some(actions) = change.kind.rounds().get(index)
+                && !is_redundant(situation, &change, actions)
             {
-                if let Some(node) =
-                    change.nodes.iter().find(|node| situation.node(**node).is_none())
-                {
-                    return Err(Reason::NotReached(*node));
-                }
-                // Check again before each round, except one that starts etcd: a member that was
-                // added has to start, whatever has happened since.
-                if situation.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
-                    guard::check(situation, &change)?;
-                }
-                // Without the member list, the joining node's settings would start a new cluster.
-                if actions.contains(&Action::WriteJoinSettings)
-                    && !situation.observed.has_member_list
-                {
-                    return Err(Reason::NoQuorum);
-                }
+                check_later_round(situation, &change, actions)?;
                 return self.begin(situation, change, index);
             }
             self.current = None;
             self.finished.push(change);
         }
-        let mut request = situation.request.after(&self.finished);
+
+        let request = self.remaining_request(situation.request);
+        let Some(change) = next(Situation { request: &request, ..situation })? else {
+            return Ok(None);
+        };
+        self.use_permits(&change)?;
+        self.begin(situation, change, 0)
+    }
+
+    /// The part of the request that this run still has to carry out.
+    fn remaining_request(&self, request: &ResolvedRequest) -> ResolvedRequest {
+        let mut request = request.after(&self.finished);
+
         // Drop the request for a restore unless one is still permitted. Otherwise, a run that only
         // finishes an interrupted restore would then plan a new one.
-        request.restore.take_if(|_| self.permits.iter().all(|p| p.kind != ChangeKind::Restore));
+        if self.permits.iter().all(|permit| permit.kind != ChangeKind::Restore) {
+            request.restore = None;
+        }
+
         // A move to TLS that has failed before any member stopped needs no rollback.
         if self.abandoned.is_some() && request.tls == Some(TlsRequest::Prepared) {
             request.tls = Some(TlsRequest::RolledBack);
         }
-        let Some(change) = next(Situation { request: &request, ..situation })? else {
-            return Ok(None);
-        };
+        request
+    }
+
+    /// Uses up all permits that a change needs, or none if one is missing.
+    fn use_permits(&mut self, change: &Change) -> Result<(), Reason> {
         let mut unused = self.permits.clone();
-        for needed in Permit::all_for(&change) {
-            let index = unused.iter().position(|permit| *permit == needed);
-            let rejected = self.expected_blocker.filter(|reason| reason.rejects_file());
-            unused.remove(index.ok_or(rejected.unwrap_or(Reason::NotReviewed))?);
+        for needed in Permit::all_for(change) {
+            let Some(index) = unused.iter().position(|permit| *permit == needed) else {
+                let rejection = self.expected_blocker.filter(|reason| reason.rejects_file());
+                return Err(rejection.unwrap_or(Reason::NotReviewed));
+            };
+            unused.remove(index);
         }
         self.permits = unused;
-        self.begin(situation, change, 0)
+        Ok(())
     }
 
     fn begin(
@@ -259,6 +280,7 @@ impl Reconciler {
         index: usize,
     ) -> Result<Option<Round>, Reason> {
         let Some(&actions) = change.kind.rounds().get(index) else { return Ok(None) };
+
         let mut nodes = change.nodes.clone();
         if actions == [Action::FetchData] {
             nodes = vec![tls_move::newest(situation).ok_or(Reason::TlsMoveUnfinished)?];
@@ -268,9 +290,33 @@ impl Reconciler {
             let later = self.permits.iter().filter(|permit| permit.kind == change.kind);
             nodes.extend(later.filter_map(|permit| permit.node));
         }
+
         self.current = Some((change.clone(), index + 1));
         Ok(Some(Round { change, actions, nodes }))
     }
+}
+
+/// Checks that a change which has begun can continue with these actions.
+fn check_later_round(
+    situation: Situation<'_>,
+    change: &Change,
+    actions: &[Action],
+) -> Result<(), Reason> {
+    if let Some(node) = change.nodes.iter().find(|node| situation.node(**node).is_none()) {
+        return Err(Reason::NotReached(*node));
+    }
+
+    // Check again before each round, except one that starts etcd: a member that was added has to
+    // start, whatever has happened since.
+    if situation.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
+        guard::check(situation, change)?;
+    }
+
+    // Without the member list, the joining node's settings would start a new cluster.
+    if actions.contains(&Action::WriteJoinSettings) && !situation.observed.has_member_list {
+        return Err(Reason::NoQuorum);
+    }
+    Ok(())
 }
 
 /// A member that already runs at its new address needs no restart there.

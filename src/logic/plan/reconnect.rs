@@ -19,17 +19,14 @@ pub(super) fn change(
 ) -> Result<Option<Change>, Reason> {
     let with_data = members.iter().filter(|member| !member.learner).filter_map(|member| {
         let (index, data) = situation.data_of(member)?;
-        Some((index, situation.node(index)?, data))
+        Some(Voter { index, node: situation.node(index)?, data })
     });
     let nodes: Vec<Voter<'_>> = with_data.collect();
     let needed = quorum(voters(members));
-    let moved = || nodes.iter().filter(|(_, node, _)| node.old_address.is_some());
+    let moved = || nodes.iter().filter(|voter| has_moved(voter));
+
     // Members that restarted at new addresses still need one peer at its listed address.
-    let serves_at_listed_address = |(index, node, data): &Voter<'_>| {
-        node.old_address.is_none()
-            && members.iter().any(|member| member.id == data.member && member.node == Some(*index))
-    };
-    let in_place = nodes.iter().filter(|voter| serves_at_listed_address(voter)).count();
+    let in_place = nodes.iter().filter(|voter| is_at_listed_address(voter, members)).count();
     // With too few peers at listed addresses, only those can become the leader, and their logs may
     // be behind. Bringing back an old address that is still free is safer then.
     let is_enough = in_place + 1 >= needed || !moved().any(can_keep_old_address);
@@ -37,58 +34,65 @@ pub(super) fn change(
     if can_form_quorum || moved().count() == 0 || !situation.rules.has(Rule::BringBackAddress) {
         return Ok(None);
     }
-    // The anchor is the member that gets its old address back. It has to win the election, so it
-    // needs the newest log. If it loses, the next run tries another. A member that stopped while
-    // others run may have been removed.
-    let anchor =
-        moved().filter(|voter| can_keep_old_address(voter)).max_by_key(|(_, node, data)| {
-            (!node.second_address, node.unit.has_process(), data.revision)
-        });
-    let is_swap = moved().any(|(_, node, _)| node.old_address != Some(OldAddress::Free));
+
+    let anchor = choose_anchor(&nodes);
+    let is_swap = moved().any(|voter| voter.node.old_address != Some(OldAddress::Free));
     if (is_swap || anchor.is_none()) && (needed == 1 || in_place > 0) {
         return Ok(after_swap(nodes, needed, situation));
     }
+
     // Without an anchor, refuse: a restart would only overwrite the old addresses in the settings.
-    let anchor = *anchor.ok_or(Reason::Disconnected)?;
-    let nodes = [anchor.0].into_iter().chain(to_restart(
-        situation,
-        &nodes,
-        anchor,
-        needed,
-        serves_at_listed_address,
-    ));
-    Ok(Some(Change::for_nodes(ChangeKind::BringBackAddress, nodes.collect())))
+    let anchor = anchor.ok_or(Reason::Disconnected)?;
+    let mut changed = vec![anchor.index];
+    changed.extend(to_restart(situation, members, &nodes, anchor));
+    Ok(Some(Change::for_nodes(ChangeKind::BringBackAddress, changed)))
+}
+
+fn has_moved(voter: &Voter<'_>) -> bool {
+    voter.node.old_address.is_some()
+}
+
+fn is_at_listed_address(voter: &Voter<'_>, members: &[MemberEntry]) -> bool {
+    !has_moved(voter)
+        && members
+            .iter()
+            .any(|member| member.id == voter.data.member && member.node == Some(voter.index))
 }
 
 /// Whether a moved member can get its old address back. The address must be free, and the current
 /// certificate usable, because a new certificate would lack that address.
-fn can_keep_old_address((_, node, _): &Voter<'_>) -> bool {
-    node.old_address == Some(OldAddress::Free) && node.certificate != CertificateState::Unusable
+fn can_keep_old_address(voter: &Voter<'_>) -> bool {
+    voter.node.old_address == Some(OldAddress::Free)
+        && voter.node.certificate != CertificateState::Unusable
+}
+
+/// The anchor is the member that gets its old address back. It has to win the election, so it needs
+/// the newest log. If it loses, the next run tries another. A member that stopped while others run
+/// may have been removed.
+fn choose_anchor<'a>(nodes: &[Voter<'a>]) -> Option<Voter<'a>> {
+    nodes.iter().copied().filter(can_keep_old_address).max_by_key(|voter| {
+        (!voter.node.second_address, voter.node.unit.has_process(), voter.data.revision)
+    })
 }
 
 /// The members that restart at their new addresses and dial `anchor`, the member that gets its old
 /// address back.
 fn to_restart(
     situation: Situation<'_>,
+    members: &[MemberEntry],
     nodes: &[Voter<'_>],
     anchor: Voter<'_>,
-    needed: usize,
-    serves_at_listed_address: impl Fn(&Voter<'_>) -> bool,
 ) -> Vec<NodeIndex> {
-    // A member that waits for a quorum may find one as soon as the anchor has its old address. A
-    // restart would give that member settings that no member has run with, and cannot be rolled
-    // back, so only the second attempt restarts it.
-    let is_first_attempt = !anchor.1.second_address;
-    let others = nodes.iter().copied().filter(|(index, ..)| *index != anchor.0);
-    let (up, mut down): (Vec<_>, Vec<_>) = others.partition(|(index, node, _)| {
-        let can_answer = situation.is_running(*index)
-            || is_first_attempt && situation.has_accepted_process(*index);
-        node.second_address && node.unit.has_process() || can_answer && node.old_address.is_none()
-    });
+    let needed = quorum(voters(members));
+    let others = nodes.iter().copied().filter(|voter| voter.index != anchor.index);
+    let (up, mut down): (Vec<_>, Vec<_>) =
+        others.partition(|voter| needs_no_restart(situation, voter, &anchor));
+
     // As after any full stop, older data must not outvote the last writes.
-    down.sort_by_key(|(_, node, data)| (Reverse(data.revision), node.old_address.is_some()));
-    let oldest = down.get(needed.saturating_sub(2)).and_then(|(_, _, data)| data.revision);
-    down.retain(|(_, _, data)| data.revision.is_none() || data.revision >= oldest);
+    down.sort_by_key(|voter| (Reverse(voter.data.revision), has_moved(voter)));
+    let oldest = down.get(needed.saturating_sub(2)).and_then(|voter| voter.data.revision);
+    down.retain(|voter| voter.data.revision.is_none() || voter.data.revision >= oldest);
+
     // Members start in any order, so each one beyond a quorum allows an election without the
     // newest.
     let chosen = [&[anchor], up.as_slice()].concat();
@@ -100,7 +104,7 @@ fn to_restart(
         let is_hub = !up
             .iter()
             .chain(&down)
-            .any(|voter| serves_at_listed_address(voter) || voter.1.second_address);
+            .any(|voter| is_at_listed_address(voter, members) || voter.node.second_address);
         let mut exposed = nodes.iter().filter(|member| !is_hub || may_be_older(&anchor, member));
         // If one of two moved members leads, the other cannot reach it, and would never be ready.
         let may_wait_forever = is_hub && missing == 1;
@@ -109,33 +113,50 @@ fn to_restart(
         }
         down.pop();
     }
-    // The anchor may be too far behind to lead. Any other leader needs the rest of its quorum at
-    // listed addresses. So enough stranded members are left out of the restart, and keep their old
-    // settings and certificates for another attempt.
-    let in_place = up.iter().chain(&down).filter(|voter| serves_at_listed_address(voter)).count();
-    let listed = 1 + in_place + up.iter().filter(|(_, node, _)| node.second_address).count();
+
+    reserve_for_next_attempt(&mut down, &up, members);
+    down.iter().map(|voter| voter.index).collect()
+}
+
+/// A member that waits for a quorum may find one as soon as the anchor has its old address. A
+/// restart would give that member settings that no member has run with, and cannot be rolled back,
+/// so only the second attempt restarts it.
+fn needs_no_restart(situation: Situation<'_>, voter: &Voter<'_>, anchor: &Voter<'_>) -> bool {
+    let is_first_attempt = !anchor.node.second_address;
+    let can_answer = situation.is_running(voter.index)
+        || (is_first_attempt && situation.has_accepted_process(voter.index));
+    let runs_at_old_address = voter.node.second_address && voter.node.unit.has_process();
+    runs_at_old_address || (can_answer && !has_moved(voter))
+}
+
+/// The anchor may be too far behind to lead. Any other leader needs the rest of its quorum at
+/// listed addresses. So enough stranded members are taken out of `down`, the members to restart,
+/// and keep their old settings and certificates for another attempt.
+fn reserve_for_next_attempt(down: &mut Vec<Voter<'_>>, up: &[Voter<'_>], members: &[MemberEntry]) {
+    let needed = quorum(voters(members));
+    let in_place =
+        up.iter().chain(down.iter()).filter(|voter| is_at_listed_address(voter, members)).count();
+    let listed = 1 + in_place + up.iter().filter(|voter| voter.node.second_address).count();
+
     for _ in listed + 1..needed {
-        let last = down
-            .iter()
-            .rposition(|(_, node, data)| data.revision.is_none() && node.old_address.is_some());
+        let last = down.iter().rposition(|voter| voter.data.revision.is_none() && has_moved(voter));
         if let Some(position) = last {
             down.remove(position);
         }
     }
-    down.into_iter().map(|(index, ..)| index).collect()
 }
 
 /// Handles swapped addresses, where no member can have its old one back. Members that restart at
 /// their new addresses can still find a peer that has not moved. Only a quorum starts: two moved
 /// members cannot reach each other, and either could become the leader.
 fn after_swap(nodes: Vec<Voter<'_>>, needed: usize, situation: Situation<'_>) -> Option<Change> {
-    let is_up =
-        |(_, node, data): &Voter<'_>| node.unit == Unit::Running && situation.is_up(data.member);
-    let (up, mut down): (Vec<_>, Vec<_>) = nodes.into_iter().partition(is_up);
+    let (up, mut down): (Vec<_>, Vec<_>) = nodes
+        .into_iter()
+        .partition(|voter| voter.node.unit == Unit::Running && situation.is_up(voter.data.member));
     sort_newest_first(&mut down, &up, needed);
-    down.sort_by_key(|(_, node, _)| node.old_address.is_some());
+    down.sort_by_key(has_moved);
     down.truncate(needed.saturating_sub(up.len()));
 
-    let nodes: Vec<_> = down.into_iter().map(|(index, ..)| index).collect();
+    let nodes: Vec<_> = down.iter().map(|voter| voter.index).collect();
     (!nodes.is_empty()).then(|| Change::for_nodes(ChangeKind::StartQuorum, nodes))
 }

@@ -7,7 +7,7 @@ use super::{
     situation::Situation,
     state,
 };
-use crate::cluster::releases::Feature;
+use crate::cluster::{EtcdVersion, releases::Feature};
 
 pub(super) fn change(situation: Situation<'_>) -> Result<Change, Reason> {
     check(situation)?;
@@ -17,7 +17,7 @@ pub(super) fn change(situation: Situation<'_>) -> Result<Change, Reason> {
 }
 
 pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
-    if let Some(index) = situation.observed.nodes.iter().position(Option::is_none) {
+    if let Some(index) = situation.first_unreached() {
         return Err(Reason::NeededForRestore(index));
     }
     if let Some((node, cluster)) = state::foreign_data(situation) {
@@ -34,24 +34,30 @@ pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
     check_versions(situation)
 }
 
-/// etcd reads snapshots of its own minor version, the previous one, and any older one from 3.4 on.
 /// A node whose version is unknown is checked again once its package is installed.
 fn check_versions(situation: Situation<'_>) -> Result<(), Reason> {
     let Some(snapshot) = situation.request.restore.and_then(|request| request.version) else {
         return Ok(());
     };
-    for (node, state) in situation.nodes() {
-        let wanted = situation.observed.target_version;
-        if let Some(version) = wanted.or(state.installed_version).or(state.candidate_version)
-            && version
-                .minor
-                .checked_sub(snapshot.minor)
-                .is_none_or(|newer| newer > 1 && snapshot.lacks(Feature::PortableSnapshots))
+
+    let wanted = situation.observed.target_version;
+    for (index, node) in situation.nodes() {
+        if let Some(version) = wanted.or(node.installed_version).or(node.candidate_version)
+            && !can_read_snapshot(version, snapshot)
         {
-            return Err(Reason::SnapshotVersion { node, version, snapshot });
+            return Err(Reason::SnapshotVersion { node: index, version, snapshot });
         }
     }
     Ok(())
+}
+
+/// etcd reads snapshots of its own minor version, the previous one, and any older one from 3.4 on.
+fn can_read_snapshot(etcd: EtcdVersion, snapshot: EtcdVersion) -> bool {
+    match etcd.minor.checked_sub(snapshot.minor) {
+        None => false,
+        Some(0 | 1) => true,
+        Some(_) => !snapshot.lacks(Feature::PortableSnapshots),
+    }
 }
 
 /// Stops the cluster that a restore replaces, if it still has a quorum alongside the restored one.

@@ -2,21 +2,9 @@
 //! them. The simulation disables one at a time and must then find a failing history, which shows
 //! that the rule is both needed and tested.
 
-macro_rules! rules {
-    ($($(#[$doc:meta])* $rule:ident,)*) => {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[repr(u8)]
-        pub enum Rule {
-            $($(#[$doc])* $rule,)*
-        }
-
-        impl Rule {
-            pub const ALL: &[Self] = &[$(Self::$rule,)*];
-        }
-    };
-}
-
-rules! {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+#[repr(u8)]
+pub enum Rule {
     /// A cluster ID in `cluster.lock`, or settings that say `existing`, rule out a new cluster.
     /// Otherwise, unmounted disks look like fresh machines, and an empty cluster starts.
     KnownClusterIsNotNew,

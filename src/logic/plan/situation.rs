@@ -35,6 +35,11 @@ impl<'a> Situation<'a> {
         self.observed.nodes.get(index)?.as_ref()
     }
 
+    /// The first node that was not reached.
+    pub(super) fn first_unreached(self) -> Option<NodeIndex> {
+        self.observed.nodes.iter().position(Option::is_none)
+    }
+
     /// The file's cluster, if there is one already.
     pub(super) fn cluster(self) -> Option<ClusterId> {
         self.observed.cluster
@@ -57,8 +62,8 @@ impl<'a> Situation<'a> {
 
     /// The member list from a consistent read. `None`: no quorum answers.
     pub(super) fn members(self) -> Option<&'a [MemberEntry]> {
-        let any = !self.rules.has(Rule::ConsistentLists);
-        let mut answers = self.reports().filter(|answer| answer.consistent || any);
+        let accepts_stale = !self.rules.has(Rule::ConsistentLists);
+        let mut answers = self.reports().filter(|answer| answer.consistent || accepts_stale);
         answers.find_map(|answer| answer.members.as_deref())
     }
 
@@ -67,6 +72,7 @@ impl<'a> Situation<'a> {
         if !self.rules.has(Rule::CountKnownMembers) {
             return self.presumed_members();
         }
+
         // A member with an empty log only repeats its initial settings.
         let answers = self.reports().filter(|answer| answer.index != Some(0));
         let lists = answers.filter_map(|answer| {
@@ -77,6 +83,7 @@ impl<'a> Situation<'a> {
             Some((answer.index.or(older.and_then(|lock| lock.index)), list))
         });
         let locked = self.observed.lock.iter().map(|lock| (lock.index, &lock.members));
+
         let newest = locked.chain(lists).max_by_key(|(index, _)| *index);
         newest.map_or_else(|| self.presumed_members(), |(_, members)| members.clone())
     }
@@ -87,19 +94,26 @@ impl<'a> Situation<'a> {
         let cluster = self.cluster();
         let is_original = cluster == Some(self.observed.bootstrap_id);
         let voter = |id, node| MemberEntry { id, node, started: true, learner: false };
-        let listed = |(index, node): (NodeIndex, &Option<Node>)| {
+
+        let mut members = Vec::new();
+        for (index, node) in self.observed.nodes.iter().enumerate() {
             let data = node.and_then(|node| node.data).filter(|data| Some(data.cluster) == cluster);
             let is_bare = node.is_some_and(|node| node.settings.initial == InitialState::Unwritten);
+            if data.is_none() && is_bare && !is_original {
+                continue;
+            }
+
             let place = match node.and_then(|node| node.old_address) {
                 None => Some(index),
-                Some(OldAddress::TakenBy(other)) => Some(other),
+                Some(OldAddress::TakenBy(occupant)) => Some(occupant),
                 Some(OldAddress::Free) => None,
             };
             let id = data.map_or(placeholder_id(index), |data| data.member);
-            (data.is_some() || !is_bare || is_original).then(|| voter(id, place))
-        };
-        let gone = self.request.gone.iter().map(|id| voter(*id, None));
-        self.observed.nodes.iter().enumerate().filter_map(listed).chain(gone).collect()
+            members.push(voter(id, place));
+        }
+
+        members.extend(self.request.gone.iter().map(|id| voter(*id, None)));
+        members
     }
 
     /// The member list from a consistent read, or else the newest one available.
@@ -144,7 +158,12 @@ impl<'a> Situation<'a> {
 
     /// Whether the node's etcd is running with a certificate that its peers accept.
     pub(super) fn has_accepted_process(self, index: NodeIndex) -> bool {
-        let accepted = |node: &Node| match node.certificate {
+        let Some(node) = self.node(index) else { return false };
+        node.unit.has_process() && self.has_accepted_certificate(node)
+    }
+
+    fn has_accepted_certificate(self, node: &Node) -> bool {
+        match node.certificate {
             CertificateState::Unusable => !self.rules.has(Rule::RenewFirst),
             CertificateState::OldCa
                 if self.refuses_serving_peers(node) || self.is_locked_out(node) =>
@@ -154,8 +173,7 @@ impl<'a> Situation<'a> {
             // Without a quorum, all members can safely switch to the new CA at once.
             CertificateState::OldCa => node.runs_with_new_ca || self.members().is_some(),
             CertificateState::Current | CertificateState::Differs => node.runs_with_new_ca,
-        };
-        self.node(index).is_some_and(|node| node.unit.has_process() && accepted(node))
+        }
     }
 
     /// Whether the node's etcd waits for serving members whose CA it does not trust.
@@ -214,6 +232,7 @@ impl<'a> Situation<'a> {
         if !self.rules.has(Rule::MatchByMemberId) {
             return members.iter().find(by_url).copied();
         }
+
         let data = self.node(index).and_then(|node| node.data);
         let by_data =
             members.iter().find(|member| data.is_some_and(|data| data.member == member.id));
@@ -224,15 +243,16 @@ impl<'a> Situation<'a> {
 
     /// The version in which members join and start: the lowest one that is running or would start.
     pub fn version(self) -> Option<EtcdVersion> {
+        self.members_or_last_known().iter().filter_map(|member| self.version_of(member)).min()
+    }
+
+    fn version_of(self, member: &MemberEntry) -> Option<EtcdVersion> {
         // A hung or removed member can still have a process.
-        let version = |member: &MemberEntry| {
-            let stored = || {
-                let (index, data) = self.data_of(member)?;
-                self.node(index)?.installed_version.max(data.version)
-            };
-            self.report(member.id).and_then(|answer| answer.version).or_else(stored)
-        };
-        self.members_or_last_known().iter().filter_map(version).min()
+        if let Some(running) = self.report(member.id).and_then(|answer| answer.version) {
+            return Some(running);
+        }
+        let (index, data) = self.data_of(member)?;
+        self.node(index)?.installed_version.max(data.version)
     }
 
     /// Whether a node without data may have lost it, rather than never started. The initial cluster

@@ -44,10 +44,12 @@ impl State {
         if situation.members().is_some() {
             return Self::Running;
         }
+
         let all_read = situation.observed.nodes.iter().all(Option::is_some);
         if all_read && is_new(situation) {
             return Self::New;
         }
+
         if situation.cluster().is_some()
             && (all_read || situation.rules.has(Rule::StartWithoutTheRest))
         {
@@ -55,43 +57,37 @@ impl State {
             if let Some(state) = without_quorum(situation, &members) {
                 return state;
             }
-            let outside = |member: &MemberEntry| {
-                let is_gone = situation.request.gone.contains(&member.id)
-                    && situation.report(member.id).is_none();
-                member.node.is_none() && situation.data_of(member).is_none() && !is_gone
-            };
-            if members.iter().any(|member| !member.learner && outside(member)) {
+            if members.iter().any(|member| !member.learner && may_be_elsewhere(situation, member)) {
                 return Self::DataUnknown;
             }
         }
+
         if all_read { Self::Lost } else { Self::DataUnknown }
     }
+}
+
+/// Whether a member may have its data on a machine that is not in the file.
+fn may_be_elsewhere(situation: Situation<'_>, member: &MemberEntry) -> bool {
+    let is_gone =
+        situation.request.gone.contains(&member.id) && situation.report(member.id).is_none();
+    member.node.is_none() && situation.data_of(member).is_none() && !is_gone
 }
 
 /// The state of a cluster that can regain its quorum. A member that has never started counts too,
 /// since it has no votes or writes to forget.
 fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<State> {
     let needed = quorum(voters(members));
-    let count = |fits: &dyn Fn(&MemberEntry) -> bool| {
-        members.iter().filter(|member| !member.learner && fits(member)).count()
-    };
-    let with_data = count(&|member| has_data(situation, member));
-    let fresh = count(&|member| can_join(situation, member).is_some());
+    let voting = || members.iter().filter(|member| !member.learner);
+    let with_data = voting().filter(|member| has_data(situation, member)).count();
+    let fresh = voting().filter(|member| can_join(situation, member).is_some()).count();
     if with_data == 0 || with_data + fresh < needed || has_only_blank_data(situation, members) {
         return None;
     }
-    // Members with an empty log cannot elect a leader.
-    let can_lead =
-        situation.reports().any(|answer| answer.index != Some(0) && situation.is_up(answer.id));
-    // Each member uses its own list, which may have changed since the lock was written.
-    let has_quorum = |list: &[MemberEntry]| {
-        list.iter().filter(|member| !member.learner && situation.is_up(member.id)).count()
-            >= quorum(voters(list))
-    };
-    let mut lists = situation.reports().filter_map(|answer| answer.members.as_deref());
-    if can_lead && has_quorum(members) && lists.all(has_quorum) {
+
+    if are_enough_up(situation, members) {
         return Some(State::Disconnected);
     }
+
     // A stopped learner may have been promoted since this list was read. It counts too, unless a
     // member that has never started can still join.
     if members
@@ -100,7 +96,23 @@ fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<S
     {
         return Some(State::Stopped);
     }
+
     Some(if fresh > 0 { State::Waiting } else { State::Disconnected })
+}
+
+/// Whether the members that are up could elect a leader, if they reached each other.
+fn are_enough_up(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
+    // Members with an empty log cannot elect a leader.
+    let can_lead =
+        situation.reports().any(|answer| answer.index != Some(0) && situation.is_up(answer.id));
+
+    // Each member uses its own list, which may have changed since the lock was written.
+    let has_quorum = |list: &[MemberEntry]| {
+        list.iter().filter(|member| !member.learner && situation.is_up(member.id)).count()
+            >= quorum(voters(list))
+    };
+    let mut lists = situation.reports().filter_map(|answer| answer.members.as_deref());
+    can_lead && has_quorum(members) && lists.all(has_quorum)
 }
 
 /// Whether a member that had joined has lost its data, and all other data is blank. With settings
@@ -134,13 +146,14 @@ pub(super) fn can_join(situation: Situation<'_>, member: &MemberEntry) -> Option
 /// Whether the member has run before and lost its data. The list's `started` flag is unreliable:
 /// the member that supplied the list may have lost its data too.
 fn has_lost_data(situation: Situation<'_>, member: &MemberEntry, node: &Node) -> bool {
-    let known = |lock: &Lock| lock.members.iter().any(|listed| listed.id == member.id);
     if node.data.is_some_and(|data| data.member == member.id) {
         return true;
     }
+
+    let lists_member = |lock: &Lock| lock.members.iter().any(|listed| listed.id == member.id);
     node.data.is_none()
         && node.settings.initial == InitialState::Joined
-        && situation.observed.lock.as_ref().is_none_or(known)
+        && situation.observed.lock.as_ref().is_none_or(lists_member)
 }
 
 /// The node with data of another cluster.
@@ -155,11 +168,12 @@ pub(super) fn foreign_data(situation: Situation<'_>) -> Option<(NodeIndex, Clust
 
 /// Finds a stopped node with the data of a member that is running elsewhere.
 pub(super) fn copy_of_running(situation: Situation<'_>) -> Option<(NodeIndex, MemberId)> {
+    if !situation.rules.has(Rule::OneNodePerMember) {
+        return None;
+    }
     let stopped = situation.nodes().filter(|(_, node)| !node.unit.has_process());
     let mut data = stopped.filter_map(|(index, node)| Some((index, node.data?.member)));
-    data.find(|(_, member)| {
-        situation.rules.has(Rule::OneNodePerMember) && situation.report(*member).is_some()
-    })
+    data.find(|(_, member)| situation.report(*member).is_some())
 }
 
 pub(super) fn duplicate_member(situation: Situation<'_>) -> Option<(NodeIndex, NodeIndex)> {
@@ -169,8 +183,8 @@ pub(super) fn duplicate_member(situation: Situation<'_>) -> Option<(NodeIndex, N
     let mut all = situation.nodes().filter_map(|(index, node)| Some((index, node.data?.member)));
     all.find_map(|(index, id)| {
         let mut others = situation.nodes().filter(|(other, _)| *other > index);
-        let twin = others.find(|(_, node)| node.data.is_some_and(|data| data.member == id))?;
-        Some((index, twin.0))
+        let (twin, _) = others.find(|(_, node)| node.data.is_some_and(|data| data.member == id))?;
+        Some((index, twin))
     })
 }
 
@@ -179,14 +193,13 @@ fn has_conflicting_lists(situation: Situation<'_>) -> bool {
         .reports()
         .filter(|answer| answer.consistent)
         .filter_map(|answer| answer.members.as_ref());
-    let first = lists.next();
-    let same = |list: &Vec<MemberEntry>| {
-        first.is_some_and(|first| {
-            first.len() == list.len()
-                && first.iter().all(|member| list.iter().any(|other| other.id == member.id))
-        })
-    };
-    !lists.all(same)
+    let Some(first) = lists.next() else { return false };
+    lists.any(|list| !has_same_members(first, list))
+}
+
+fn has_same_members(first: &[MemberEntry], second: &[MemberEntry]) -> bool {
+    first.len() == second.len()
+        && first.iter().all(|member| second.iter().any(|listed| listed.id == member.id))
 }
 
 fn is_new(situation: Situation<'_>) -> bool {

@@ -34,6 +34,7 @@ fn healthy() -> Observed {
     let ids = || (1..=5).map(MemberId);
     let listed = |(index, id)| MemberEntry { id, node: Some(index), started: true, learner: false };
     let members: Vec<_> = ids().enumerate().map(listed).collect();
+
     let node = |member| {
         let data = Data {
             cluster,
@@ -47,6 +48,7 @@ fn healthy() -> Observed {
         let settings = Settings { initial: InitialState::Joined, up_to_date: true };
         Some(Node { unit: Unit::Running, data: Some(data), settings, ..fresh_node() })
     };
+
     let answer = |id| MemberReport {
         id,
         cluster,
@@ -59,6 +61,7 @@ fn healthy() -> Observed {
         consistent: true,
         members: Some(members.clone()),
     };
+
     Observed {
         lock: Some(Lock { index: Some(20), members: members.clone() }),
         nodes: ids().map(node).collect(),
@@ -125,7 +128,9 @@ fn a_member_that_lost_its_data_leaves_and_joins_again() {
     let mut observed = healthy();
     observed.reports.remove(3);
     let node = observed.nodes[3].as_mut().unwrap();
-    (node.unit, node.data) = (Unit::Failed, None);
+    node.unit = Unit::Failed;
+    node.data = None;
+
     let want = [
         "Remove icc-etcd-4's old entry",
         "Add icc-etcd-4 as a learner",
@@ -142,6 +147,7 @@ fn a_stopped_cluster_starts_with_its_newest_data() {
         node.unit = Unit::Stopped;
         node.data = node.data.map(|data| Data { revision: Some(revision), ..data });
     }
+
     assert_eq!(
         plan_lines(&observed),
         [
@@ -157,7 +163,8 @@ fn too_few_disks_are_refused() {
     let mut observed = healthy();
     observed.reports.clear();
     for node in observed.nodes.iter_mut().take(3).flatten() {
-        (node.unit, node.data) = (Unit::Failed, None);
+        node.unit = Unit::Failed;
+        node.data = None;
     }
     assert_eq!(planned(&observed).refusal(), Some(Reason::QuorumDataLost));
 }

@@ -51,6 +51,7 @@ pub(super) fn change(
     if has_begun(situation) {
         return settle(situation).map(|change| Some(change.with_version(version)));
     }
+
     let kind = match request {
         TlsRequest::RolledBack if all_serve(situation).is_ok() => return Err(Reason::RolledBack),
         TlsRequest::RolledBack => return Err(Reason::RolledBackButDown),
@@ -66,6 +67,7 @@ pub(super) fn change(
         TlsRequest::Prepared if situation.request.has_backup => ChangeKind::MoveToTls,
         TlsRequest::Prepared => ChangeKind::BackUp,
     };
+
     check(situation)?;
     let count = if kind == ChangeKind::BackUp { 1 } else { situation.observed.nodes.len() };
     Ok(Some(Change::for_nodes(kind, (0..count).collect()).with_version(version)))
@@ -77,11 +79,13 @@ pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
     if let Some((node, cluster)) = state::foreign_data(situation) {
         return Err(Reason::ForeignData { node, cluster });
     }
+
     all_serve(situation)?;
     let members = situation.members().ok_or(Reason::NoQuorum)?;
     if let Some(extra) = members.iter().find(|member| situation.data_of(member).is_none()) {
         return Err(Reason::LeftOutOfTlsMove(extra.id));
     }
+
     let observed = situation.observed;
     if observed.corrupt || observed.space != Space::Enough {
         return Err(Reason::AlarmBeforeTlsMove);
@@ -89,13 +93,21 @@ pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
     if observed.access == Some(Access::Denied) {
         return Err(Reason::AccessDenied);
     }
+
+    check_versions(situation)
+}
+
+/// The move must neither downgrade a member nor change its minor version.
+fn check_versions(situation: Situation<'_>) -> Result<(), Reason> {
     let Some(cluster) = situation.version() else { return Ok(()) };
     let keeps_version = |node: &Node| {
-        let version = observed.target_version.or(node.installed_version);
+        let version = situation.observed.target_version.or(node.installed_version);
         version.is_some_and(|version| version.minor == cluster.minor && version >= cluster)
     };
-    let other = situation.nodes().find(|(_, node)| !keeps_version(node));
-    other.map_or(Ok(()), |(node, _)| Err(Reason::NeedsVersion { node, cluster }))
+    match situation.nodes().find(|(_, node)| !keeps_version(node)) {
+        Some((node, _)) => Err(Reason::NeedsVersion { node, cluster }),
+        None => Ok(()),
+    }
 }
 
 fn all_serve(situation: Situation<'_>) -> Result<(), Reason> {
@@ -123,35 +135,57 @@ pub(super) fn newest(situation: Situation<'_>) -> Option<NodeIndex> {
     chosen.map(|(_, index)| index)
 }
 
-/// Decides which cluster stays. The old one comes back unless that could lose a write.
+/// The next change that finishes or rolls back a move that has begun.
 fn settle(situation: Situation<'_>) -> Result<Change, Reason> {
-    let all = situation.observed.nodes.len();
-    let count = |fits: &dyn Fn(NodeIndex, &Node) -> bool| {
-        situation.nodes().filter(|(index, node)| fits(*index, node)).count()
-    };
-    let has_old_data = |_, node: &Node| !node.tls_move.is_some_and(TlsProgress::has_new_data);
-    let serves_new = |index, node: &Node| !has_old_data(index, node) && serves(situation, index);
-    let may_have_write = |index, node: &Node| match node.tls_move {
-        Some(TlsProgress::Halted { has_written }) => has_written != Some(false),
-        Some(TlsProgress::Exchanged { revision }) => {
-            let now = node.data.and_then(|data| data.revision);
-            serves(situation, index) && now.zip(revision).is_some_and(|(now, then)| now > then)
-        }
-        _ => false,
-    };
-    let may_run = |_, node: &Node| matches!(node.tls_move, Some(TlsProgress::Exchanged { .. }));
-    let unreached = situation.observed.nodes.iter().position(Option::is_none);
-    let kind = match unreached {
-        _ if is_final(situation) => ChangeKind::FinishTlsMove,
-        // The new cluster has never had a quorum.
-        _ if count(&has_old_data) >= quorum(all) => ChangeKind::RollBackTlsMove,
-        _ if !situation.rules.has(Rule::KeepWrittenCluster) => ChangeKind::RollBackTlsMove,
-        _ if count(&may_have_write) > 0 || count(&serves_new) == all => ChangeKind::FinishTlsMove,
-        Some(_) if count(&serves_new) > 0 => ChangeKind::FinishTlsMove,
-        Some(index) => return Err(Reason::NeededToSettle(index)),
-        None if count(&may_run) > 0 => ChangeKind::HaltTlsMove,
-        None => ChangeKind::RollBackTlsMove,
-    };
+    let kind = settlement(situation)?;
     let begun = situation.nodes().filter(|(_, node)| node.tls_move.is_some());
     Ok(Change::for_nodes(kind, begun.map(|(index, _)| index).collect()))
+}
+
+/// Decides which cluster stays. The old one comes back unless that could lose a write.
+fn settlement(situation: Situation<'_>) -> Result<ChangeKind, Reason> {
+    if is_final(situation) {
+        return Ok(ChangeKind::FinishTlsMove);
+    }
+
+    let all = situation.observed.nodes.len();
+    let with_old_data = situation.nodes().filter(|(_, node)| !has_new_data(node)).count();
+    let new_cluster_never_had_quorum = with_old_data >= quorum(all);
+    if new_cluster_never_had_quorum || !situation.rules.has(Rule::KeepWrittenCluster) {
+        return Ok(ChangeKind::RollBackTlsMove);
+    }
+
+    let may_lose_write =
+        situation.nodes().any(|(index, node)| may_have_new_write(situation, index, node));
+    let serving_new_data = situation
+        .nodes()
+        .filter(|(index, node)| has_new_data(node) && serves(situation, *index))
+        .count();
+    if may_lose_write || serving_new_data == all {
+        return Ok(ChangeKind::FinishTlsMove);
+    }
+
+    let may_run = |node: &Node| matches!(node.tls_move, Some(TlsProgress::Exchanged { .. }));
+    match situation.first_unreached() {
+        Some(_) if serving_new_data > 0 => Ok(ChangeKind::FinishTlsMove),
+        Some(index) => Err(Reason::NeededToSettle(index)),
+        None if situation.nodes().any(|(_, node)| may_run(node)) => Ok(ChangeKind::HaltTlsMove),
+        None => Ok(ChangeKind::RollBackTlsMove),
+    }
+}
+
+fn has_new_data(node: &Node) -> bool {
+    node.tls_move.is_some_and(TlsProgress::has_new_data)
+}
+
+/// Whether the node may have stored a write in the new cluster.
+fn may_have_new_write(situation: Situation<'_>, index: NodeIndex, node: &Node) -> bool {
+    match node.tls_move {
+        Some(TlsProgress::Halted { has_written }) => has_written != Some(false),
+        Some(TlsProgress::Exchanged { revision: Some(first) }) => {
+            let current = node.data.and_then(|data| data.revision);
+            serves(situation, index) && current.is_some_and(|current| current > first)
+        }
+        _ => false,
+    }
 }

@@ -24,10 +24,14 @@ fn release(
     index: NodeIndex,
 ) -> Result<Option<EtcdVersion>, Reason> {
     let wanted = situation.observed.target_version;
-    let cluster = situation.version().filter(|_| situation.rules.has(Rule::JoinInClusterVersion));
-    let (Some(cluster), Some(node)) = (cluster, situation.node(index)) else { return Ok(wanted) };
+    if !situation.rules.has(Rule::JoinInClusterVersion) {
+        return Ok(wanted);
+    }
+    let Some(cluster) = situation.version() else { return Ok(wanted) };
+    let Some(node) = situation.node(index) else { return Ok(wanted) };
     let fits = |version: EtcdVersion| version.minor == cluster.minor;
     let refusal = Err(Reason::NeedsVersion { node: index, cluster });
+
     if node.install_source == InstallSource::Foreign && !kind.joins() {
         // Installing the package would restart the running etcd.
         let keeps = |version: EtcdVersion| fits(version) && version >= cluster;
@@ -37,6 +41,7 @@ fn release(
             refusal
         };
     }
+
     if !kind.joins()
         && let Some(installed) = node.installed_version
     {
@@ -46,14 +51,17 @@ fn release(
         if node.unit == Unit::Failed && others_have_it && needs_upgrade(situation, node) {
             return Ok(wanted);
         }
+
         let is_ahead = installed.minor == cluster.minor + 1 && !wanted.is_some_and(fits);
         if fits(installed) || is_ahead {
             return Ok(None);
         }
     }
+
     if wanted.is_some_and(fits) {
         return Ok(wanted);
     }
+
     // If the package's version is unknown, it is checked after the installation, before the member
     // is added.
     if node.installed_version.or(node.candidate_version).is_none_or(fits) {
@@ -64,13 +72,11 @@ fn release(
 }
 
 pub(super) fn needs_upgrade(situation: Situation<'_>, node: &Node) -> bool {
-    let runs = node.data.and_then(|data| situation.report(data.member)?.version);
-    let has =
-        |wanted| node.installed_version == Some(wanted) && runs.is_none_or(|runs| runs == wanted);
-    situation
-        .observed
-        .target_version
-        .is_some_and(|wanted| node.install_source != InstallSource::Release || !has(wanted))
+    let Some(wanted) = situation.observed.target_version else { return false };
+    let running = node.data.and_then(|data| situation.report(data.member)?.version);
+    node.install_source != InstallSource::Release
+        || node.installed_version != Some(wanted)
+        || running.is_some_and(|running| running != wanted)
 }
 
 /// Checks that the target version is supported. A downgrade is allowed only while one member still
@@ -80,6 +86,7 @@ pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
     else {
         return Ok(());
     };
+
     if situation.observed.downgrade.is_some_and(|target| target.minor == wanted.minor) {
         return Ok(());
     }
@@ -90,7 +97,15 @@ pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
     if wanted.minor == cluster.minor {
         return Ok(());
     }
+    check_minor_upgrade(situation, cluster, wanted)
+}
 
+/// Checks upstream's conditions for an upgrade to the next minor version.
+fn check_minor_upgrade(
+    situation: Situation<'_>,
+    cluster: EtcdVersion,
+    wanted: EtcdVersion,
+) -> Result<(), Reason> {
     if let Some(series) = wanted.series()
         && cluster < series.upgrade_from
     {
