@@ -123,11 +123,46 @@ impl Inputs<'_> {
         surveys: &BTreeMap<MemberName, SurveyedNode>,
     ) -> FirewallPlan {
         // A restored cluster has only the file's members.
-        let existing = existing.filter(|_| self.request.operation.snapshot().is_none());
-        let locked = self.known.map(|known| &known.members);
-        let listed = existing.and_then(|existing| existing.members.as_ref().or(locked));
+        let is_restore = self.request.operation.snapshot().is_some();
+        let locked = self.known.map(|lock| &lock.members);
+        let listed = match existing {
+            Some(existing) if !is_restore => existing.members.as_ref().or(locked),
+            _ => None,
+        };
         let listed = listed.map_or(&[][..], Vec::as_slice);
         FirewallPlan::new(self.cluster, self.firewall, surveys, listed, self.rules)
+    }
+
+    /// The new content for `cluster.lock`; `None` if no member of `existing` serves.
+    fn next_lock(
+        self,
+        existing: &ExistingCluster,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+        is_older_file: bool,
+    ) -> Option<KnownCluster> {
+        let etcd = existing::serving_member(surveys, existing.id)?;
+
+        // An outdated copy of the file keeps its old serial in the lock, so that the next run still
+        // recognizes it as outdated.
+        let file = if is_older_file {
+            self.known.and_then(|lock| lock.file.clone())
+        } else {
+            Some(FileVersion::with_newest_serial(self.digest, surveys))
+        };
+        let client_listeners =
+            self.known.map(|lock| lock.remaining_listeners(surveys)).unwrap_or_default();
+        let mut tls = surveys.values().flat_map(|node| &node.facts.tls);
+        let accepts_old_ca = self.applications.iter().any(|client| client.kept_ca.is_some())
+            || tls.any(|tls| tls.trust == Trust::Both);
+
+        Some(KnownCluster {
+            cluster: etcd.cluster,
+            members: etcd.members.clone(),
+            index: Some(etcd.index),
+            file,
+            accepts_old_ca,
+            client_listeners,
+        })
     }
 }
 
@@ -181,9 +216,10 @@ impl Assessment {
 
     /// Like [`Self::new`], for a caller that cannot start over.
     pub fn as_found(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
-        let locked = inputs.known.map(|known| known.cluster);
+        let locked = inputs.known.map(|lock| lock.cluster);
         let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
         let restored = RestoreRecord::latest(inputs.cluster, all, locked).cloned();
+
         for node in all.values_mut() {
             // In these cases, the planner decides which data may be replaced.
             node.inputs.may_move_aside |= inputs.request.operation.snapshot().is_some()
@@ -192,37 +228,20 @@ impl Assessment {
             node.inputs.existing.clone_from(&existing);
         }
         let firewalls = inputs.firewall_plan(existing.as_deref(), all).share(all);
-        let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
-        let serving =
-            existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));
-        let differences =
-            existing.iter().flat_map(|e| differences::of_cluster(inputs.cluster, e, all));
-        let differences: Vec<_> = differences.collect();
+
+        let differences: Vec<_> = existing
+            .iter()
+            .flat_map(|existing| differences::of_cluster(inputs.cluster, existing, all))
+            .collect();
         let undone = file_version::undone(inputs, all, &differences);
-        let observation = observer.observe(!undone.is_empty());
-        // An outdated copy of the file keeps its old serial in the lock, so that the next run still
-        // recognizes it as outdated.
-        let seen = if observation.older_file {
-            inputs.known.and_then(|known| known.file.clone())
-        } else {
-            Some(FileVersion::with_newest_serial(inputs.digest, all))
-        };
-        let known = serving.map(|etcd| KnownCluster {
-            cluster: etcd.cluster,
-            members: etcd.members.clone(),
-            index: Some(etcd.index),
-            file: seen,
-            client_listeners: inputs
-                .known
-                .map(|known| known.remaining_listeners(all))
-                .unwrap_or_default(),
-            accepts_old_ca: inputs.applications.iter().any(|known| known.kept_ca.is_some())
-                || all
-                    .values()
-                    .flat_map(|node| &node.facts.tls)
-                    .any(|tls| tls.trust == Trust::Both),
-        });
         let (file, replaced) = file_version::next_record(inputs.digest, all, &differences);
+
+        let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
+        let observation = observer.observe(!undone.is_empty());
+        let known = existing
+            .as_deref()
+            .and_then(|existing| inputs.next_lock(existing, all, observation.older_file));
+
         Self {
             applications: inputs.applications.to_vec(),
             observed: observation,

@@ -59,7 +59,8 @@ pub(super) fn second_addresses(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     change: &Change,
 ) -> Vec<(Address, Address)> {
-    let anchor = change.nodes.first().filter(|_| change.kind == ChangeKind::BringBackAddress);
+    let anchor =
+        if change.kind == ChangeKind::BringBackAddress { change.nodes.first() } else { None };
     let members = cluster.members.iter().enumerate().filter_map(|(index, member)| {
         let facts = &surveys.get(&member.name)?.facts;
         let old = old_address(member, facts)?;
@@ -88,10 +89,8 @@ pub(super) fn routes<'a>(
             .include(include_str!("route_to_old_address.sh"));
         let probe =
             functions.clone().line(r#"is_routed || { echo "no route leads to $old"; exit 1; }"#);
-        let (name, title) = (
-            task_name::with_target(task_name::ROUTE, old),
-            format!("Route {old} to {new} for an hour"),
-        );
+        let name = task_name::with_target(task_name::ROUTE, old);
+        let title = format!("Route {old} to {new} for an hour");
         Task::new(Step::Start, &name, &title, probe.build(), functions.line("add_route").build())
     })
 }

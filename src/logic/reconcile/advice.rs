@@ -27,6 +27,7 @@ impl Advice<'_> {
         if *self.request == Request::default() {
             return diagnosis;
         }
+
         if self.finished.contains(&ChangeKind::Compact) && diagnosis.fixes().contains(&Fix::Compact)
         {
             diagnosis = diagnosis.with_remedy_of(Key::QUOTA_NEEDED);
@@ -35,19 +36,21 @@ impl Advice<'_> {
         if self.request.operation.replaced().is_some() && diagnosis.is(Key::HOST_KEY_UNKNOWN) {
             diagnosis = diagnosis.with_remedy_of(Key::HOST_KEY_UNKNOWN_REPLACED);
         }
+
         let mut rest = self.remaining();
         // This finding names every member whose data differs. Earlier `--move-aside` consents are
         // dropped, because the other members' data must stay.
         if diagnosis.id() == FindingId::DataDiffers {
             rest.consents.move_aside.clear();
         }
+
         let consenting = if rest.operation.takes_consents() { &rest } else { &Request::default() };
         for (name, request) in [(AGAIN_VALUE, &rest), (CONSENTING_VALUE, consenting)] {
             diagnosis.values.push((name.to_owned(), request.command(self.cluster)));
         }
-        diagnosis
-            .values
-            .extend(rest.consents.adopt.map(|id| (ADOPTED_VALUE.to_owned(), id.to_string())));
+        if let Some(id) = rest.consents.adopt {
+            diagnosis.values.push((ADOPTED_VALUE.to_owned(), id.to_string()));
+        }
         diagnosis
     }
 
@@ -59,7 +62,7 @@ impl Advice<'_> {
         let mut request = self.request.clone();
         if has(ChangeKind::ContinueAlone)
             || has(ChangeKind::FinishTlsMove)
-            || has(ChangeKind::Restore) && has(ChangeKind::FinishRestore)
+            || (has(ChangeKind::Restore) && has(ChangeKind::FinishRestore))
         {
             request.operation = Operation::Apply;
         }

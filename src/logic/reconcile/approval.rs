@@ -7,8 +7,9 @@ use crate::{
     cluster::{Cluster, MemberName},
     event::TaskId,
     logic::{
-        plan::{Action, ChangeKind, Plan},
+        plan::{Action, ChangeKind, NodeIndex, Plan},
         steps::SurveyedNode,
+        survey::Facts,
     },
 };
 
@@ -29,6 +30,25 @@ struct Corrections {
     implied: Vec<Action>,
 }
 
+impl Corrections {
+    /// Returns `None` if every task is approved on the node.
+    fn for_node(index: NodeIndex, facts: &Facts, plan: &Plan) -> Option<Self> {
+        if facts.interrupted {
+            return None;
+        }
+        let tasks: BTreeSet<_> = facts.drift.as_ref()?.keys().cloned().collect();
+
+        let mut implied = Vec::new();
+        for action in tasks.iter().filter_map(corrective_action) {
+            implied.extend(implied_by_correction(action));
+        }
+        for change in plan.changes.iter().filter(|change| change.nodes.contains(&index)) {
+            implied.extend(implied_by_change(change.kind, change.version.is_some())?);
+        }
+        Some(Self { tasks, implied })
+    }
+}
+
 impl Approval {
     pub fn new(
         cluster: &Cluster,
@@ -36,25 +56,16 @@ impl Approval {
         plan: &Plan,
     ) -> Self {
         let nodes = cluster.members.iter().enumerate().filter_map(|(index, member)| {
-            let facts =
-                surveys.get(&member.name).map(|node| &node.facts).filter(|f| !f.interrupted)?;
-            let tasks: BTreeSet<_> = facts.drift.as_ref()?.keys().cloned().collect();
-            let mut implied = Vec::new();
-            for action in tasks.iter().filter_map(corrective_action) {
-                implied.extend(implied_by_correction(action));
-            }
-            for change in plan.changes.iter().filter(|change| change.nodes.contains(&index)) {
-                implied.extend(implied_by_change(change.kind, change.version.is_some())?);
-            }
-            Some((member.name.clone(), Corrections { tasks, implied }))
+            let facts = &surveys.get(&member.name)?.facts;
+            Some((member.name.clone(), Corrections::for_node(index, facts, plan)?))
         });
         Self { nodes: nodes.collect() }
     }
 
     pub fn covers(&self, node: &MemberName, task: &TaskId) -> bool {
-        self.nodes.get(node).zip(corrective_action(task)).is_none_or(|(approved, action)| {
-            approved.tasks.contains(task) || approved.implied.contains(&action)
-        })
+        let Some(approved) = self.nodes.get(node) else { return true };
+        let Some(action) = corrective_action(task) else { return true };
+        approved.tasks.contains(task) || approved.implied.contains(&action)
     }
 }
 

@@ -8,7 +8,7 @@ use super::{
     firewall, restore, round, takeover, tls_move,
 };
 use crate::{
-    cluster::{Cluster, Member, MemberName},
+    cluster::{Cluster, EtcdVersion, Member, MemberName},
     event::observation::KnownMember,
     logic::{
         findings::{Diagnosis, Key, found, values},
@@ -26,57 +26,83 @@ type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 /// Lists the differences that each change removes. Each appears once for its node.
 pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<PlannedChange> {
-    let names = PlanFormatter::new(cluster);
-    let mut open: BTreeMap<NodeIndex, Vec<Difference>> = BTreeMap::new();
-    let describe = |(serial, change): (usize, &Change)| {
-        let mut differences = membership(cluster, surveys, change);
-        for index in &change.nodes {
-            let Some(member) = cluster.members.get(*index) else { continue };
-            let Some(node) = surveys.get(&member.name) else { continue };
-            let open = open.entry(*index).or_insert_with(|| {
-                let mut node_changes =
-                    plan.changes.iter().filter(|later| later.nodes.contains(index));
-                let values = differences::values(
-                    cluster,
-                    member,
-                    node,
-                    node_changes.find_map(|later| later.version),
-                );
-                [differences::drift(&node.facts, &values), values].concat()
-            });
-            let mut removed: Vec<_> = open
-                .extract_if(.., |difference| removes(change, &node.facts, difference))
-                .collect();
-            removed.extend(reasons(member, node, change, plan, removed.is_empty()));
-            removed.extend(replaced_member(cluster, &node.facts, change.kind));
-            removed.extend(firewall::differences(&member.name, node, change, plan));
-            for difference in removed {
-                merge(
-                    &mut differences,
-                    Difference { only_on: vec![member.name.clone()], ..difference },
-                );
-            }
-        }
-        for difference in &mut differences {
-            if difference.only_on.len() == change.nodes.len() {
-                difference.only_on.clear();
-            }
-            if change.kind.switches() && difference.cost == Some(Cost::Nothing) {
-                difference.cost =
-                    Some(if change.pauses_writes { Cost::WritePause } else { Cost::Restart });
-            }
-        }
+    let mut open = BTreeMap::new();
+    let mut planned = Vec::new();
+    for (serial, change) in plan.changes.iter().enumerate() {
+        let mut differences = differences_of_change(cluster, surveys, plan, change, &mut open);
+        adapt_to_change(&mut differences, change);
         differences.sort_by_cached_key(ToString::to_string);
-        let leaves = removed_entry(surveys, change).filter(|_| change.nodes.is_empty());
-        let removes = leaves.map(|entry| entry.name.clone()).filter(|name| !name.is_empty());
-        let title = match &removes {
-            Some(name) => format!("Remove {name}"),
-            None => downgrade(cluster, surveys, change)
-                .map_or_else(|| names.describe_change(change), |node| format!("Downgrade {node}")),
+
+        let removes = removed_name(surveys, change);
+        let title = if let Some(name) = &removes {
+            format!("Remove {name}")
+        } else if let Some(node) = downgrade(cluster, surveys, change) {
+            format!("Downgrade {node}")
+        } else {
+            PlanFormatter::new(cluster).describe_change(change)
         };
-        PlannedChange { serial, title, differences, removes }
-    };
-    plan.changes.iter().enumerate().map(describe).collect()
+        planned.push(PlannedChange { serial, title, differences, removes });
+    }
+    planned
+}
+
+/// The differences that one change removes. `open` has those that earlier changes have left on each
+/// node.
+fn differences_of_change(
+    cluster: &Cluster,
+    surveys: &Surveys,
+    plan: &Plan,
+    change: &Change,
+    open: &mut BTreeMap<NodeIndex, Vec<Difference>>,
+) -> Vec<Difference> {
+    let mut differences = membership(cluster, surveys, change);
+    for index in &change.nodes {
+        let Some(member) = cluster.members.get(*index) else { continue };
+        let Some(node) = surveys.get(&member.name) else { continue };
+        let open = open.entry(*index).or_insert_with(|| {
+            let version = first_release(plan, *index);
+            let values = differences::values(cluster, member, node, version);
+            [differences::drift(&node.facts, &values), values].concat()
+        });
+
+        let mut removed: Vec<_> =
+            open.extract_if(.., |difference| removes(change, &node.facts, difference)).collect();
+        removed.extend(reasons(member, node, change, plan, removed.is_empty()));
+        removed.extend(replaced_member(cluster, &node.facts, change.kind));
+        removed.extend(firewall::differences(&member.name, node, change, plan));
+
+        for difference in removed {
+            let only_on = vec![member.name.clone()];
+            merge(&mut differences, Difference { only_on, ..difference });
+        }
+    }
+    differences
+}
+
+/// The first release that the plan installs on a node.
+fn first_release(plan: &Plan, index: NodeIndex) -> Option<EtcdVersion> {
+    let changes = plan.changes.iter();
+    changes.filter(|change| change.nodes.contains(&index)).find_map(|change| change.version)
+}
+
+/// Omits the nodes of a difference that all of the change's nodes have, and adds the cost of the
+/// change's restart.
+fn adapt_to_change(differences: &mut [Difference], change: &Change) {
+    for difference in differences {
+        if difference.only_on.len() == change.nodes.len() {
+            difference.only_on.clear();
+        }
+        if change.kind.switches() && difference.cost == Some(Cost::Nothing) {
+            difference.cost =
+                Some(if change.pauses_writes { Cost::WritePause } else { Cost::Restart });
+        }
+    }
+}
+
+/// The name of the member that the change removes, if that member has no node in the file.
+fn removed_name(surveys: &Surveys, change: &Change) -> Option<String> {
+    let entry = removed_entry(surveys, change)?;
+    (change.nodes.is_empty() && !entry.name.is_empty()).then(|| entry.name.clone())
 }
 
 /// The node, if the change gives it an older etcd.
@@ -93,34 +119,30 @@ fn downgrade<'a>(
 /// The differences from the file that the plan does not resolve. Operations other than `up` leave
 /// some for later.
 pub fn deferred(assessment: &Assessment, planned: &[PlannedChange]) -> Vec<Difference> {
+    // Halfway through a move to TLS, the survey describes neither cluster.
+    if assessment.is_in_tls_move() {
+        return Vec::new();
+    }
+
     let planned = || planned.iter().flat_map(|change| &change.differences);
-    let is_open = |difference: &&Difference| {
+    let open = assessment.differences.iter().filter(|difference| {
         // The review names a member that is not in the file, and how to remove it.
         let is_extra_member = difference.subject == Subject::Member && difference.new.is_none();
-        !is_extra_member && !planned().any(|other| other.is_same(difference))
-    };
-    // Halfway through a move to TLS, the survey describes neither cluster.
-    let differences = assessment.differences.iter().filter(|_| !assessment.is_in_tls_move());
-    differences.filter(is_open).cloned().collect()
+        !is_extra_member && !planned().any(|resolved| resolved.is_same(difference))
+    });
+    open.cloned().collect()
 }
 
 /// Whether the change removes a difference of one of its nodes.
 fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
-    let runs = |wanted| {
-        change.kind.actions().any(|action| match action {
-            Action::Switch | Action::ExchangeMember => {
-                matches!(wanted, Action::WriteCaFiles | Action::WriteMemberSettings)
-            }
-            Action::WriteJoinSettings => wanted == Action::WriteMemberSettings,
-            Action::Start => wanted == Action::Enable,
-            action => action == wanted,
-        })
-    };
-    let is_usable = facts.has_usable_certificate();
+    // Preparing a move to TLS or saving a backup changes nothing about the running members.
+    if matches!(change.kind, ChangeKind::PrepareTls | ChangeKind::BackUp)
+        || change.kind.settles_tls_move()
+    {
+        return false;
+    }
+
     match (&difference.subject, action_for(&difference.subject)) {
-        // Preparing a move to TLS or saving a backup changes nothing about the running members.
-        _ if matches!(change.kind, ChangeKind::PrepareTls | ChangeKind::BackUp) => false,
-        _ if change.kind.settles_tls_move() => false,
         (Subject::EtcdVersion, _) => change.version.is_some(),
         (Subject::DataDir, _) => change.kind.moves_data() || change.kind.joins(),
         (_, Some(Action::WriteCaFiles | Action::WriteCertificates))
@@ -129,29 +151,47 @@ fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
             false
         }
         (Subject::Certificate | Subject::CertificateNames, _)
-            if change.ca_stage == CaStage::AcceptBoth && is_usable =>
+            if change.ca_stage == CaStage::AcceptBoth && facts.has_usable_certificate() =>
         {
             false
         }
-        (_, action) => action.is_some_and(runs),
+        (_, action) => action.is_some_and(|action| has_effect_of(change.kind, action)),
     }
 }
 
+/// Whether a change corrects what the action `wanted` corrects, even as a part of another action.
+fn has_effect_of(kind: ChangeKind, wanted: Action) -> bool {
+    kind.actions().any(|action| match action {
+        Action::Switch | Action::ExchangeMember => {
+            matches!(wanted, Action::WriteCaFiles | Action::WriteMemberSettings)
+        }
+        Action::WriteJoinSettings => wanted == Action::WriteMemberSettings,
+        Action::Start => wanted == Action::Enable,
+        action => action == wanted,
+    })
+}
+
 fn removed_entry<'a>(surveys: &'a Surveys, change: &Change) -> Option<&'a KnownMember> {
-    let id = change.about.filter(|_| change.kind == ChangeKind::Remove)?;
+    if change.kind != ChangeKind::Remove {
+        return None;
+    }
+    let id = change.about?;
     let members =
         surveys.values().find_map(|node| node.inputs.existing.as_ref()?.members.as_ref())?;
-    members.iter().find(|known| known.id == id)
+    members.iter().find(|entry| entry.id == id)
 }
 
 /// What a change does to the member list.
 fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Difference> {
     if let Some(entry) = removed_entry(surveys, change) {
-        let leaves = Difference::new(Subject::Member, entry.peer_urls.first().cloned(), None);
-        let former = round::former_member(cluster, entry);
-        let disables = former.map(|_| Difference::new(Subject::FormerMember, None, None));
-        return [leaves].into_iter().chain(disables).collect();
+        let url = entry.peer_urls.first().cloned();
+        let mut differences = vec![Difference::new(Subject::Member, url, None)];
+        if round::former_member(cluster, entry).is_some() {
+            differences.push(Difference::new(Subject::FormerMember, None, None));
+        }
+        return differences;
     }
+
     let adds = matches!(change.kind, ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter);
     if !adds {
         return Vec::new();
@@ -189,6 +229,7 @@ fn reasons(
     let only = |subject| vec![Difference::new(subject, None, None)];
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
     let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
+
     match change.kind {
         ChangeKind::TakeOver | ChangeKind::MoveToTls => {
             let kept_keys = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
@@ -227,25 +268,27 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
         costs.push(found(Key::WRITES_PAUSE, None, values!()));
     }
     costs.extend(super::applications::costs(assessment, plan));
+
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
-    if let Some((last, old)) = last.zip(assessment.situation().version())
+    if let Some(last) = last
+        && let Some(old) = assessment.situation().version()
         && last.version.is_some_and(|new| new.minor > old.minor)
     {
         let key =
             if plan.has(ChangeKind::BackUp) { Key::NO_WAY_BACK } else { Key::NO_WAY_BACK_DENIED };
         costs.push(found(key, None, values!(version = old)));
-        costs.extend(
-            (assessment.v2_api == V2Api::OnByDefault)
-                .then(|| found(Key::V2_API_ENDS, None, values!())),
-        );
+        if assessment.v2_api == V2Api::OnByDefault {
+            costs.push(found(Key::V2_API_ENDS, None, values!()));
+        }
     }
+
     costs.extend(restore::login_costs(assessment, plan));
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
     costs.extend(firewall::cost(assessment, plan));
     costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));
-    costs.extend(
-        plan.has(ChangeKind::Compact).then(|| found(Key::HISTORY_DISCARDED, None, values!())),
-    );
+    if plan.has(ChangeKind::Compact) {
+        costs.push(found(Key::HISTORY_DISCARDED, None, values!()));
+    }
     costs
 }
 
@@ -257,25 +300,11 @@ pub fn summary(
     failed: Option<&Change>,
 ) -> Diagnosis {
     let names = PlanFormatter::new(cluster);
-    let observed = &assessment.observed;
-    let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
-    for (member, node) in cluster.members.iter().zip(&observed.nodes) {
-        let id =
-            assessment.existing.as_ref().and_then(|existing| existing.role(&member.name).entry());
-        let serves =
-            observed.reports.iter().any(|answer| Some(answer.id) == id && answer.consistent);
-        let group = match node {
-            _ if serves => (0, "serving"),
-            Some(_) => (1, "not serving"),
-            None => (2, "could not be asked"),
-        };
-        groups.entry(group).or_default().push(member.name.as_str());
-    }
-    let groups = groups.iter().map(|((_, label), nodes)| format!("{label}: {}", nodes.join(", ")));
-    let groups: Vec<_> = groups.collect();
+    let groups = nodes_by_state(cluster, assessment);
     let done = finished.iter().map(|change| format!("done: {}", names.describe_change(change)));
     let is_restore = failed.is_some_and(|change| change.kind == ChangeKind::Restore);
     let failed = failed.map(|change| format!("not done: {}", names.describe_change(change)));
+
     let state = if assessment.known.is_some() {
         "has a quorum"
     } else {
@@ -292,4 +321,29 @@ pub fn summary(
         evidence: groups.into_iter().chain(done).chain(failed).collect(),
         ..found(key, None, values)
     }
+}
+
+/// One line each for the nodes that serve, do not serve, and could not be asked.
+fn nodes_by_state(cluster: &Cluster, assessment: &Assessment) -> Vec<String> {
+    let observed = &assessment.observed;
+    let mut serving = Vec::new();
+    let mut not_serving = Vec::new();
+    let mut unreached = Vec::new();
+    for (member, node) in cluster.members.iter().zip(&observed.nodes) {
+        let id =
+            assessment.existing.as_ref().and_then(|existing| existing.role(&member.name).entry());
+        if observed.reports.iter().any(|report| Some(report.id) == id && report.consistent) {
+            serving.push(member.name.as_str());
+        } else if node.is_some() {
+            not_serving.push(member.name.as_str());
+        } else {
+            unreached.push(member.name.as_str());
+        }
+    }
+
+    [("serving", serving), ("not serving", not_serving), ("could not be asked", unreached)]
+        .iter()
+        .filter(|(_, nodes)| !nodes.is_empty())
+        .map(|(label, nodes)| format!("{label}: {}", nodes.join(", ")))
+        .collect()
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy},
     event::{Step, TaskId, observation::KnownMember},
@@ -14,7 +16,12 @@ use crate::{
             backup::schedule,
             configure::{client_address, env_file},
         },
-        survey::{Facts, facts::Replacement, records::InstalledSchedule, settings},
+        survey::{
+            Facts,
+            facts::{Replacement, Tls},
+            records::InstalledSchedule,
+            settings,
+        },
     },
 };
 
@@ -41,28 +48,30 @@ pub(super) fn of_cluster(
     existing: &ExistingCluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Difference> {
-    let members = cluster.members.iter().filter_map(|member| {
-        let node = surveys.get(&member.name)?;
-        let is_member = matches!(existing.role(&member.name), Role::Member(_));
-        let values = || values(cluster, member, node, node.inputs.etcd.version);
-        is_member.then(|| [values(), super::firewall::clients(&member.name, node)].concat())
-    });
     let mut all = member_list(cluster, existing);
-    for difference in members.flatten() {
-        merge(&mut all, difference);
+    for member in &cluster.members {
+        let Some(node) = surveys.get(&member.name) else { continue };
+        if !matches!(existing.role(&member.name), Role::Member(_)) {
+            continue;
+        }
+
+        let values = values(cluster, member, node, node.inputs.etcd.version);
+        for difference in values.into_iter().chain(super::firewall::clients(&member.name, node)) {
+            merge(&mut all, difference);
+        }
     }
     all
 }
 
 /// Adds a difference, or only its node and cost if another node has the same one.
 pub(super) fn merge(all: &mut Vec<Difference>, new: Difference) {
-    let Some(known) = all.iter_mut().find(|known| known.is_same(&new)) else {
+    let Some(same) = all.iter_mut().find(|difference| difference.is_same(&new)) else {
         return all.push(new);
     };
-    known.only_on.extend(new.only_on);
-    match (&mut known.cost, new.cost) {
-        (Some(Cost::DeletesBackups(known)), Some(Cost::DeletesBackups(new))) => known.extend(new),
-        (known, new @ Some(Cost::DeletesBackups(_))) => *known = new,
+    same.only_on.extend(new.only_on);
+    match (&mut same.cost, new.cost) {
+        (Some(Cost::DeletesBackups(counts)), Some(Cost::DeletesBackups(new))) => counts.extend(new),
+        (cost, new @ Some(Cost::DeletesBackups(_))) => *cost = new,
         _ => {}
     }
 }
@@ -78,6 +87,7 @@ fn member_list(cluster: &Cluster, existing: &ExistingCluster) -> Vec<Difference>
     };
     let listed: Vec<_> = entries.iter().filter_map(address).collect();
     let in_file: Vec<_> = cluster.members.iter().map(|member| member.address).collect();
+
     let leaving = listed.iter().filter(|address| !in_file.contains(address));
     let joining = in_file.iter().filter(|address| !listed.contains(address));
     let leaving = leaving.map(|old| Difference::new(Subject::Member, Some(old.peer_url()), None));
@@ -96,44 +106,62 @@ pub(super) fn values(
 ) -> Vec<Difference> {
     let mut inputs = inputs.clone();
     inputs.follow_renames(facts, version);
+
     let mut all = backups(&member.name, facts, &inputs);
-    let runs = facts.running.as_ref().and_then(|etcd| etcd.version).or(facts.installed);
-    // If someone else's etcd already runs that release, a takeover changes only its path, which is
-    // not reported as a new version.
-    let has = |new| runs == Some(new) && (facts.upstream == Some(new) || facts.is_foreign());
-    if let Some(new) = inputs.etcd.version.filter(|new| !has(*new)) {
-        let old = runs.map(|old| old.to_string());
-        all.push(Difference::new(Subject::EtcdVersion, old, Some(new.to_string())));
-    }
+    all.extend(changed_version(facts, &inputs));
     if facts.data.is_none() && !facts.is_foreign() {
         return all;
     }
+
     all.extend(changed_settings(&facts.before_data_move(cluster), member, facts, &inputs));
     // A takeover keeps the certificates, and only gives them quorate's paths.
     if !facts.is_foreign()
-        && let Some(tls) = facts.tls.as_ref()
+        && let Some(tls) = &facts.tls
     {
-        for (subject, change) in
-            [(Subject::Ca, &tls.ca_change), (Subject::Certificate, &tls.certificate_change)]
-        {
-            all.extend(change.clone().map(|Replacement { old, new, expiries }| Difference {
-                expiries: Some(expiries),
-                ..Difference::new(subject, old, Some(new))
-            }));
-        }
-        if !tls.new_names.is_empty() {
-            let names = tls.new_names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-            all.push(Difference::new(Subject::CertificateNames, None, Some(names)));
+        all.extend(changed_certificates(tls));
+    }
+
+    if facts.is_foreign()
+        && let Some(dir) = facts.process.as_ref().and_then(|process| process.wal_dir.clone())
+    {
+        all.push(Difference::new(Subject::Setting { flag: "wal-dir".to_owned() }, Some(dir), None));
+    }
+    if let Some(previous) = &facts.previous_data_dir {
+        let old = previous.dir.display().to_string();
+        let new = cluster.data_dir.display().to_string();
+        all.push(Difference::new(Subject::DataDir, Some(old), Some(new)));
+    }
+    all
+}
+
+fn changed_version(facts: &Facts, inputs: &NodeInputs) -> Option<Difference> {
+    let new = inputs.etcd.version?;
+    let old = facts.running.as_ref().and_then(|etcd| etcd.version).or(facts.installed);
+
+    // If someone else's etcd already runs that release, a takeover changes only its path, which is
+    // not reported as a new version.
+    if old == Some(new) && (facts.upstream == Some(new) || facts.is_foreign()) {
+        return None;
+    }
+    let old = old.map(|old| old.to_string());
+    Some(Difference::new(Subject::EtcdVersion, old, Some(new.to_string())))
+}
+
+fn changed_certificates(tls: &Tls) -> Vec<Difference> {
+    let mut all = Vec::new();
+    for (subject, change) in
+        [(Subject::Ca, &tls.ca_change), (Subject::Certificate, &tls.certificate_change)]
+    {
+        if let Some(Replacement { old, new, expiries }) = change.clone() {
+            let difference = Difference::new(subject, old, Some(new));
+            all.push(Difference { expiries: Some(expiries), ..difference });
         }
     }
-    let wal_dir = facts.process.iter().filter(|_| facts.is_foreign()).flat_map(|p| &p.wal_dir);
-    all.extend(wal_dir.map(|dir| {
-        Difference::new(Subject::Setting { flag: "wal-dir".to_owned() }, Some(dir.clone()), None)
-    }));
-    all.extend(facts.previous_data_dir.as_ref().map(|previous| {
-        let [old, new] = [&previous.dir, &cluster.data_dir].map(|dir| dir.display().to_string());
-        Difference::new(Subject::DataDir, Some(old), Some(new))
-    }));
+
+    if !tls.new_names.is_empty() {
+        let names = tls.new_names.iter().join(", ");
+        all.push(Difference::new(Subject::CertificateNames, None, Some(names)));
+    }
     all
 }
 
@@ -147,41 +175,50 @@ fn changed_settings(
     facts: &Facts,
     inputs: &NodeInputs,
 ) -> Vec<Difference> {
-    let old = |key: &str| match &facts.process {
-        Some(process) => process.setting(key),
-        None => env_file::value(facts, key),
-    };
-    let wanted = env_file::planned_settings(cluster, member, facts, inputs);
-    let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
     // A running process has no empty settings.
     let is_running = facts.process.is_some();
-    let wanted = wanted.map(|(key, new)| (key, new.filter(|new| !is_running || !new.is_empty())));
+    let planned = env_file::planned_settings(cluster, member, facts, inputs);
+    let wanted = planned.iter().map(|(key, value)| {
+        let is_unset = is_running && value.is_empty();
+        (key.as_ref(), if is_unset { None } else { Some(value.as_str()) })
+    });
     let dropped = env_file::removed_keys(facts, inputs).map(|key| (key.as_str(), None));
-    // Some differences are not listed: bootstrap settings, the managed settings that every takeover
-    // replaces, three of the four URLs that change with a new address, and the paths of the pair that
-    // comes with a CA for clients.
-    let has_moved = super::address::old_address(member, facts).is_some();
-    let has_client_address = inputs.client_address.or(client_address::on_node(facts)).is_some();
-    let is_implied = |key: &str| {
-        if has_client_address && key == client_address::ADVERTISE {
-            return false;
+
+    let mut changed = Vec::new();
+    for (key, new) in wanted.chain(dropped) {
+        let old = match &facts.process {
+            Some(process) => process.setting(key),
+            None => env_file::value(facts, key),
+        };
+        if old != new && !is_implied_setting(key, member, facts, inputs) {
+            let subject = Subject::Setting { flag: flag(key) };
+            changed.push(Difference::new(subject, old.map(str::to_owned), new.map(str::to_owned)));
         }
-        settings::is_bootstrap_setting(key)
-            || matches!(key, "ETCD_CLIENT_CERT_FILE" | "ETCD_CLIENT_KEY_FILE")
-                && inputs.etcd.client_ca.is_some()
-            || facts.is_foreign() && settings::is_managed(key)
-            || has_moved
-                && key.ends_with("_URLS")
-                && key != "ETCD_LISTEN_PEER_URLS"
-                && settings::is_managed(key)
-    };
-    let changed = wanted.chain(dropped).filter(|(key, new)| old(key) != *new && !is_implied(key));
+    }
     changed
-        .map(|(key, new)| {
-            let [old, new] = [old(key), new].map(|value| value.map(str::to_owned));
-            Difference::new(Subject::Setting { flag: flag(key) }, old, new)
-        })
-        .collect()
+}
+
+/// Whether a changed setting goes unlisted, because it follows from another change.
+fn is_implied_setting(key: &str, member: &Member, facts: &Facts, inputs: &NodeInputs) -> bool {
+    if key == client_address::ADVERTISE
+        && (inputs.client_address.is_some() || client_address::on_node(facts).is_some())
+    {
+        return false;
+    }
+
+    let comes_with_client_ca = inputs.etcd.client_ca.is_some()
+        && matches!(key, "ETCD_CLIENT_CERT_FILE" | "ETCD_CLIENT_KEY_FILE");
+    let comes_with_takeover = facts.is_foreign() && settings::is_managed(key);
+    // Of the four URLs that change with a new address, one is listed.
+    let comes_with_new_address = key.ends_with("_URLS")
+        && key != "ETCD_LISTEN_PEER_URLS"
+        && settings::is_managed(key)
+        && super::address::old_address(member, facts).is_some();
+
+    settings::is_bootstrap_setting(key)
+        || comes_with_client_ca
+        || comes_with_takeover
+        || comes_with_new_address
 }
 
 fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Difference> {
@@ -195,32 +232,53 @@ fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Differe
             prunable: 0,
         }
     });
-    let (old, new) = (facts.backup_schedule.as_ref(), wanted.as_ref());
-    let setting = |key: &str, value: fn(&InstalledSchedule) -> Option<String>| {
-        let subject = Subject::BackupSetting { key: key.to_owned() };
-        Difference::new(subject, old.and_then(value), new.and_then(value))
-    };
-    let after = setting("after", |timer| timer.after.clone());
-    let mut all = match old.zip(new) {
-        None => {
-            let summary = |timer: &InstalledSchedule| {
-                format!("{}, keep {} in {}", timer.schedule, timer.keep, timer.dir)
-            };
-            let timer = Difference::new(Subject::BackupTimer, old.map(summary), new.map(summary));
-            [timer].into_iter().chain(new.map(|_| after)).collect()
-        }
-        Some((old, new)) => {
-            let mut keep = setting("keep", |timer| Some(timer.keep.to_string()));
-            let deleted = (old.prunable + 1).saturating_sub(new.keep);
-            if new.keep < old.keep && new.dir == old.dir && deleted > 0 {
-                keep.cost = Some(Cost::DeletesBackups([(node.clone(), deleted)].into()));
-            }
-            let schedule = setting("schedule", |timer| Some(timer.schedule.clone()));
-            vec![schedule, keep, setting("dir", |timer| Some(timer.dir.clone())), after]
-        }
+
+    let mut all = match (&facts.backup_schedule, &wanted) {
+        (Some(old), Some(new)) => backup_settings(node, old, new),
+        (old, new) => backup_timer(old.as_ref(), new.as_ref()),
     };
     all.retain(|difference| difference.old != difference.new);
     all
+}
+
+/// The old and new values of a backup timer that is added or removed.
+fn backup_timer(
+    old: Option<&InstalledSchedule>,
+    new: Option<&InstalledSchedule>,
+) -> Vec<Difference> {
+    let summary = |timer: &InstalledSchedule| {
+        format!("{}, keep {} in {}", timer.schedule, timer.keep, timer.dir)
+    };
+    let mut all = vec![Difference::new(Subject::BackupTimer, old.map(summary), new.map(summary))];
+    if let Some(new) = new {
+        let subject = Subject::BackupSetting { key: "after".to_owned() };
+        all.push(Difference::new(subject, None, new.after.clone()));
+    }
+    all
+}
+
+/// The old and new values of a backup timer that stays.
+fn backup_settings(
+    node: &MemberName,
+    old: &InstalledSchedule,
+    new: &InstalledSchedule,
+) -> Vec<Difference> {
+    let setting = |key: &str, value: fn(&InstalledSchedule) -> Option<String>| {
+        Difference::new(Subject::BackupSetting { key: key.to_owned() }, value(old), value(new))
+    };
+
+    let mut keep = setting("keep", |timer| Some(timer.keep.to_string()));
+    let deleted = (old.prunable + 1).saturating_sub(new.keep);
+    if new.keep < old.keep && new.dir == old.dir && deleted > 0 {
+        keep.cost = Some(Cost::DeletesBackups([(node.clone(), deleted)].into()));
+    }
+
+    vec![
+        setting("schedule", |timer| Some(timer.schedule.clone())),
+        keep,
+        setting("dir", |timer| Some(timer.dir.clone())),
+        setting("after", |timer| timer.after.clone()),
+    ]
 }
 
 /// The action that runs `task` to correct a node that differs from the file. `None`: the task is no
@@ -255,23 +313,28 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
 
 /// The failed probes that none of the node's `values` explains, such as a file's mode.
 pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
-    let has_failed = |name: &str| facts.drift.iter().flatten().any(|(task, _)| task.name == name);
-    let is_explained = |task: &TaskId| {
-        let Some(action) = corrective_action(task) else { return true };
-        // Unmasking is the last part of an installation.
-        if task.name == task_name::RELEASE && has_failed(task_name::PACKAGES) {
-            return true;
-        }
-
-        // This probe also fails for a key that is not on the node yet.
-        let awaits_key = has_failed(task_name::CLIENT_KEY);
-        awaits_key && action == Action::SetPermissions && task.name == task_name::KEY
-            || facts.is_foreign() && !TASKS_AFTER_TAKEOVER.contains(&task.name.as_str())
-            || !CLIENT_FILE_TASKS.contains(&task.name.as_str())
-                && values.iter().any(|value| action_for(&value.subject) == Some(action))
-    };
-    let unexplained = facts.drift.iter().flatten().filter(|(task, _)| !is_explained(task));
+    let failed = facts.drift.iter().flatten();
+    let unexplained = failed.filter(|(task, _)| !is_explained(task, facts, values));
     unexplained.map(|(task, lines)| failed_probe(task, lines)).collect()
+}
+
+/// Whether the plan need not list a failed probe, because it shows the cause.
+fn is_explained(task: &TaskId, facts: &Facts, values: &[Difference]) -> bool {
+    let Some(action) = corrective_action(task) else { return true };
+    let name = task.name.as_str();
+    let has_failed = |name: &str| facts.drift.iter().flatten().any(|(task, _)| task.name == name);
+
+    // Unmasking is the last part of an installation.
+    let awaits_package = name == task_name::RELEASE && has_failed(task_name::PACKAGES);
+    // This probe also fails for a key that is not on the node yet.
+    let awaits_key = action == Action::SetPermissions
+        && name == task_name::KEY
+        && has_failed(task_name::CLIENT_KEY);
+    let awaits_takeover = facts.is_foreign() && !TASKS_AFTER_TAKEOVER.contains(&name);
+    let writes_changed_value = !CLIENT_FILE_TASKS.contains(&name)
+        && values.iter().any(|value| action_for(&value.subject) == Some(action));
+
+    awaits_package || awaits_key || awaits_takeover || writes_changed_value
 }
 
 pub(super) fn failed_probe(task: &TaskId, lines: &[String]) -> Difference {
@@ -290,6 +353,7 @@ pub(super) fn failed_probe(task: &TaskId, lines: &[String]) -> Difference {
         ) => Some("installs etcd"),
         _ => None,
     };
+
     let line = words.map(str::to_owned).or_else(|| lines.first().cloned());
     let line = line.unwrap_or_else(|| format!("{task} differs"));
     Difference::new(Subject::Task { task: task.clone() }, Some(line), None)

@@ -12,7 +12,7 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
     event::{observation::KnownMember, table::predicted},
     logic::{
-        plan::{ChangeKind, Plan},
+        plan::{Change, ChangeKind, Plan},
         steps::{
             ExistingCluster, Role, SurveyedNode,
             configure::{env_file, kept},
@@ -33,49 +33,26 @@ impl ExistingCluster {
         surveys: &BTreeMap<MemberName, SurveyedNode>,
         known: Option<ClusterId>,
     ) -> Option<Self> {
-        let mut members_by_cluster: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
-        for (member, cluster) in surveys.values().filter_map(|node| node.facts.owner()) {
-            members_by_cluster.entry(cluster).or_default().push(member);
-        }
-        // When Debian's package starts etcd, it creates a one-member cluster with the same IDs on
-        // every machine. Requiring distinct member IDs keeps those from counting as a majority.
-        let are_distinct =
-            |ids: &Vec<MemberId>| ids.iter().collect::<BTreeSet<_>>().len() == ids.len();
-        let is_majority =
-            |ids: &Vec<MemberId>| ids.len() > cluster.members.len() / 2 && are_distinct(ids);
-        // A cluster that was restored from a snapshot has another ID than before.
-        let restored = RestoreRecord::latest(cluster, surveys, known);
-        let restored = restored.filter(|record| record.is_current(cluster, surveys));
-        let known = restored
-            .map(|record| record.cluster)
-            .or(known)
-            .filter(|id| members_by_cluster.contains_key(id));
-        let calculated = Identity::predict(cluster).cluster;
-        let serves = |id| serving_member(surveys, id).is_some();
-        let id = members_by_cluster
-            .iter()
-            .filter(|(id, ids)| match known {
-                Some(known) => **id == known,
-                None => **id == calculated || is_majority(ids),
-            })
-            .max_by_key(|(id, ids)| (serves(**id), **id == calculated, ids.len()))
-            .map(|(id, _)| *id)?;
+        let id = existing_cluster_id(cluster, surveys, known)?;
         let members = serving_member(surveys, id)
             .map(|etcd| etcd.members.clone())
             .or_else(|| members_awaiting_join(surveys, id));
-        let role = |m: &Member| {
-            let owner = surveys
-                .get(&m.name)
-                .and_then(|node| node.facts.owner())
-                .filter(|(_, of)| *of == id);
-            (m.name.clone(), role(m, owner.map(|(member, _)| member), members.as_deref(), surveys))
-        };
-        let roles = cluster.members.iter().map(role).collect();
-        let kept = cluster.members.iter().filter_map(|member| {
-            let facts = &surveys.get(&member.name)?.facts;
-            facts.owner().filter(|(_, of)| *of == id).map(|_| kept::for_new_members(member, facts))
-        });
-        Some(Self { id, members, roles, kept: kept.flatten().collect() })
+
+        let mut roles = BTreeMap::new();
+        let mut kept = BTreeMap::new();
+        for member in &cluster.members {
+            let mut id_in_data = None;
+            if let Some(node) = surveys.get(&member.name)
+                && let Some((member_id, cluster_id)) = node.facts.owner()
+                && cluster_id == id
+            {
+                id_in_data = Some(member_id);
+                kept.extend(kept::for_new_members(member, &node.facts));
+            }
+            roles
+                .insert(member.name.clone(), role(member, id_in_data, members.as_deref(), surveys));
+        }
+        Some(Self { id, members, roles, kept })
     }
 
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].
@@ -84,31 +61,17 @@ impl ExistingCluster {
             let new = cluster.members.iter().map(|m| (m.name.clone(), m.address, MemberId::NONE));
             return Some(predicted(&new.collect::<Vec<_>>()));
         }
+
         let mut members =
             self.members.clone().or_else(|| self.members_after_recovery(cluster, plan))?;
         for change in &plan.changes {
-            let id = change.about.unwrap_or(MemberId::NONE);
-            let of_file = change.nodes.iter().filter_map(|index| cluster.members.get(*index));
-            let of_file: Vec<_> = of_file.map(|m| (m.name.clone(), m.address, id)).collect();
-            let of_file = predicted(&of_file);
-            match change.kind {
-                ChangeKind::Remove => members.retain(|known| Some(known.id) != change.about),
-                ChangeKind::MoveAddress | ChangeKind::FinishJoin => {
-                    for new in of_file {
-                        members
-                            .retain(|known| known.id != new.id && known.peer_urls != new.peer_urls);
-                        members.push(new);
-                    }
-                }
-                ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members.extend(of_file),
-                _ => {}
-            }
+            apply_to_member_list(&mut members, cluster, change);
         }
+
         // Members get their names from the file.
         for (name, role) in &self.roles {
-            let entry = members.iter_mut().find(|known| Role::Member(known.id) == *role);
-            if let Some(known) = entry {
-                known.name = name.to_string();
+            if let Some(entry) = members.iter_mut().find(|entry| Role::Member(entry.id) == *role) {
+                entry.name = name.to_string();
             }
         }
         Some(members)
@@ -129,8 +92,63 @@ impl ExistingCluster {
 
     /// The members that are not in the cluster file.
     pub fn extra_members(&self) -> impl Iterator<Item = &KnownMember> {
-        let known = |id: MemberId| self.roles.values().any(|role| role.entry() == Some(id));
-        self.members.iter().flatten().filter(move |member| !known(member.id))
+        let has_node = |id: MemberId| self.roles.values().any(|role| role.entry() == Some(id));
+        self.members.iter().flatten().filter(move |member| !has_node(member.id))
+    }
+}
+
+/// Chooses the file's cluster among those whose data the nodes have.
+fn existing_cluster_id(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    known: Option<ClusterId>,
+) -> Option<ClusterId> {
+    let mut members_by_cluster: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
+    for (member, cluster) in surveys.values().filter_map(|node| node.facts.owner()) {
+        members_by_cluster.entry(cluster).or_default().push(member);
+    }
+
+    // A cluster that was restored from a snapshot has another ID than before.
+    let restored = RestoreRecord::latest(cluster, surveys, known)
+        .filter(|record| record.is_current(cluster, surveys));
+    if let Some(id) = restored.map(|record| record.cluster).or(known)
+        && members_by_cluster.contains_key(&id)
+    {
+        return Some(id);
+    }
+
+    let calculated = Identity::predict(cluster).cluster;
+    let serves = |id| serving_member(surveys, id).is_some();
+    members_by_cluster
+        .iter()
+        .filter(|(id, members)| **id == calculated || is_majority(members, cluster))
+        .max_by_key(|(id, members)| (serves(**id), **id == calculated, members.len()))
+        .map(|(id, _)| *id)
+}
+
+/// When Debian's package starts etcd, it creates a one-member cluster with the same IDs on every
+/// machine. Requiring distinct member IDs keeps those from counting as a majority.
+fn is_majority(ids: &[MemberId], cluster: &Cluster) -> bool {
+    let are_distinct = ids.iter().collect::<BTreeSet<_>>().len() == ids.len();
+    ids.len() > cluster.members.len() / 2 && are_distinct
+}
+
+fn apply_to_member_list(members: &mut Vec<KnownMember>, cluster: &Cluster, change: &Change) {
+    let id = change.about.unwrap_or(MemberId::NONE);
+    let nodes = change.nodes.iter().filter_map(|index| cluster.members.get(*index));
+    let nodes: Vec<_> = nodes.map(|member| (member.name.clone(), member.address, id)).collect();
+    let new_entries = predicted(&nodes);
+
+    match change.kind {
+        ChangeKind::Remove => members.retain(|entry| Some(entry.id) != change.about),
+        ChangeKind::MoveAddress | ChangeKind::FinishJoin => {
+            for new in new_entries {
+                members.retain(|entry| entry.id != new.id && entry.peer_urls != new.peer_urls);
+                members.push(new);
+            }
+        }
+        ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members.extend(new_entries),
+        _ => {}
     }
 }
 
@@ -162,26 +180,39 @@ fn members_awaiting_join(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: ClusterId,
 ) -> Option<Vec<KnownMember>> {
-    let nodes = || {
-        surveys
-            .values()
-            .map(|node| &node.facts)
-            .filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id))
-    };
-    let runs = |member: &&KnownMember| {
-        nodes().any(|facts| {
-            facts.owner() == Some((member.id, id)) && local_member_list(facts).is_some()
-        }) || responding_members(surveys).any(|etcd| etcd.id == member.id)
-    };
-    let waits = |members: &&Vec<KnownMember>| {
-        let voters = members.iter().filter(|member| !member.learner);
-        let needed = quorum(voters.clone().count());
-        let (new, started): (Vec<_>, Vec<_>) = voters.partition(|member| member.name.is_empty());
-        let up = started.iter().copied().filter(runs).count();
-        (1..needed).contains(&started.len())
-            || (1..needed).contains(&up) && up + new.len() >= needed
-    };
-    nodes().filter_map(local_member_list).find(waits).cloned()
+    let nodes = surveys.values().map(|node| &node.facts);
+    nodes
+        .filter(|facts| facts.owner().is_some_and(|(_, cluster)| cluster == id))
+        .filter_map(local_member_list)
+        .find(|members| needs_unstarted_voter(members, surveys, id))
+        .cloned()
+}
+
+/// Whether the quorum of `members` depends on a voter that has never run.
+fn needs_unstarted_voter(
+    members: &[KnownMember],
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    cluster: ClusterId,
+) -> bool {
+    let voters = members.iter().filter(|member| !member.learner);
+    let needed = quorum(voters.clone().count());
+    let (new, started): (Vec<_>, Vec<_>) = voters.partition(|member| member.name.is_empty());
+    let up = started.iter().filter(|member| is_running(surveys, member.id, cluster)).count();
+
+    let too_few_started = (1..needed).contains(&started.len());
+    let too_few_up = (1..needed).contains(&up);
+    too_few_started || (too_few_up && up + new.len() >= needed)
+}
+
+fn is_running(
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    member: MemberId,
+    cluster: ClusterId,
+) -> bool {
+    let lists_members = surveys.values().any(|node| {
+        node.facts.owner() == Some((member, cluster)) && local_member_list(&node.facts).is_some()
+    });
+    lists_members || responding_members(surveys).any(|etcd| etcd.id == member)
 }
 
 fn role(
@@ -192,27 +223,22 @@ fn role(
 ) -> Role {
     let Some(members) = members else { return id_in_data.map_or(Role::NonMember, Role::Member) };
     let url = member.address.peer_url();
-    if !surveys.contains_key(&member.name) {
+    let Some(node) = surveys.get(&member.name) else {
         // The node is unreachable, so only its address can identify the member.
         let listed = members.iter().find(|entry| entry.peer_urls.contains(&url));
         return listed.map_or(Role::NonMember, |entry| Role::Member(entry.id));
-    }
+    };
     if let Some(id) = id_in_data.filter(|id| members.iter().any(|member| member.id == *id)) {
         return Role::Member(id);
     }
+
     // An entry belongs to the node that has its ID, whatever its address is.
     let taken = |id: MemberId| {
         surveys.values().filter_map(|node| node.facts.owner()).any(|(member, _)| member == id)
     };
-    // An entry with a host name has no address to compare, but the node's settings still name its
-    // member.
-    let facts = surveys.get(&member.name).map(|node| &node.facts);
-    let was_here = |entry: &KnownMember| {
-        entry.name == member.name.as_str()
-            && entry.peer_urls.iter().all(|url| Address::in_url(url).is_none())
-            && facts.is_some_and(|facts| env_file::has_joined(member, facts))
+    let is_here = |entry: &KnownMember| {
+        entry.peer_urls.contains(&url) || is_named_in_settings(entry, member, &node.facts)
     };
-    let is_here = |entry: &KnownMember| entry.peer_urls.contains(&url) || was_here(entry);
     let here = members.iter().find(|entry| is_here(entry) && !taken(entry.id));
     match (here, id_in_data) {
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),
@@ -220,4 +246,12 @@ fn role(
         (None, Some(id)) => Role::Removed(id),
         (None, None) => Role::NonMember,
     }
+}
+
+/// An entry with a host name has no address to compare, but the node's settings still name its
+/// member.
+fn is_named_in_settings(entry: &KnownMember, member: &Member, facts: &Facts) -> bool {
+    entry.name == member.name.as_str()
+        && entry.peer_urls.iter().all(|url| Address::in_url(url).is_none())
+        && env_file::has_joined(member, facts)
 }

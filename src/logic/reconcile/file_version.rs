@@ -7,6 +7,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::Inputs;
 use crate::{
     cluster::{Cluster, Digest, MemberName, backup::BackupPolicy, firewall::FirewallPolicy},
@@ -44,10 +46,12 @@ impl FileVersion {
                 lines.extend(after.clone());
             }
         }
+
         if let Some(FirewallPolicy { clients, metrics }) = firewall {
             lines.extend(clients.iter().map(|client| format!("client {client}")));
             lines.extend(metrics.iter().map(|source| format!("metrics {source}")));
         }
+
         Digest::of(lines.join("\n").as_bytes())
     }
 
@@ -60,11 +64,11 @@ impl FileVersion {
     }
 
     pub(super) fn task(&self, step: Step, replaced: &[ReplacedValue]) -> Task {
-        let replaced: Vec<_> = replaced.iter().map(ToString::to_string).collect();
         let variables = Script::builder()
             .var("state", STATE_DIR)
             .var("version", format!("{} {}", self.serial, self.digest))
-            .var("replaced", replaced.join(" "));
+            .var("replaced", replaced.iter().join(" "));
+
         let probe = variables.clone().line(
             r#"{ grep -qsx "$version" "$state/applied" && grep -qsx "$replaced" "$state/replaced"; } || { echo 'not noted yet'; exit 1; }"#,
         );
@@ -86,15 +90,20 @@ pub(super) fn next_record(
     differences: &[Difference],
 ) -> (FileVersion, Vec<ReplacedValue>) {
     let mut values = replaced_values(surveys);
-    let [old, new]: [BTreeSet<_>; 2] = [Side::Old, Side::New]
-        .map(|side| differences.iter().map(|d| fingerprint(d, side)).collect());
-    let old = &old - &new;
+    let fingerprints = |side| -> BTreeSet<_> {
+        differences.iter().map(|difference| fingerprint(difference, side)).collect()
+    };
+    let new = fingerprints(Side::New);
+    let old = &fingerprints(Side::Old) - &new;
+
     let is_other = newest(surveys).is_none_or(|newest| newest.digest != *digest)
         || old.iter().any(|value| !values.contains_key(value));
     let seen = FileVersion::with_newest_serial(digest, surveys);
     let serial = seen.serial.saturating_add(u64::from(is_other));
+
     values.retain(|value, _| !new.contains(value));
     values.extend(old.into_iter().map(|value| (value, serial)));
+
     let values =
         values.into_iter().map(|(fingerprint, serial)| ReplacedValue { serial, fingerprint });
     let mut values: Vec<_> = values.collect();
@@ -128,6 +137,7 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
         Subject::DataDir => "data_dir".to_owned(),
         _ => String::new(),
     };
+
     let value = if side == Side::Old { old } else { new };
     let text = value.as_ref().map_or_else(|| name.clone(), |value| format!("{name}={value}"));
     let [a, b, c, d, ..] = openssl::sha::sha256(text.as_bytes());
@@ -153,7 +163,7 @@ pub(super) fn undone(
     if !inputs.keeps_lock || inputs.request.consents.accept_older_file {
         return Vec::new();
     }
-    let seen = inputs.known.and_then(|known| known.file.as_ref()).map(|file| file.serial);
+    let seen = inputs.known.and_then(|lock| lock.file.as_ref()).map(|file| file.serial);
     let values = replaced_values(surveys);
     let is_undo =
         |difference: &&Difference| values.get(&fingerprint(difference, Side::New)).copied() > seen;
@@ -169,14 +179,15 @@ fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> 
 
 /// Whether another copy has changed the cluster since this one's last run.
 pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
-    let Some((known, newest)) = inputs.known.zip(newest(surveys)) else { return false };
-    let has_seen_it = known.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
+    let Some(lock) = inputs.known else { return false };
+    let Some(newest) = newest(surveys) else { return false };
+    let has_seen_it = lock.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
     !has_seen_it && newest.digest != *inputs.digest && !inputs.request.consents.accept_older_file
 }
 
 /// Whether another copy has changed the cluster, and this file is unedited since its last run. This
 /// check needs no record of replaced values, which nodes last changed by quorate 0.2 lack.
 pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
-    let last = inputs.known.and_then(|known| known.file.as_ref());
+    let last = inputs.known.and_then(|lock| lock.file.as_ref());
     is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)
 }

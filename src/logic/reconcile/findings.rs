@@ -5,6 +5,8 @@ use std::{
     path::Path,
 };
 
+use itertools::Itertools;
+
 use super::{
     Assessment, Inputs, KnownCluster, divergence, file_version,
     observe::{Observer, damage},
@@ -40,32 +42,16 @@ pub fn findings(
     changes: bool,
 ) -> Vec<Diagnosis> {
     let cluster = inputs.cluster;
-    let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
-    let mut findings: Vec<_> =
-        nodes().filter_map(|(m, node)| foreign_etcd(cluster, m, node)).collect();
-    if plan.has(ChangeKind::Restore)
-        && let Some(snapshot) = inputs.request.operation.snapshot()
-    {
-        findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
-    }
-    findings
-        .extend(nodes().filter_map(|(m, node)| restore::missed_restore(assessment, &m.name, node)));
-    if changes || assessment.existing.is_none() {
-        findings.extend(start_over::findings::starters(assessment, surveys, plan));
-    }
-    if changes {
-        findings.extend(start_over::findings::cost(inputs, assessment, surveys, plan));
-    } else {
-        let timers =
-            nodes().filter_map(|(m, node)| Some((&m.name, node.facts.backup_timer.as_ref()?)));
-        findings.extend(timers.filter_map(|(node, timer)| timer.warning(node, inputs.now_unix)));
-    }
+    let mut findings = node_findings(inputs, assessment, surveys, plan, changes);
     let Some(existing) = assessment.existing.as_deref() else { return findings };
-    findings
-        .extend(nodes().filter_map(|(m, node)| other_data_dir(cluster, m, &node.facts, existing)));
+
+    for (member, node) in surveyed_members(cluster, surveys) {
+        findings.extend(other_data_dir(cluster, member, &node.facts, existing));
+    }
     if assessment.request.restore.is_some() {
         return findings;
     }
+
     findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
     findings.extend(new_ca(surveys, existing));
     if changes && plan.has(ChangeKind::Upgrade) {
@@ -74,6 +60,7 @@ pub fn findings(
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found(Key::CHANGED_ELSEWHERE, None, values!()));
     }
+
     let Some(members) = &existing.members else {
         if plan.survivor().is_some() {
             findings.push(lost_quorum(inputs, assessment, surveys, plan.survivor()));
@@ -83,32 +70,89 @@ pub fn findings(
         }
         return findings;
     };
-    for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
-        let finding = member_finding(m, &node.facts, existing.role(&m.name));
-        // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
-        let is_warning =
-            |id: &str| changes || id == FindingId::NotAMember || id == FindingId::RemovedMember;
-        findings.extend(
-            finding.map(|finding| if is_warning(finding.id()) { finding.look() } else { finding }),
-        );
-    }
+
+    findings.extend(role_findings(cluster, surveys, existing, changes));
     advise_backup_of_deleted_data(&mut findings, members);
     // A copy has the ID of another member, so the entry of its own node would look unlisted.
-    if duplicate_member(cluster, existing).is_some() {
-        return findings;
+    if duplicate_member(cluster, existing).is_none() {
+        let removed = &assessment.request.remove;
+        let staying = existing.extra_members().filter(|extra| !removed.contains(&extra.id));
+        findings.extend(staying.map(|extra| unlisted_member(extra, members)));
+        findings.extend(unclear_removals(Observer { inputs, surveys, existing: Some(existing) }));
     }
-    let staying =
-        existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
-    findings.extend(staying.map(|other| unlisted_member(other, members)));
-    let observer = Observer { inputs, surveys, existing: Some(existing) };
-    let unknown = inputs
-        .request
-        .consents
-        .remove
-        .iter()
-        .filter_map(|word| observer.resolve_removal(word).err());
-    findings.extend(unknown.map(|problem| problem.look()));
     findings
+}
+
+fn surveyed_members<'a>(
+    cluster: &'a Cluster,
+    surveys: &'a Surveys,
+) -> impl Iterator<Item = (&'a Member, &'a SurveyedNode)> {
+    cluster.members.iter().filter_map(|member| Some((member, surveys.get(&member.name)?)))
+}
+
+/// The findings that apply whether or not the file's cluster exists.
+fn node_findings(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    plan: &Plan,
+    changes: bool,
+) -> Vec<Diagnosis> {
+    let nodes = || surveyed_members(inputs.cluster, surveys);
+    let mut findings: Vec<_> =
+        nodes().filter_map(|(member, node)| foreign_etcd(inputs.cluster, member, node)).collect();
+
+    if plan.has(ChangeKind::Restore)
+        && let Some(snapshot) = inputs.request.operation.snapshot()
+    {
+        findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
+    }
+    for (member, node) in nodes() {
+        findings.extend(restore::missed_restore(assessment, &member.name, node));
+    }
+
+    if changes || assessment.existing.is_none() {
+        findings.extend(start_over::findings::starters(assessment, surveys, plan));
+    }
+    if changes {
+        findings.extend(start_over::findings::cost(inputs, assessment, surveys, plan));
+    } else {
+        for (member, node) in nodes() {
+            if let Some(timer) = &node.facts.backup_timer {
+                findings.extend(timer.warning(&member.name, inputs.now_unix));
+            }
+        }
+    }
+    findings
+}
+
+/// Reports the nodes that are not members with their data.
+fn role_findings(
+    cluster: &Cluster,
+    surveys: &Surveys,
+    existing: &ExistingCluster,
+    changes: bool,
+) -> Vec<Diagnosis> {
+    let mut findings = Vec::new();
+    for (member, node) in surveyed_members(cluster, surveys) {
+        if node.facts.unmounted.is_none()
+            && let Some(finding) = member_finding(member, &node.facts, existing.role(&member.name))
+        {
+            // Only a warning if `up` will resolve the difference, or if a node has not joined yet.
+            let id = finding.id();
+            let is_warning =
+                changes || id == FindingId::NotAMember || id == FindingId::RemovedMember;
+            findings.push(if is_warning { finding.look() } else { finding });
+        }
+    }
+    findings
+}
+
+/// Warns about each argument of `--remove` that does not select a member to remove.
+fn unclear_removals(observer: Observer<'_>) -> Vec<Diagnosis> {
+    let words = observer.inputs.request.consents.remove.iter();
+    let problems = words.filter_map(|word| observer.resolve_removal(word).err());
+    problems.map(|problem| problem.look()).collect()
 }
 
 /// Reports etcd programs that quorate did not install, because an upgrade does not replace them.
@@ -126,10 +170,23 @@ pub fn reason(
     reason: Reason,
     lock: Option<&Path>,
 ) -> Diagnosis {
+    detailed_reason(inputs, assessment, surveys, reason, lock)
+        .unwrap_or_else(|| refusal(inputs.cluster, reason))
+}
+
+/// The finding for a reason, if the surveys add anything to its entry in the catalog.
+fn detailed_reason(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    reason: Reason,
+    lock: Option<&Path>,
+) -> Option<Diagnosis> {
     let cluster = inputs.cluster;
     let existing = assessment.existing.as_deref();
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
-    let special = || match reason {
+
+    match reason {
         Reason::ConfirmCluster(_) => Some(unknown_cluster(existing?)),
         Reason::EarlierAttempt => start_over::findings::refusal(assessment, surveys),
         Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
@@ -168,35 +225,50 @@ pub fn reason(
                 assessment.undone.iter().map(|undo| format!("it would undo a change: {undo}"));
             Some(Diagnosis { evidence: evidence.collect(), ..refusal(cluster, reason) })
         }
-        Reason::TooFewHealthy { healthy, needed } => {
-            let answers =
-                |id| assessment.observed.reports.iter().any(|r| r.id == id && r.consistent);
-            let down = existing?.members.iter().flatten().filter(|m| !m.learner && !answers(m.id));
-            let down: Vec<_> = down
-                .map(|m| if m.name.is_empty() { m.id.to_string() } else { m.name.clone() })
-                .collect();
-            let values = values!(
-                healthy = count(healthy, "healthy member"),
-                needed = needed,
-                members = down.join(", ")
-            );
-            (!down.is_empty()).then(|| found(Key::TOO_FEW_HEALTHY_NAMED, None, values))
-        }
+        Reason::TooFewHealthy { healthy, needed } => too_few_healthy(assessment, healthy, needed),
         Reason::RestoreInterrupted | Reason::NoCluster => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
         _ if assessment.request.tls.is_some() || assessment.is_in_tls_move() => None,
-        _ if existing.is_none() => no_data_left(surveys).or_else(|| {
-            let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
-            let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
-            Some(found(
-                Key::KNOWN_CLUSTER,
-                None,
-                values!(members = members.join(", "), file = lock?.display()),
-            ))
-        }),
+        _ if existing.is_none() => {
+            no_data_left(surveys).or_else(|| Some(known_cluster(inputs.known?, lock?)))
+        }
         _ => None,
-    };
-    special().unwrap_or_else(|| refusal(cluster, reason))
+    }
+}
+
+/// Names the voters that are down; `None` if none is known to be.
+fn too_few_healthy(assessment: &Assessment, healthy: usize, needed: usize) -> Option<Diagnosis> {
+    let reports = &assessment.observed.reports;
+    let serves = |id| reports.iter().any(|report| report.id == id && report.consistent);
+    let members = assessment.existing.as_ref()?.members.iter().flatten();
+    let down: Vec<_> = members
+        .filter(|member| !member.learner && !serves(member.id))
+        .map(
+            |member| {
+                if member.name.is_empty() { member.id.to_string() } else { member.name.clone() }
+            },
+        )
+        .collect();
+    if down.is_empty() {
+        return None;
+    }
+
+    let values = values!(
+        healthy = count(healthy, "healthy member"),
+        needed = needed,
+        members = down.join(", ")
+    );
+    Some(found(Key::TOO_FEW_HEALTHY_NAMED, None, values))
+}
+
+/// Reports that `cluster.lock`, at `path`, has a cluster which no node belongs to.
+fn known_cluster(lock: &KnownCluster, path: &Path) -> Diagnosis {
+    let members = lock
+        .members
+        .iter()
+        .map(|member| format!("{} ({})", member.name, member.peer_urls.join(", ")))
+        .join(", ");
+    found(Key::KNOWN_CLUSTER, None, values!(members = members, file = path.display()))
 }
 
 fn incompatible_version(
@@ -215,6 +287,7 @@ fn incompatible_version(
         let next = format!("{}.{}", installed.major, installed.minor + 1);
         remedy = format!("To upgrade, start with a release of etcd {next}. {remedy}");
     }
+
     let is_downgrade = installed.has(Feature::Downgrade) && wanted.minor + 1 == installed.minor;
     let key = if is_downgrade { Key::OTHER_VERSION_DOWNGRADE } else { Key::OTHER_VERSION };
     let series = format!("{}.{}", wanted.major, wanted.minor);
@@ -251,21 +324,23 @@ fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosi
         Role::Lost(id) => (Key::LOST_DATA, Some(id)),
         Role::NonMember => (Key::NOT_A_MEMBER, None),
     };
+
     let listed = listed.map(|id| id.to_string()).unwrap_or_default();
     let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
     Some(found(key, Some(&member.name), values!(id = listed, mount = mount)))
 }
 
-fn unlisted_member(other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
-    let url = other.peer_urls.join(", ");
-    if !other.name.is_empty() {
-        let first_url = other.peer_urls.first().and_then(|url| Url::parse(url));
+fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosis {
+    let url = extra.peer_urls.join(", ");
+    if !extra.name.is_empty() {
+        let first_url = extra.peer_urls.first().and_then(|url| Url::parse(url));
         let address = first_url.map_or(url.as_str(), |url| url.host);
-        return found(Key::UNLISTED_MEMBER, None, values!(member = other.name, address = address));
+        return found(Key::UNLISTED_MEMBER, None, values!(member = extra.name, address = address));
     }
-    if other.learner {
-        return unstarted_learner(other);
+    if extra.learner {
+        return unstarted_learner(extra);
     }
+
     let voters = members.iter().filter(|member| !member.learner).count();
     let quorum = quorum(voters);
     let down = members.iter().filter(|m| !m.learner && m.name.is_empty()).count();
@@ -278,7 +353,7 @@ fn unlisted_member(other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
     found(
         Key::NEVER_STARTED,
         None,
-        values!(url = url, id = other.id, quorum = quorum, count = voters, spare = spare),
+        values!(url = url, id = extra.id, quorum = quorum, count = voters, spare = spare),
     )
 }
 
@@ -286,9 +361,9 @@ fn unlisted_member(other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
 fn unknown_cluster(existing: &ExistingCluster) -> Diagnosis {
     let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
     let listed: Vec<_> = listed.collect();
-    let held = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
-    let held: Vec<_> = held.map(|(name, _)| name.as_str()).collect();
-    let members = if listed.is_empty() { held } else { listed }.join(", ");
+    let with_data = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
+    let with_data: Vec<_> = with_data.map(|(name, _)| name.as_str()).collect();
+    let members = if listed.is_empty() { with_data } else { listed }.join(", ");
     found(Key::UNKNOWN_CLUSTER, None, values!(cluster = existing.id, members = members))
 }
 
@@ -299,6 +374,7 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     if inputs.may_move_aside {
         return None;
     }
+
     let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
     let is_listed =
         |existing: &ExistingCluster| matches!(existing.role(&member.name), Role::Lost(_));
@@ -310,6 +386,7 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     let stop = facts.stop_command();
     let values = values!(cluster = running.cluster, dir = dir.display(), stop = stop);
     let finding = found(key, Some(&member.name), values);
+
     let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
     let mut evidence = vec![format!("its members: {}", names.join(", "))];
     evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));
@@ -322,7 +399,10 @@ fn other_data_dir(
     facts: &Facts,
     existing: &ExistingCluster,
 ) -> Option<Diagnosis> {
-    let actual_dir = existing.other_data_dir(facts).filter(|_| !facts.data_dir_is_private())?;
+    if facts.data_dir_is_private() {
+        return None;
+    }
+    let actual_dir = existing.other_data_dir(facts)?;
     let values = values!(own = actual_dir.display(), dir = cluster.data_dir.display());
     Some(found(Key::OTHER_DATA_DIR, Some(&member.name), values))
 }
@@ -336,6 +416,7 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Dia
             _ => None,
         })
         .collect();
+
     members.iter().enumerate().find_map(|(index, (name, id))| {
         let (other, _) = members.iter().skip(index + 1).find(|(_, theirs)| theirs == id)?;
         Some(found(
@@ -355,6 +436,7 @@ fn new_ca(surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
     if surveys.values().any(|node| gets_other_cas(&node.facts)) {
         return None;
     }
+
     let running = surveys.values().filter_map(|node| node.facts.running.as_ref());
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
@@ -365,13 +447,49 @@ fn new_ca(surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
 /// Reports the members of a stopped cluster that lost their data and will rejoin.
 fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Diagnosis> {
     let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
-    let others: Vec<_> = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).collect();
-    let others = others.join(", ");
+    let others = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).join(", ");
+
     let removed = plan.changes.iter().filter(|change| change.kind == ChangeKind::Remove);
     let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
     let missing =
         |member: &Member| found(Key::MISSING_DATA, Some(&member.name), values!(others = others));
     nodes.filter(|member| !has_data(member)).map(missing).collect()
+}
+
+/// The last known voters, by the state of their data.
+#[derive(Default)]
+struct VoterData {
+    intact: Vec<MemberEntry>,
+    /// All other voters. They include `unread` and `damaged`.
+    missing: Vec<MemberEntry>,
+    /// No node of theirs was read, and the user has not declared them gone.
+    unread: Vec<MemberEntry>,
+    damaged: Vec<MemberEntry>,
+}
+
+impl VoterData {
+    fn new(assessment: &Assessment, members: &[MemberEntry]) -> Self {
+        let nodes = &assessment.observed.nodes;
+        let all_data = || nodes.iter().flatten().filter_map(|node| node.data);
+
+        let mut voters = Self::default();
+        for member in members.iter().filter(|member| !member.learner) {
+            if all_data().any(|data| data.member == member.id && !data.damaged) {
+                voters.intact.push(*member);
+                continue;
+            }
+
+            voters.missing.push(*member);
+            let node = member.node.and_then(|index| *nodes.get(index)?);
+            if node.is_none() && !assessment.request.gone.contains(&member.id) {
+                voters.unread.push(*member);
+            }
+            if all_data().any(|data| data.member == member.id) {
+                voters.damaged.push(*member);
+            }
+        }
+        voters
+    }
 }
 
 /// Reports that too few of the last known members still have their data.
@@ -381,74 +499,72 @@ fn lost_quorum(
     surveys: &Surveys,
     survivor: Option<NodeIndex>,
 ) -> Diagnosis {
-    let cluster = inputs.cluster;
-    let nodes = &assessment.observed.nodes;
-    let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
-    let data = || nodes.iter().flatten().filter_map(|node| node.data);
-    let has_data =
-        |member: &&MemberEntry| data().any(|data| data.member == member.id && !data.damaged);
-    let (with, without): (Vec<_>, Vec<_>) =
-        members.iter().filter(|m| !m.learner).partition(has_data);
-    let is_unread = |member: &&MemberEntry| {
-        member.node.and_then(|index| *nodes.get(index)?).is_none()
-            && !assessment.request.gone.contains(&member.id)
-    };
-    let unread: Vec<_> = without.iter().copied().filter(is_unread).collect();
-    let names = |members: &[&MemberEntry]| {
-        let name = |member: &&MemberEntry| {
-            let in_file = member
-                .node
-                .and_then(|index| cluster.members.get(index))
-                .map(|m| m.name.to_string());
-            let listed =
-                observer.entries().find(|known| known.id == member.id && !known.name.is_empty());
-            in_file
-                .or(listed.map(|known| known.name.clone()))
-                .unwrap_or_else(|| member.id.to_string())
-        };
-        members.iter().map(name).collect::<Vec<_>>()
-    };
-    let damaged: Vec<_> = without
-        .iter()
-        .copied()
-        .filter(|member| data().any(|data| data.member == member.id))
-        .collect();
-    let recovers_damaged_data =
-        survivor.is_some_and(|index| restore::is_damaged(assessment, index));
-    let request = ResolvedRequest { recover: true, ..assessment.request.clone() };
-    let cannot_recover = || {
-        let plan = plan::plan(Situation { request: &request, ..assessment.situation() });
-        plan.refusal() == Some(Reason::QuorumDataLost)
-    };
-    let (key, missing) = match survivor {
-        Some(_) if recovers_damaged_data => (Key::RECOVERY_FROM_DATABASE, &without),
-        Some(_) => (Key::NEWEST_DATA_LEFT, &without),
+    let VoterData { intact, missing, unread, damaged } = VoterData::new(assessment, &members);
+    let (key, reported) = match survivor {
+        Some(index) if restore::is_damaged(assessment, index) => {
+            (Key::RECOVERY_FROM_DATABASE, &missing)
+        }
+        Some(_) => (Key::NEWEST_DATA_LEFT, &missing),
         None if !unread.is_empty() => (Key::MEMBERS_UNREAD, &unread),
-        None if damaged.is_empty() && cannot_recover() => (Key::QUORUM_DATA_LOST, &without),
-        None if damaged.is_empty() => (Key::LOST_QUORUM, &without),
-        None if cannot_recover() => (Key::TOO_MANY_DAMAGED_UNREADABLE, &damaged),
+        None if damaged.is_empty() && cannot_recover(assessment) => {
+            (Key::QUORUM_DATA_LOST, &missing)
+        }
+        None if damaged.is_empty() => (Key::LOST_QUORUM, &missing),
+        None if cannot_recover(assessment) => (Key::TOO_MANY_DAMAGED_UNREADABLE, &damaged),
         None => (Key::TOO_MANY_DAMAGED, &damaged),
     };
-    let evidence = surveys.iter().filter(|_| survivor.is_none()).filter_map(|(name, node)| {
-        Some(format!("{name}: {}", damage(name, &node.facts)?.evidence.first()?))
-    });
+
+    let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
+    let names = |members: &[MemberEntry]| -> Vec<_> {
+        members.iter().map(|member| member_name(observer, member)).collect()
+    };
     let diagnosis = found(
         key,
-        survivor.and_then(|index| cluster.members.get(index)).map(|member| &member.name),
+        survivor.and_then(|index| inputs.cluster.members.get(index)).map(|member| &member.name),
         values!(
-            count = with.len(),
+            count = intact.len(),
             all = voters(&members),
             quorum = quorum(voters(&members)),
-            missing = names(missing).join(", "),
-            others = names(&with).join(", ")
+            missing = names(reported).join(", "),
+            others = names(&intact).join(", ")
         ),
     );
-    if survivor.is_some() || unread.is_empty() {
-        return Diagnosis { evidence: evidence.collect(), ..diagnosis };
+
+    if survivor.is_some() {
+        Diagnosis { evidence: Vec::new(), ..diagnosis }
+    } else if unread.is_empty() {
+        Diagnosis { evidence: damage_evidence(surveys), ..diagnosis }
+    } else {
+        let gone = [inputs.request.consents.gone.clone(), names(&unread)].concat();
+        diagnosis.with_fix(Fix::RecoverWithout { gone })
     }
-    let gone = [inputs.request.consents.gone.clone(), names(&unread)].concat();
-    diagnosis.with_fix(Fix::RecoverWithout { gone })
+}
+
+/// Whether even `recover` would find no data to continue with.
+fn cannot_recover(assessment: &Assessment) -> bool {
+    let request = ResolvedRequest { recover: true, ..assessment.request.clone() };
+    let plan = plan::plan(Situation { request: &request, ..assessment.situation() });
+    plan.refusal() == Some(Reason::QuorumDataLost)
+}
+
+/// The member's name in the file, or else in any member list, or else its ID.
+fn member_name(observer: Observer<'_>, member: &MemberEntry) -> String {
+    if let Some(node) = member.node.and_then(|index| observer.inputs.cluster.members.get(index)) {
+        return node.name.to_string();
+    }
+    match observer.entries().find(|entry| entry.id == member.id && !entry.name.is_empty()) {
+        Some(entry) => entry.name.clone(),
+        None => member.id.to_string(),
+    }
+}
+
+/// etcd's error on each node whose data it refuses.
+fn damage_evidence(surveys: &Surveys) -> Vec<String> {
+    let lines = surveys.iter().filter_map(|(name, node)| {
+        Some(format!("{name}: {}", damage(name, &node.facts)?.evidence.first()?))
+    });
+    lines.collect()
 }
 
 /// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had
@@ -457,12 +573,11 @@ fn no_data_left(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosi
     let joined = |f: &Facts| {
         f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
     };
-    let nodes: Vec<_> = surveys
+    let nodes = surveys
         .iter()
         .filter(|(_, node)| joined(&node.facts))
         .map(|(name, _)| name.as_str())
-        .collect();
-    let nodes = nodes.join(", ");
+        .join(", ");
     (!nodes.is_empty()).then(|| found(Key::NO_DATA_LEFT, None, values!(nodes = nodes)))
 }
 
@@ -478,6 +593,7 @@ fn with_other_damage(mut finding: Diagnosis, surveys: &Surveys) -> Diagnosis {
     if others.is_empty() {
         return finding;
     }
+
     finding.evidence.push(format!("also damaged: {}", list(&others)));
     let nodes = finding.node.iter().cloned().chain(others).collect();
     finding.with_fix(Fix::MoveAside { nodes })

@@ -27,9 +27,10 @@ pub(super) fn observe(
         });
         members.map(|(index, _)| index).collect()
     };
+
     let entries = surveys.values().take(1).flat_map(|node| node.inputs.firewalls.entries());
-    let stale_after_removal =
-        entries.map(|id| (id, nodes(&|firewall| !firewall.stale(|other| other == id).is_empty())));
+    let stale_after_removal = entries
+        .map(|id| (id, nodes(&|firewall| !firewall.stale(|member| member == id).is_empty())));
     Firewalls {
         with_missing_rules: nodes(&|firewall| !firewall.missing().is_empty()),
         with_stale_rules: nodes(&|firewall| !firewall.stale(|_| false).is_empty()),
@@ -54,6 +55,7 @@ pub(super) fn differences(
     let Some(firewall) = managed(name, node) else {
         return Vec::new();
     };
+
     let is_gone = |id| {
         plan.has(ChangeKind::ContinueAlone) || plan.changes.iter().any(|c| c.about == Some(id))
     };
@@ -62,18 +64,22 @@ pub(super) fn differences(
     } else {
         (firewall.stale(is_gone), removed(firewall, is_gone))
     };
+
+    let mut differences = Vec::new();
     let places: BTreeSet<_> = changed.into_iter().map(|(place, _)| place).collect();
-    let edited = Difference::new(Subject::Firewall, None, Some(describe(&places)));
-    (!places.is_empty()).then_some(edited).into_iter().chain(rules).collect()
+    if !places.is_empty() {
+        differences.push(Difference::new(Subject::Firewall, None, Some(describe(&places))));
+    }
+    differences.extend(rules);
+    differences
 }
 
 /// The clients and metrics addresses in which a node differs from the file. The members' rules
 /// follow from the member list.
 pub(super) fn clients(name: &MemberName, node: &SurveyedNode) -> Vec<Difference> {
-    let all = managed(name, node)
-        .into_iter()
-        .flat_map(|firewall| [added(firewall), removed(firewall, |_| false)]);
-    all.flatten().filter(|difference| difference.subject != Subject::FirewallMember).collect()
+    let Some(firewall) = managed(name, node) else { return Vec::new() };
+    let all = added(firewall).into_iter().chain(removed(firewall, |_| false));
+    all.filter(|difference| difference.subject != Subject::FirewallMember).collect()
 }
 
 /// Warns about the addresses that can no longer connect once the plan has removed stale rules.

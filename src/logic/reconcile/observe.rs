@@ -21,8 +21,9 @@ use crate::{
         },
         script::task_name,
         steps::{
-            ExistingCluster, Operation, OperationKind, Role, SurveyedNode, configure::env_file,
-            members::placeholder_url, request::Defragment, start_over::has_token,
+            ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
+            configure::env_file, members::placeholder_url, request::Defragment,
+            start_over::has_token,
         },
         survey::{
             Facts,
@@ -45,6 +46,7 @@ impl<'a> Observer<'a> {
         let members = &self.inputs.cluster.members;
         let calculated = Identity::predict(self.inputs.cluster).cluster;
         let is_unmounted = |member: &Member| self.facts(member).is_some_and(lacks_disk);
+
         Observed {
             cluster: self.cluster(),
             bootstrap_id: calculated,
@@ -88,7 +90,7 @@ impl<'a> Observer<'a> {
     /// folder has been imported but never applied.
     fn has_missed_takeover(self) -> bool {
         let has_other_ca = |facts: &Facts| facts.applied.is_some() && trust(facts) == Trust::Old;
-        self.inputs.known.is_some_and(|known| known.file.is_none())
+        self.inputs.known.is_some_and(|lock| lock.file.is_none())
             && !self.inputs.request.consents.accept_older_file
             && self.nodes().any(|(_, facts)| has_other_ca(facts))
     }
@@ -96,20 +98,13 @@ impl<'a> Observer<'a> {
     /// The user's request, with IDs instead of names.
     pub(super) fn request(self) -> ResolvedRequest {
         let asked = self.inputs.request;
-        let members = &self.inputs.cluster.members;
-        let replaced = self.member_list().into_iter().flatten().filter(|known| {
-            asked.operation.replaced().is_some_and(|name| name.as_str() == known.name)
+        let replaced = self.member_list().into_iter().flatten().filter(|entry| {
+            asked.operation.replaced().is_some_and(|name| name.as_str() == entry.name)
         });
         let remove =
             asked.consents.remove.iter().filter_map(|word| self.resolve_removal(word).ok());
-        // Machines declared gone count as former members, even without a member list.
-        let gone = asked.consents.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
-            let named = self.entries().filter(|known| matches_selector(known, word));
-            let ids: Vec<_> = named.map(|known| known.id).collect();
-            if ids.is_empty() { vec![placeholder_id(index)] } else { ids }
-        });
-        let agreed =
-            members.iter().enumerate().filter(|(_, m)| asked.consents.move_aside.contains(&m.name));
+        let defragments = asked.operation.kind() == OperationKind::Defragment;
+
         ResolvedRequest {
             scope: match asked.operation {
                 Operation::Apply | Operation::Reset { .. } => Scope::WholeFile,
@@ -121,19 +116,37 @@ impl<'a> Observer<'a> {
                 asked.operation,
                 Operation::Restart { .. } | Operation::Recover | Operation::Defragment(_)
             ),
-            replace: replaced.map(|known| known.id).collect(),
+            replace: replaced.map(|entry| entry.id).collect(),
             remove: remove.collect(),
-            move_aside: agreed.map(|(at, _)| at).collect(),
-            gone: gone.collect(),
+            move_aside: self.indexes(|member| asked.consents.move_aside.contains(&member.name)),
+            gone: self.gone_members(),
             recover: asked.operation == Operation::Recover,
             restore: self.restore_request(),
             tls: (asked.operation == Operation::EnableTls).then_some(TlsRequest::Asked),
             compact: asked.operation == Operation::Defragment(Defragment::Compact),
-            defragment: (0..members.len())
-                .filter(|_| asked.operation.kind() == OperationKind::Defragment)
-                .collect(),
+            defragment: if defragments {
+                (0..self.inputs.cluster.members.len()).collect()
+            } else {
+                Vec::new()
+            },
             has_backup: false,
         }
+    }
+
+    /// Machines declared gone count as former members, even without a member list.
+    fn gone_members(self) -> Vec<MemberId> {
+        let unused_indexes = self.inputs.cluster.members.len()..;
+        let mut gone = Vec::new();
+        for (word, index) in self.inputs.request.consents.gone.iter().zip(unused_indexes) {
+            let named = self.entries().filter(|entry| matches_selector(entry, word));
+            let ids: Vec<_> = named.map(|entry| entry.id).collect();
+            if ids.is_empty() {
+                gone.push(placeholder_id(index));
+            } else {
+                gone.extend(ids);
+            }
+        }
+        gone
     }
 
     /// The CAs that the members trust, if this operation has to leave a CA rotation where it is. It
@@ -141,21 +154,15 @@ impl<'a> Observer<'a> {
     /// `None` if the members are between those steps or a certificate has expired, since that
     /// cannot wait.
     fn kept_trust(self) -> Option<Trust> {
-        let waits = |facts: &Facts| match (trust(facts), certificate(facts)) {
-            (Trust::Old, CertificateState::OldCa) => Some(Trust::Old),
-            (Trust::Both, CertificateState::Current | CertificateState::Differs) => {
-                Some(Trust::Both)
-            }
-            _ => None,
-        };
         let operation = &self.inputs.request.operation;
         if matches!(operation, Operation::Apply | Operation::Restore(_) | Operation::EnableTls) {
             return None;
         }
+
         let with_data = self.nodes().filter(|(_, facts)| facts.data.is_some());
-        let mut states = with_data.map(|(_, facts)| waits(facts));
+        let mut states = with_data.map(|(_, facts)| trust_that_can_stay(facts));
         let first = states.next()?;
-        first.filter(|_| states.all(|state| state == first))
+        if states.all(|state| state == first) { first } else { None }
     }
 
     fn keeps_old_ca(self) -> bool {
@@ -165,7 +172,7 @@ impl<'a> Observer<'a> {
     }
 
     fn restored(self) -> Option<&'a RestoreRecord> {
-        let locked = self.inputs.known.map(|known| known.cluster);
+        let locked = self.inputs.known.map(|lock| lock.cluster);
         RestoreRecord::latest(self.inputs.cluster, self.surveys, locked)
     }
 
@@ -195,14 +202,15 @@ impl<'a> Observer<'a> {
     /// Whether the node serves a cluster that an unfinished restore replaces, and its data may move
     /// aside.
     fn serves_old_data(self, member: &Member) -> bool {
-        let record = self.restored().filter(|record| record.pending.is_some());
-        record.zip(self.facts(member)).is_some_and(|(record, facts)| {
-            let is_old = |etcd: &RunningEtcd| record.replaces.contains(&etcd.cluster);
-            Some(record.cluster) == self.cluster()
-                && facts.running.as_ref().is_some_and(|etcd| etcd.quorum && is_old(etcd))
-                && facts.data.is_some()
-                && self.data(member, facts).is_none()
-        })
+        let Some(record) = self.restored() else { return false };
+        let Some(facts) = self.facts(member) else { return false };
+
+        let is_old = |etcd: &RunningEtcd| record.replaces.contains(&etcd.cluster);
+        record.pending.is_some()
+            && Some(record.cluster) == self.cluster()
+            && facts.running.as_ref().is_some_and(|etcd| etcd.quorum && is_old(etcd))
+            && facts.data.is_some()
+            && self.data(member, facts).is_none()
     }
 
     /// An interrupted restore starts over, unless clients may already be using its result.
@@ -219,8 +227,7 @@ impl<'a> Observer<'a> {
     /// Every ID that the file's cluster is known to have had, the most relevant first.
     pub(super) fn lineage(self) -> Vec<ClusterId> {
         let mut ids = vec![Identity::predict(self.inputs.cluster).cluster];
-        let current =
-            self.cluster().into_iter().chain(self.inputs.known.map(|known| known.cluster));
+        let current = self.cluster().into_iter().chain(self.inputs.known.map(|lock| lock.cluster));
         let earlier =
             self.restored().into_iter().flat_map(|r| [&r.cluster].into_iter().chain(&r.replaces));
         for id in current.chain(earlier.copied()) {
@@ -239,8 +246,8 @@ impl<'a> Observer<'a> {
         let key = match matching.as_slice() {
             // The member may have left in an interrupted run.
             [] => Key::REMOVAL_UNCLEAR,
-            [known] if self.member_with(known.id).is_some() => Key::REMOVAL_UNCLEAR_IN_FILE,
-            [known] => return Ok(known.id),
+            [entry] if self.member_with(entry.id).is_some() => Key::REMOVAL_UNCLEAR_IN_FILE,
+            [entry] => return Ok(entry.id),
             _ => Key::REMOVAL_UNCLEAR_AMBIGUOUS,
         };
         Err(Box::new(found(key, None, values!(member = word, count = matching.len()))))
@@ -254,12 +261,12 @@ impl<'a> Observer<'a> {
     }
 
     fn cluster(self) -> Option<ClusterId> {
-        self.existing.map(|existing| existing.id).or(self.inputs.known.map(|known| known.cluster))
+        self.existing.map(|existing| existing.id).or(self.inputs.known.map(|lock| lock.cluster))
     }
 
     /// The lock, if it has this cluster's ID. A restore from a snapshot changes the ID.
     fn lock(self) -> Option<&'a KnownCluster> {
-        self.inputs.known.filter(|known| Some(known.cluster) == self.cluster())
+        self.inputs.known.filter(|lock| Some(lock.cluster) == self.cluster())
     }
 
     fn running(self) -> impl Iterator<Item = &'a RunningEtcd> {
@@ -280,6 +287,11 @@ impl<'a> Observer<'a> {
         self.surveyed_nodes().map(|(member, node)| (member, &node.facts))
     }
 
+    /// Whether the member's node has an etcd or data of this cluster.
+    fn is_in_cluster(self, member: &Member) -> bool {
+        self.nodes().any(|(node, _)| node == member)
+    }
+
     fn facts(self, member: &Member) -> Option<&'a Facts> {
         self.surveys.get(&member.name).map(|node| &node.facts)
     }
@@ -297,6 +309,7 @@ impl<'a> Observer<'a> {
             self.inputs.request.consents.adopt,
             self.restored().map(|record| record.cluster),
         ];
+
         // The settings may have stayed while the disk changed. A restore replaces that data, so it
         // does not trust the token against `cluster.lock`.
         let trusts_token =
@@ -308,44 +321,49 @@ impl<'a> Observer<'a> {
 
     /// Classifies the NOSPACE alarm. A database just below the new quota still counts as full.
     fn space(self) -> Space {
-        let fits = |etcd: &RunningEtcd| {
-            self.surveyed_nodes().all(|(_, SurveyedNode { facts, inputs })| {
-                if inputs.request.operation.kind() == OperationKind::Defragment {
-                    let in_use = facts.process.as_ref().and_then(|p| p.setting(QUOTA_VARIABLE));
-                    leaves_room(in_use, etcd.db_bytes)
-                } else {
-                    fits_quota(facts, inputs, etcd.db_bytes)
-                }
-            })
-        };
         if !self.running().any(|etcd| etcd.is_full) {
             Space::Enough
-        } else if self.running().all(fits) {
+        } else if self.running().all(|etcd| self.fits_every_quota(etcd.db_bytes)) {
             Space::StaleAlarm
         } else {
             Space::Full
         }
     }
 
-    /// The lock's members. One that was replaced without this lock has a new ID on the same node.
+    fn fits_every_quota(self, db_bytes: u64) -> bool {
+        self.surveyed_nodes().all(|(_, SurveyedNode { facts, inputs })| {
+            if inputs.request.operation.kind() == OperationKind::Defragment {
+                let in_use = facts.process.as_ref().and_then(|p| p.setting(QUOTA_VARIABLE));
+                leaves_room(in_use, db_bytes)
+            } else {
+                fits_quota(facts, inputs, db_bytes)
+            }
+        })
+    }
+
     fn lock_members(self, lock: &KnownCluster) -> Vec<MemberEntry> {
-        let successor = |entry: &MemberEntry| {
-            let node = self.inputs.cluster.members.get(entry.node?)?;
-            let (id, cluster) = self.facts(node)?.owner()?;
-            let is_new = cluster == lock.cluster && lock.members.iter().all(|known| known.id != id);
-            (is_new && entry.started && self.member_with(entry.id).is_none()).then_some(id)
-        };
-        let entries = self.list(&lock.members).into_iter();
+        let mut entries = self.list(&lock.members);
+        for entry in &mut entries {
+            if let Some(id) = self.successor(entry, lock) {
+                entry.id = id;
+            }
+        }
         entries
-            .map(|entry| MemberEntry { id: successor(&entry).unwrap_or(entry.id), ..entry })
-            .collect()
+    }
+
+    /// A member that was replaced without this lock has a new ID on the same node.
+    fn successor(self, entry: &MemberEntry, lock: &KnownCluster) -> Option<MemberId> {
+        let node = self.inputs.cluster.members.get(entry.node?)?;
+        let (id, cluster) = self.facts(node)?.owner()?;
+        let is_new = cluster == lock.cluster && lock.members.iter().all(|locked| locked.id != id);
+        (is_new && entry.started && self.member_with(entry.id).is_none()).then_some(id)
     }
 
     /// Sorts the entries in the order of the cluster file.
     fn list(self, members: &[KnownMember]) -> Vec<MemberEntry> {
         let urls: Vec<_> =
             self.inputs.cluster.members.iter().map(|m| m.address.peer_url()).collect();
-        let mut list: Vec<_> = members.iter().map(|known| self.entry(known, &urls)).collect();
+        let mut list: Vec<_> = members.iter().map(|listed| self.entry(listed, &urls)).collect();
         list.sort_by_key(|member| (member.node.is_none(), member.node));
         list
     }
@@ -353,26 +371,30 @@ impl<'a> Observer<'a> {
     /// Matches an entry of the member list to the node with its address, or, if it has a host name
     /// instead, to the node with its data. An entry has no node yet if it has a placeholder URL, or
     /// if its member has not restarted at its new address.
-    fn entry(self, known: &KnownMember, node_urls: &[String]) -> MemberEntry {
+    fn entry(self, listed: &KnownMember, node_urls: &[String]) -> MemberEntry {
         let is_name =
-            |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(known.id);
-        let by_address = node_urls.iter().position(|url| known.peer_urls.contains(url));
-        let by_name = || self.member_with(known.id).filter(|_| known.peer_urls.iter().any(is_name));
+            |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(listed.id);
+        let by_address = node_urls.iter().position(|url| listed.peer_urls.contains(url));
+
+        let node = if by_address.is_some() && !self.awaits_restart_at_new_address(listed) {
+            by_address
+        } else if listed.peer_urls.iter().any(is_name) {
+            self.member_with(listed.id).map(|(index, _)| index)
+        } else {
+            None
+        };
         MemberEntry {
-            id: known.id,
-            node: by_address
-                .filter(|_| !self.awaits_restart_at_new_address(known))
-                .or_else(|| Some(by_name()?.0)),
-            started: !known.name.is_empty(),
-            learner: known.learner,
+            id: listed.id,
+            node,
+            started: !listed.name.is_empty(),
+            learner: listed.learner,
         }
     }
 
-    fn awaits_restart_at_new_address(self, known: &KnownMember) -> bool {
-        self.member_with(known.id).is_some_and(|(_, member)| {
-            self.facts(member)
-                .is_some_and(|f| address::needs_restart_at_new_address(member, f, known))
-        })
+    fn awaits_restart_at_new_address(self, listed: &KnownMember) -> bool {
+        let Some((_, member)) = self.member_with(listed.id) else { return false };
+        self.facts(member)
+            .is_some_and(|facts| address::needs_restart_at_new_address(member, facts, listed))
     }
 
     fn reports(self) -> Vec<MemberReport> {
@@ -381,6 +403,7 @@ impl<'a> Observer<'a> {
         });
         let mut answers: Vec<_> =
             with_data.filter_map(|(_, facts)| self.local_report(facts)).collect();
+
         // Remote members were queried with the nodes' certificates.
         let has_new_ca =
             self.nodes().all(|(_, facts)| trust(facts) == Trust::New) && !self.keeps_old_ca();
@@ -404,10 +427,12 @@ impl<'a> Observer<'a> {
     /// explain any higher revision that it has.
     fn has_seen_only_later_writes(self, facts: &Facts) -> bool {
         let Some(etcd) = &facts.running else { return false };
-        self.running().filter(|other| other.id != etcd.id).all(|other| {
-            let positions = divergence::position(etcd).zip(divergence::position(other));
-            other.index < etcd.index
-                && !positions.is_some_and(|(etcd, other)| etcd.is_ahead_of(other))
+        self.running().filter(|peer| peer.id != etcd.id).all(|peer| {
+            let is_ahead = match (divergence::position(etcd), divergence::position(peer)) {
+                (Some(position), Some(peer_position)) => position.is_ahead_of(peer_position),
+                _ => false,
+            };
+            peer.index < etcd.index && !is_ahead
         })
     }
 
@@ -418,7 +443,11 @@ impl<'a> Observer<'a> {
         if let Some(etcd) = &facts.running {
             return Some(self.report(etcd, local_member_list(facts), has_new_ca));
         }
-        let (id, cluster) = facts.owner().filter(|_| facts.is_unresponsive())?;
+        if !facts.is_unresponsive() {
+            return None;
+        }
+
+        let (id, cluster) = facts.owner()?;
         Some(MemberReport {
             id,
             cluster,
@@ -441,9 +470,10 @@ impl<'a> Observer<'a> {
     ) -> MemberReport {
         // A learner answers no reads. It has caught up, as far as it can tell, once it knows the
         // leader.
-        let is_learner = self.find_entry(etcd.id).is_some_and(|known| known.learner);
+        let is_learner = self.find_entry(etcd.id).is_some_and(|entry| entry.learner);
         let has_caught_up =
-            is_learner && etcd.leader.is_some() && self.running().any(|other| other.quorum);
+            is_learner && etcd.leader.is_some() && self.running().any(|peer| peer.quorum);
+
         MemberReport {
             id: etcd.id,
             cluster: etcd.cluster,
@@ -454,7 +484,7 @@ impl<'a> Observer<'a> {
             location: self.location(etcd.id),
             has_new_ca,
             consistent: etcd.quorum || has_caught_up,
-            members: list.filter(|_| !has_caught_up).map(|members| self.list(members)),
+            members: if has_caught_up { None } else { list.map(|members| self.list(members)) },
         }
     }
 
@@ -463,11 +493,11 @@ impl<'a> Observer<'a> {
     }
 
     fn find_entry(self, id: MemberId) -> Option<&'a KnownMember> {
-        self.member_list()?.iter().find(|known| known.id == id)
+        self.member_list()?.iter().find(|entry| entry.id == id)
     }
 
     fn location(self, id: MemberId) -> MemberLocation {
-        if self.find_entry(id).is_some_and(|known| self.awaits_restart_at_new_address(known)) {
+        if self.find_entry(id).is_some_and(|entry| self.awaits_restart_at_new_address(entry)) {
             MemberLocation::Moved
         } else {
             MemberLocation::Listed
@@ -478,68 +508,38 @@ impl<'a> Observer<'a> {
         let SurveyedNode { facts, inputs } =
             self.surveys.get(&member.name).filter(|node| !lacks_disk(&node.facts))?;
         let data = self.data(member, facts);
-        let old = address::old_address(member, facts).filter(|_| data.is_some());
-        let node_at = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
-        let needs_no_restart =
-            |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != task_name::STARTED);
-        let is_renewed = |id: &TaskId| {
-            id.step == Step::Certificates
-                && (keeps_ca || certificate(facts) != CertificateState::Current)
-        };
-        let is_housekeeping = |id: &TaskId| {
-            [task_name::BACKUP_SCHEDULE, task_name::LEFTOVERS].contains(&id.name.as_str())
-        };
-        let drift = || facts.drift.iter().flat_map(BTreeMap::keys);
-        // A node without data is not probed, so its timer is assumed to need an update after it has
-        // joined.
-        let has_timer = inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
+        let old = if data.is_some() { address::old_address(member, facts) } else { None };
+        // An unrelated etcd, such as the one that the package starts, does not count.
+        let is_unrelated = data.is_none() && !self.is_in_cluster(member);
+
         Some(Node {
-            old_address: old.map(|old| node_at(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
+            old_address: old.map(|old| self.classify_old_address(old)),
             second_address: old.is_some_and(|old| facts.addresses.contains(&old.ip())),
-            unit: match facts.process {
-                // An unrelated etcd, such as the one that the package starts, does not count.
-                _ if data.is_none() && !self.nodes().any(|(other, _)| other == member) => {
-                    Unit::Stopped
-                }
-                Some(_) if facts.may_be_ready() => Unit::Running,
-                Some(_) => Unit::Starting,
-                None if facts.has_failed() => Unit::Failed,
-                None => Unit::Stopped,
-            },
+            unit: if is_unrelated { Unit::Stopped } else { unit(facts) },
             data,
             settings: Settings {
                 initial: initial_state(&member.name, facts),
-                // During a CA rotation, the CA files are expected to differ.
-                up_to_date: facts.drift.as_ref().is_some_and(needs_no_restart)
-                    && facts
-                        .tls
-                        .as_ref()
-                        .is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New),
+                up_to_date: is_up_to_date(facts),
             },
             certificate: if keeps_ca { CertificateState::Current } else { certificate(facts) },
             trust: if keeps_ca { Trust::New } else { trust(facts) },
             runs_with_new_ca: keeps_ca || runs_with_new_ca(facts),
             refuses_new_certificates: facts.refuses_local_certificates,
-            install_source: match facts.upstream {
-                _ if facts.is_foreign() => InstallSource::Foreign,
-                Some(_) => InstallSource::Release,
-                None => InstallSource::Package,
-            },
+            install_source: install_source(facts),
             installed_version: facts.installed,
             candidate_version: facts.offered,
-            needs_repair: drift()
-                .any(|id| id.name != task_name::STARTED && !is_renewed(id) && !is_housekeeping(id)),
-            needs_housekeeping: drift().any(is_housekeeping) || facts.drift.is_none() && has_timer,
+            needs_repair: needs_repair(facts, keeps_ca),
+            needs_housekeeping: needs_housekeeping(facts, inputs),
             moves_data: facts.previous_data_dir.is_some(),
             awaits_mount: facts.unmounted.is_some(),
             needs_tls: self.needs_tls(member, facts),
-            tls_move: match facts.tls_move {
-                Some(TlsProgress::Halted { .. }) if facts.process.is_some() => {
-                    Some(TlsProgress::Exchanged { revision: None })
-                }
-                progress => progress,
-            },
+            tls_move: tls_progress(facts),
         })
+    }
+
+    fn classify_old_address(self, old: Address) -> OldAddress {
+        let occupant = self.inputs.cluster.members.iter().position(|member| member.address == old);
+        occupant.map_or(OldAddress::Free, OldAddress::TakenBy)
     }
 
     /// Whether the member needs a move to TLS. For a stopped member, only `cluster.lock` shows that
@@ -547,8 +547,8 @@ impl<'a> Observer<'a> {
     fn needs_tls(self, member: &Member, facts: &Facts) -> bool {
         let was_plain = self.lock().is_some_and(KnownCluster::lacks_tls) && !facts.was_set_up();
         // The etcd that the package starts is no member.
-        self.nodes().any(|(other, _)| other == member)
-            && (facts.needs_tls_move() || was_plain && facts.process.is_none())
+        self.is_in_cluster(member)
+            && (facts.needs_tls_move() || (was_plain && facts.process.is_none()))
     }
 
     /// The node's data. Another cluster's data is ignored if it is unused, or may be moved aside.
@@ -556,32 +556,37 @@ impl<'a> Observer<'a> {
         if facts.runs_on_deleted_data() {
             return None;
         }
+
         let is_unreadable = facts.data == Some(Data::Unknown) && facts.running.is_none();
         let (id, cluster) = facts.owner().or_else(|| match self.existing?.role(&member.name) {
             Role::Lost(id) if is_unreadable => Some((id, self.cluster()?)),
             _ => None,
         })?;
-        let is_dispensable = facts.never_written
-            || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
-            || self.inputs.request.consents.move_aside.contains(&member.name)
-            || self.restored().is_some_and(|record| record.supersedes(facts))
-            || self.inputs.request.operation.snapshot().is_some()
-                && self.lineage().contains(&cluster);
-        if Some(cluster) != self.cluster() && is_dispensable {
+        if Some(cluster) != self.cluster() && self.is_dispensable(member, facts, cluster) {
             return None;
         }
+
         let is_outvoted = self.is_outvoted(member, facts);
+        let hides_revision = is_outvoted && self.has_seen_only_later_writes(facts);
         Some(plan::Data {
             cluster,
             member: id,
-            revision: facts
-                .revision()
-                .filter(|_| !(is_outvoted && self.has_seen_only_later_writes(facts))),
+            revision: if hides_revision { None } else { facts.revision() },
             version: facts.inspection.data_version,
             unused: facts.never_written,
             has_v2_keys: facts.inspection.has_v2_keys,
             damaged: is_unreadable || is_outvoted || damage(&member.name, facts).is_some(),
         })
+    }
+
+    /// Whether the node's data, which belongs to `cluster`, is unused or may be moved aside.
+    fn is_dispensable(self, member: &Member, facts: &Facts, cluster: ClusterId) -> bool {
+        let request = self.inputs.request;
+        facts.never_written
+            || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
+            || request.consents.move_aside.contains(&member.name)
+            || self.restored().is_some_and(|record| record.supersedes(facts))
+            || (request.operation.snapshot().is_some() && self.lineage().contains(&cluster))
     }
 }
 
@@ -593,20 +598,31 @@ pub fn addresses_to_query(
     unreachable: &[MemberName],
     rules: Rules,
 ) -> Vec<Address> {
-    let has_quorum = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
-    let locked = known.filter(|_| !has_quorum).map(|known| &known.members);
-    let listed = local_member_list(facts).into_iter().chain(locked).flatten();
-    let listed = listed.filter(|_| rules.has(Rule::AskKnownMembers));
-    let listed = listed.filter_map(|known| {
-        known.peer_urls.iter().chain(&known.client_urls).find_map(|url| Address::in_url(url))
-    });
-    let outside = listed.filter(|address| cluster.members.iter().all(|m| m.address != *address));
-    let unreachable = unreachable.iter().filter(|_| rules.has(Rule::AskThroughOthers));
-    let unreachable = unreachable.filter_map(|name| Some(cluster.member(name)?.address));
-    let mut addresses: Vec<_> = outside.chain(unreachable).collect();
+    let mut addresses = Vec::new();
+    if rules.has(Rule::AskKnownMembers) {
+        let is_in_file = |address| cluster.members.iter().any(|member| member.address == address);
+        addresses.extend(listed_addresses(facts, known).filter(|address| !is_in_file(*address)));
+    }
+    if rules.has(Rule::AskThroughOthers) {
+        addresses.extend(unreachable.iter().filter_map(|name| Some(cluster.member(name)?.address)));
+    }
+
     addresses.sort_by_key(|address| address.ip());
     addresses.dedup();
     addresses
+}
+
+/// The addresses in the node's own member list, and in the lock unless the node has a quorum.
+fn listed_addresses<'a>(
+    facts: &'a Facts,
+    lock: Option<&'a KnownCluster>,
+) -> impl Iterator<Item = Address> {
+    let has_quorum = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let locked = if has_quorum { None } else { lock.map(|lock| &lock.members) };
+
+    local_member_list(facts).into_iter().chain(locked).flatten().filter_map(|entry| {
+        entry.peer_urls.iter().chain(&entry.client_urls).find_map(|url| Address::in_url(url))
+    })
 }
 
 /// The finding that quotes etcd's error from the journal, if etcd cannot use the node's data.
@@ -623,13 +639,79 @@ fn failure(node: &MemberName, facts: &Facts, ids: &[FindingId]) -> Option<Diagno
     findings::journal(node, &lines).into_iter().find(is_wanted)
 }
 
-fn matches_selector(known: &KnownMember, word: &str) -> bool {
-    known.name == word || known.id.to_string() == word || known.peer_urls.iter().any(|u| u == word)
+fn matches_selector(entry: &KnownMember, word: &str) -> bool {
+    entry.name == word || entry.id.to_string() == word || entry.peer_urls.iter().any(|u| u == word)
+}
+
+/// The tasks whose probes have failed on the node.
+fn drifted_tasks(facts: &Facts) -> impl Iterator<Item = &TaskId> {
+    facts.drift.iter().flat_map(BTreeMap::keys)
 }
 
 fn lacks_root_user(facts: &Facts) -> bool {
-    let mut drift = facts.drift.iter().flat_map(BTreeMap::keys);
-    facts.running.is_some() && drift.any(|task| task.name == task_name::ROOT_USER_CERT)
+    facts.running.is_some()
+        && drifted_tasks(facts).any(|task| task.name == task_name::ROOT_USER_CERT)
+}
+
+fn unit(facts: &Facts) -> Unit {
+    match facts.process {
+        Some(_) if facts.may_be_ready() => Unit::Running,
+        Some(_) => Unit::Starting,
+        None if facts.has_failed() => Unit::Failed,
+        None => Unit::Stopped,
+    }
+}
+
+fn install_source(facts: &Facts) -> InstallSource {
+    if facts.is_foreign() {
+        InstallSource::Foreign
+    } else if facts.upstream.is_some() {
+        InstallSource::Release
+    } else {
+        InstallSource::Package
+    }
+}
+
+/// Whether the node was probed, and its etcd needs no restart.
+fn is_up_to_date(facts: &Facts) -> bool {
+    // During a CA rotation, the CA files are expected to differ.
+    let has_expected_cas =
+        facts.tls.as_ref().is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New);
+    facts.drift.is_some()
+        && drifted_tasks(facts).all(|task| task.name != task_name::STARTED)
+        && has_expected_cas
+}
+
+/// Whether a probe has failed that no restart, renewal or housekeeping accounts for.
+fn needs_repair(facts: &Facts, keeps_ca: bool) -> bool {
+    let ignores_certificates = keeps_ca || certificate(facts) != CertificateState::Current;
+    drifted_tasks(facts).any(|task| {
+        let is_ignored = ignores_certificates && task.step == Step::Certificates;
+        task.name != task_name::STARTED && !is_ignored && !is_housekeeping(task)
+    })
+}
+
+fn needs_housekeeping(facts: &Facts, inputs: &NodeInputs) -> bool {
+    // A node without data is not probed, so its timer is assumed to need an update after it has
+    // joined.
+    if facts.drift.is_none() {
+        return inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
+    }
+    drifted_tasks(facts).any(is_housekeeping)
+}
+
+fn is_housekeeping(task: &TaskId) -> bool {
+    [task_name::BACKUP_SCHEDULE, task_name::LEFTOVERS].contains(&task.name.as_str())
+}
+
+/// A halted member that runs again may have stored a write since.
+fn tls_progress(facts: &Facts) -> Option<TlsProgress> {
+    match facts.tls_move {
+        Some(TlsProgress::Halted { .. }) if facts.process.is_some() => {
+            Some(TlsProgress::Exchanged { revision: None })
+        }
+        progress => progress,
+    }
 }
 
 fn lacks_disk(facts: &Facts) -> bool {
@@ -661,6 +743,15 @@ fn certificate(facts: &Facts) -> CertificateState {
 
 fn trust(facts: &Facts) -> Trust {
     facts.tls.as_ref().map_or(Trust::New, |tls| tls.trust)
+}
+
+/// The CAs that the node trusts, if it is before the first or the last step of a CA rotation.
+fn trust_that_can_stay(facts: &Facts) -> Option<Trust> {
+    match (trust(facts), certificate(facts)) {
+        (Trust::Old, CertificateState::OldCa) => Some(Trust::Old),
+        (Trust::Both, CertificateState::Current | CertificateState::Differs) => Some(Trust::Both),
+        _ => None,
+    }
 }
 
 fn runs_with_new_ca(facts: &Facts) -> bool {

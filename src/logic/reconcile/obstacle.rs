@@ -61,6 +61,7 @@ pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
         ObstacleKind::OtherCa => Key::CANNOT_TAKE_OVER_OTHER_CA,
         ObstacleKind::Url => Key::CANNOT_TAKE_OVER_URL,
     };
+
     let wal = node.facts.data_dir(node.cluster).join("member/wal");
     let wal = wal.to_string_lossy();
     let values = values!(why = why, subject = subject, wal = quote(&wal));
@@ -73,13 +74,15 @@ pub fn clause(member: &Member, facts: &Facts) -> Option<String> {
 }
 
 fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
-    let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
+    let foreign = if facts.is_foreign() { facts.process.as_ref() } else { None };
     let setting = |key| {
         let running = facts.process.as_ref().and_then(|process| process.setting(key));
         running.or(env_file::value(facts, key)).filter(|value| !value.is_empty())
     };
+
     // A running member can have a separate WAL directory, because the takeover moves its WAL.
-    if let Some(dir) = setting(WAL_DIR).filter(|_| foreign.is_none_or(|p| p.wal_dir.is_none())) {
+    let can_move_wal = foreign.is_some_and(|process| process.wal_dir.is_some());
+    if !can_move_wal && let Some(dir) = setting(WAL_DIR) {
         let why = format!("it uses {WAL_DIR}");
         return Some(Obstacle::new(ObstacleKind::WalDir, why, quote(dir)));
     }
@@ -87,6 +90,7 @@ fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
         let why = format!("it uses {HTTP_URLS}");
         return Some(Obstacle::new(ObstacleKind::HttpUrls, why, HTTP_URLS));
     }
+
     let process = foreign?;
     in_unit(facts, process).or_else(|| for_clients(member, facts, process))
 }
@@ -124,9 +128,10 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
     if facts.lacks_tls() {
         return None;
     }
+
     // An old CA that is only kept for clients does not make the peers accept the new one.
     let has_other_ca = facts.tls.as_ref().is_some_and(|tls| {
-        !tls.other_cas.is_empty() || tls.keeps_old_ca && tls.trust == Trust::Old
+        !tls.other_cas.is_empty() || (tls.keeps_old_ca && tls.trust == Trust::Old)
     });
     if has_other_ca {
         let why =
@@ -136,6 +141,7 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
         files.dedup();
         return Some(Obstacle::new(ObstacleKind::OtherCa, why, files.join(" and ")));
     }
+
     let (why, url) = kept::obstacle(member.address, process)?;
     Some(Obstacle::new(ObstacleKind::Url, why, url))
 }

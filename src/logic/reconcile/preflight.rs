@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use super::{address::old_address, obstacle, quota::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
@@ -40,9 +42,12 @@ pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Dia
 /// Reports that scheduled backups cannot authenticate: the backup timer has certificates, but no
 /// password. This is only a warning if the timer is already installed.
 fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    node.inputs.etcd.backup.as_ref()?;
     let process = node.facts.process.as_ref()?;
-    node.facts.running.as_ref().filter(|etcd| etcd.access > Access::Granted)?;
+    let lacks_access = node.facts.running.as_ref()?.access > Access::Granted;
+    if node.inputs.etcd.backup.is_none() || !lacks_access {
+        return None;
+    }
+
     let key = match (process.is_on("ETCD_CLIENT_CERT_AUTH"), &node.files.root_user) {
         (true, Some(_)) => return None,
         (true, None) => Key::BACKUP_LOGIN_CERTIFICATE,
@@ -68,6 +73,7 @@ fn rejected_settings<'a>(
         facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
     });
     let Some((facts, inputs)) = with_target_version else { return Vec::new() };
+
     let finding = |(flag, message): (&String, &String)| {
         let value = inputs.etcd.settings.get(flag)?;
         let version = facts.installed?;
@@ -99,6 +105,7 @@ fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if let Some(dir) = &node.facts.unmounted {
         return Some(found(Key::NOT_MOUNTED, name, values!(dir = dir)));
     }
+
     let (free_kib, _) = node.facts.disk.as_ref()?;
     let needed_kib = previous.copy_kib? + MIN_FREE_KIB;
     let values = values!(
@@ -112,38 +119,68 @@ fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// Reports names that the new certificates would drop. Peers and clients need those in the member
 /// list, and may use others.
 fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
-    let old = members.iter().filter_map(|node| old_address(node.member, node.facts));
-    let old: Vec<_> = old.map(|address| address.to_string()).collect();
-    let (mut needed, mut others) = (BTreeSet::new(), BTreeSet::new());
-    for node in members {
-        let listed =
-            node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
-        let node_entries =
-            listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
-        let urls = node_entries.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
-        let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();
-        // A certificate without names, such as a CA that comes first in the file, has its own finding.
-        let named = node.facts.tls.iter().filter(|tls| !tls.local_names.is_empty());
-        for name in named.flat_map(|tls| &tls.other_names) {
-            let covers = |host: &&str| {
-                *host == name || name.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
-            };
-            if hosts.iter().any(covers) {
-                needed.insert(name.as_str());
-            } else if !old.contains(name) {
-                others.insert(name.as_str());
-            }
-        }
-    }
+    let names = LostNames::find(members);
+
     // A takeover promises that every client can still connect.
     let (key, names) = if members.iter().any(|node| node.facts.is_foreign()) {
-        (Key::NAMES_NEEDED_TAKEOVER, &needed | &others)
-    } else if needed.is_empty() {
-        (Key::NAMES_DROPPED, others)
+        (Key::NAMES_NEEDED_TAKEOVER, &names.listed | &names.unlisted)
+    } else if names.listed.is_empty() {
+        (Key::NAMES_DROPPED, names.unlisted)
     } else {
-        (Key::NAMES_NEEDED, needed)
+        (Key::NAMES_NEEDED, names.listed)
     };
-    let quoted: Vec<_> = names.iter().map(|name| format!("{name:?}")).collect();
-    let values = values!(names = Vec::from_iter(names).join(", "), list = quoted.join(", "));
-    (!quoted.is_empty()).then(|| found(key, None, values))
+    if names.is_empty() {
+        return None;
+    }
+
+    let quoted = names.iter().map(|name| format!("{name:?}")).join(", ");
+    Some(found(key, None, values!(names = names.iter().join(", "), list = quoted)))
+}
+
+/// The names that the members' certificates have, and the new ones lack.
+#[derive(Default)]
+struct LostNames<'a> {
+    /// Those that cover a host in the member list.
+    listed: BTreeSet<&'a str>,
+    unlisted: BTreeSet<&'a str>,
+}
+
+impl<'a> LostNames<'a> {
+    fn find(members: &[NodeContext<'a>]) -> Self {
+        let old_addresses = members.iter().filter_map(|node| old_address(node.member, node.facts));
+        let old_addresses: Vec<_> = old_addresses.map(|address| address.to_string()).collect();
+
+        let mut lost = Self::default();
+        for node in members {
+            let hosts = listed_host_names(node);
+            // A certificate without names, such as a CA that comes first in the file, has its own
+            // finding.
+            let named = node.facts.tls.iter().filter(|tls| !tls.local_names.is_empty());
+            for name in named.flat_map(|tls| &tls.other_names) {
+                if hosts.iter().any(|host| covers(name, host)) {
+                    lost.listed.insert(name);
+                } else if !old_addresses.contains(name) {
+                    lost.unlisted.insert(name);
+                }
+            }
+        }
+        lost
+    }
+}
+
+/// The host names in the URLs of the node's entry in the member list.
+fn listed_host_names<'a>(node: &NodeContext<'a>) -> Vec<&'a str> {
+    node.inputs
+        .existing
+        .iter()
+        .flat_map(|existing| existing.members.iter().flatten())
+        .filter(|entry| node.facts.owner().is_some_and(|(id, _)| id == entry.id))
+        .flat_map(|entry| entry.peer_urls.iter().chain(&entry.client_urls))
+        .filter_map(|url| takeover::host_name(url))
+        .collect()
+}
+
+/// Whether a name in a certificate, which may have a wildcard, is valid for a host.
+fn covers(name: &str, host: &str) -> bool {
+    host == name || name.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
 }

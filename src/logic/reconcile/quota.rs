@@ -17,8 +17,11 @@ pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> b
 /// The quota that a member has once the file is applied.
 pub(super) fn quota_bytes(facts: &Facts, inputs: &NodeInputs) -> u64 {
     let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
-    let on_node = env_file::value(facts, QUOTA_VARIABLE);
-    parse_quota(in_file.or(on_node.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))))
+    if in_file.is_some() || facts.set_by_file.contains(QUOTA_VARIABLE) {
+        parse_quota(in_file)
+    } else {
+        parse_quota(env_file::value(facts, QUOTA_VARIABLE))
+    }
 }
 
 /// Whether the quota leaves a tenth free.

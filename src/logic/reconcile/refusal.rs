@@ -26,6 +26,7 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
     let about_both = |key, node, member: MemberId| {
         found(key, None, values!(member = member, subject = subject(node)))
     };
+
     match reason {
         Reason::OlderFile => plain(Key::OLDER_FILE),
         Reason::NotMounted(node) => {
@@ -159,7 +160,9 @@ mod tests {
     #[test]
     fn every_refusal_has_its_own_entry_that_explain_knows() {
         use Reason::*;
-        let (node, member, cluster) = (0, MemberId(7), ClusterId(8));
+        let node = 0;
+        let member = MemberId(7);
+        let cluster = ClusterId(8);
         let version = EtcdVersion::new(3, 5, 0);
         let reasons = [
             OlderFile,
@@ -212,6 +215,7 @@ mod tests {
             NotReviewed,
             Cycle,
         ];
+
         let diagnoses = reasons.map(|reason| refusal(&lab(), reason));
         for finding in diagnoses.iter().map(Diagnosis::finding) {
             assert!(explain(&finding.id).is_some() && !finding.remedy.is_empty(), "{finding:?}");

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::takeover;
 use crate::{
     cluster::{Digest, releases::Feature},
@@ -32,85 +34,108 @@ const TIMEOUT: Duration = Duration::from_hours(1);
 /// Defines the shell functions `stop` and `start`.
 pub(super) const UNIT_FUNCTIONS: &str = include_str!("restart_member/unit.sh");
 
-/// The paths that a switch replaces, each with the script that stages it below `$new`.
-pub(super) fn staged_files(
-    assignment: &Assignment,
-    node: &NodeContext<'_>,
-) -> Vec<(String, ScriptBuilder)> {
-    let staged = |path: &str, write: &dyn Fn(&str) -> ScriptBuilder| {
-        let new = format!("$new{path}");
-        let folder = Script::builder().line(format!(r#"mkdir -p "$(dirname {new})""#));
-        (path.to_owned(), folder.include(write(&new)))
-    };
-    let public = |path, content: &str| {
-        staged(path, &|new| cat(content, new).line(format!("chmod 0644 {new}")))
-    };
+/// A path that a switch replaces, and the script that stages it below `$new`.
+type StagedFile = (String, ScriptBuilder);
+
+pub(super) fn staged_files(assignment: &Assignment, node: &NodeContext<'_>) -> Vec<StagedFile> {
     let takes_over = assignment.kind.takes_over();
     let settings = if takes_over { takeover::settings } else { env_file::write_script };
-    let mut files = vec![staged(layout::ENV_FILE, &|new| {
-        settings(node, new).line(format!("chmod 0644 {new}"))
-    })];
+    let mut files =
+        vec![stage(layout::ENV_FILE, |new| settings(node, new).line(format!("chmod 0644 {new}")))];
     if !assignment.kind.stages_files() {
         return files;
     }
+
     for (path, content) in ca_files(assignment, node) {
         let digest = Digest::of(content.as_bytes());
         if takes_over || node.facts.files.get(path).is_none_or(|sum| sum != digest.as_str()) {
-            files.push(public(path, content));
+            files.push(stage_public(path, content));
         }
     }
-    let release = node.release();
+
     if let Some(version) = assignment.version {
         let link = format!("{}/current", layout::RELEASES_DIR);
-        files.push(staged(&link, &|new| Script::builder().line(format!("ln -s {version} {new}"))));
+        files.push(stage(&link, |new| Script::builder().line(format!("ln -s {version} {new}"))));
     }
+
     // Both the unit and the drop-in name the data directory.
     let moves_data = assignment.kind == ChangeKind::MoveData;
-    if release.is_some() && (moves_data || node.facts.obstacles.unit != Some(LocalUnit::Managed)) {
-        files.push(public(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)));
+    let has_managed_unit = node.facts.obstacles.unit == Some(LocalUnit::Managed);
+    if node.release().is_some() && (moves_data || !has_managed_unit) {
+        files.push(stage_public(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)));
     } else if moves_data {
-        files.push(public(drop_in::PATH, &drop_in::content(node.cluster, node.member)));
+        files.push(stage_public(drop_in::PATH, &drop_in::content(node.cluster, node.member)));
     }
+
     if takes_over {
-        let key = format!("{}\n", node.files.key.placeholder());
-        files.push(public(CERT, &node.files.cert));
-        files.push(staged(KEY, &|new| {
-            cat(&key, new).line(format!("chgrp etcd {new}")).line(format!("chmod 0640 {new}"))
-        }));
-        let drop_ins = format!("{LOCAL_UNIT_PATH}.d");
-        files.push(staged(&drop_ins, &|new| takeover::drop_ins(node.facts, new)));
-        files.extend(release.is_none().then(|| (LOCAL_UNIT_PATH.to_owned(), Script::builder())));
-        if let Some(profile) = takeover::replacement_profile(node) {
-            let copy =
-                |new: &str| Script::builder().line(format!("cp -a {} {new}", layout::PROFILE));
-            files
-                .extend([staged(takeover::USER_PROFILE, &copy), public(layout::PROFILE, &profile)]);
-        }
+        files.extend(takeover_files(node));
     }
     files
+}
+
+/// The files that only a takeover stages.
+fn takeover_files(node: &NodeContext<'_>) -> Vec<StagedFile> {
+    let key = format!("{}\n", node.files.key.placeholder());
+    let mut files = vec![
+        stage_public(CERT, &node.files.cert),
+        stage(KEY, |new| {
+            cat(&key, new).line(format!("chgrp etcd {new}")).line(format!("chmod 0640 {new}"))
+        }),
+        stage(&format!("{LOCAL_UNIT_PATH}.d"), |new| takeover::drop_ins(node.facts, new)),
+    ];
+
+    if node.release().is_none() {
+        files.push((LOCAL_UNIT_PATH.to_owned(), Script::builder()));
+    }
+    if let Some(profile) = takeover::replacement_profile(node) {
+        files.push(stage(takeover::USER_PROFILE, |new| {
+            Script::builder().line(format!("cp -a {} {new}", layout::PROFILE))
+        }));
+        files.push(stage_public(layout::PROFILE, &profile));
+    }
+    files
+}
+
+/// Stages `path` with the script that `write` returns for the staged copy's path.
+fn stage(path: &str, write: impl FnOnce(&str) -> ScriptBuilder) -> StagedFile {
+    let new = format!("$new{path}");
+    let folder = Script::builder().line(format!(r#"mkdir -p "$(dirname {new})""#));
+    (path.to_owned(), folder.include(write(&new)))
+}
+
+/// Stages a file that anyone can read.
+fn stage_public(path: &str, content: &str) -> StagedFile {
+    stage(path, |new| cat(content, new).line(format!("chmod 0644 {new}")))
 }
 
 fn ca_files<'a>(
     assignment: &Assignment,
     node: &NodeContext<'a>,
-) -> impl Iterator<Item = (&'static str, &'a String)> + use<'a> {
-    let replaces = assignment.ca_stage != CaStage::Keep;
-    let client = node.files.client.as_ref().map(|client| (CLIENT_CA, &client.ca));
-    [(CA, &node.files.ca)].into_iter().chain(client).filter(move |_| replaces)
+) -> Vec<(&'static str, &'a String)> {
+    if assignment.ca_stage == CaStage::Keep {
+        return Vec::new();
+    }
+
+    let mut files = vec![(CA, &node.files.ca)];
+    if let Some(client) = &node.files.client {
+        files.push((CLIENT_CA, &client.ca));
+    }
+    files
 }
 
 pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
+    let change = switch_script(assignment, node).build().with_timeout(TIMEOUT);
+    let probe = switch_probe(assignment, node).build();
+    let title = "Restart etcd, and roll back unless it serves";
+    Task::new(Step::Start, task_name::STARTED, title, probe, change)
+        .with_caption("systemctl restart etcd")
+}
+
+fn switch_script(assignment: &Assignment, node: &NodeContext<'_>) -> ScriptBuilder {
     let facts = node.facts;
-    let paths: Vec<_> = staged_files(assignment, node).into_iter().map(|(path, _)| path).collect();
+    let paths = staged_files(assignment, node).into_iter().map(|(path, _)| path).join(" ");
     let old_unit = facts.process.as_ref().and_then(|process| process.unit.as_deref());
-    let command_line =
-        facts.process.iter().map(|process| format!(" /proc/{}/cmdline", process.pid));
-    let setting_sources = format!(
-        "{} {}{}",
-        layout::ENV_FILE,
-        env_file::REMOVED_KEYS_FILE,
-        command_line.collect::<String>()
-    );
+
     let ownership = if assignment.kind == ChangeKind::TakeOver {
         takeover::ownership_functions(node)
     } else {
@@ -124,16 +149,17 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     } else {
         Script::builder().line("link_programs() { :; }")
     };
-    let change = Script::builder()
+
+    Script::builder()
         .var("data", node.cluster.data_dir.display())
         .var("own_id", facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()))
         .var("own_url", node.member.address.client_url())
         .var("old_unit", old_unit.unwrap_or(process::UNIT))
-        .var("paths", paths.join(" "))
+        .var("paths", paths)
         .flag("upgrades", assignment.kind == ChangeKind::Upgrade)
         .flag("can_roll_back", !facts.is_stranded())
         .var("election_setting", election_setting(assignment, facts).unwrap_or_default())
-        .var("setting_sources", setting_sources)
+        .var("setting_sources", setting_sources(facts))
         .include(file_functions())
         .include(inspect::FATAL)
         .include(restart_guard::functions(node))
@@ -142,22 +168,26 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         .include(links)
         .include(data_dir::move_functions(node.moves_data_from()))
         .include(UNIT_FUNCTIONS)
-        .include(include_str!("restart_member.sh"));
-    let probe = ca_files(assignment, node)
+        .include(include_str!("restart_member.sh"))
+}
+
+fn switch_probe(assignment: &Assignment, node: &NodeContext<'_>) -> ScriptBuilder {
+    ca_files(assignment, node)
+        .into_iter()
         .map(|(path, ca)| probe_content(path, &Digest::of(ca.as_bytes())))
         .fold(start::probe_started(node), ScriptBuilder::include)
         .line(format!(
             "[ ! -e {STATE_DIR}/new ] || {{ echo 'the staged files are not in use yet'; exit 1; }}"
-        ));
-    let title = "Restart etcd, and roll back unless it serves";
-    Task::new(
-        Step::Start,
-        task_name::STARTED,
-        title,
-        probe.build(),
-        change.build().with_timeout(TIMEOUT),
-    )
-    .with_caption("systemctl restart etcd")
+        ))
+}
+
+/// The files in which the member's settings can appear, separated by spaces.
+fn setting_sources(facts: &Facts) -> String {
+    let files = format!("{} {}", layout::ENV_FILE, env_file::REMOVED_KEYS_FILE);
+    match &facts.process {
+        Some(process) => format!("{files} /proc/{}/cmdline", process.pid),
+        None => files,
+    }
 }
 
 /// etcd shortens its first election timeout, so a restarted member may call an election before it
@@ -187,12 +217,13 @@ fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
 /// Rolls back an interrupted switch after which etcd has failed. An interrupted takeover is
 /// finished instead.
 pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
+    if !facts.interrupted || !facts.has_failed() {
+        return None;
+    }
+
     let commands = format!(r#"grep -qx {KEY} "$state/old/paths" || put old || exit 1; finish"#);
     let title = "Roll back the interrupted restart";
-    let task = || {
-        end_of_switch(Step::Certificates, task_name::ROLL_BACK, title, &commands).with_resurvey()
-    };
-    (facts.interrupted && facts.has_failed()).then(task)
+    Some(end_of_switch(Step::Certificates, task_name::ROLL_BACK, title, &commands).with_resurvey())
 }
 
 /// Finishes an interrupted switch whose member is serving again.

@@ -1,11 +1,15 @@
 //! A restore as a whole: the identity of the new cluster, obstacles, and what is lost.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
 
 use super::{Assessment, Inputs, observe::Observer, quota::quota_bytes};
 use crate::{
     base::units::age,
-    cluster::{Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName, url::Url},
+    cluster::{
+        Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberId, MemberName, url::Url,
+    },
     event::{observation::KnownMember, words::list},
     logic::{
         connect::profile::Api,
@@ -49,10 +53,14 @@ pub(super) fn is_damaged(assessment: &Assessment, index: NodeIndex) -> bool {
 /// Whether a change restores a database. A recovery does so if the data is damaged, or to bump the
 /// revision. It skips the bump while the v2 API is on, because a restore drops v2 keys.
 fn restores(assessment: &Assessment, change: &Change) -> bool {
-    let bumps = can_bump_revision(assessment, change) && !assessment.v2_api.is_on();
-    change.kind == ChangeKind::Restore
-        || change.kind == ChangeKind::ContinueAlone
-            && (bumps || recovers_damaged_data(assessment, change))
+    match change.kind {
+        ChangeKind::Restore => true,
+        ChangeKind::ContinueAlone => {
+            let bumps = can_bump_revision(assessment, change) && !assessment.v2_api.is_on();
+            bumps || recovers_damaged_data(assessment, change)
+        }
+        _ => false,
+    }
 }
 
 /// What a restore or recovery costs the clients.
@@ -60,19 +68,22 @@ pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> 
     if !matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore) {
         return Vec::new();
     }
-    let can_bump = can_bump_revision(assessment, change);
+
     let restores = restores(assessment, change);
-    let costs = [
-        (restores && assessment.v2_api.is_on(), Key::V2_KEYS_LOST),
-        (can_bump && restores, Key::REVISION_JUMPS),
-        (!can_bump, Key::RESTART_CLIENTS),
-        (can_bump && !restores, Key::RESTART_CLIENTS_V2),
-    ];
+    let mut costs = Vec::new();
+    if restores && assessment.v2_api.is_on() {
+        costs.push(found(Key::V2_KEYS_LOST, None, values!()));
+    }
+
+    let revision_cost = if !can_bump_revision(assessment, change) {
+        Key::RESTART_CLIENTS
+    } else if restores {
+        Key::REVISION_JUMPS
+    } else {
+        Key::RESTART_CLIENTS_V2
+    };
+    costs.push(found(revision_cost, None, values!()));
     costs
-        .into_iter()
-        .filter(|(applies, _)| *applies)
-        .map(|(_, key)| found(key, None, values!()))
-        .collect()
 }
 
 /// Compares the cluster's authentication with that of the snapshot. Without one, the newest data
@@ -138,22 +149,29 @@ pub(super) fn record(
         let members: Vec<_> = change.nodes.iter().filter_map(|n| cluster.members.get(*n)).collect();
         RestoreRecord::new(&members, surveys, &assessment.lineage, snapshot, assessment.now_unix)
     };
+
     match change.kind {
         ChangeKind::Restore => {
             Some(RestoreRecord { pending: Some(snapshot?.file.digest.clone()), ..new()? })
         }
         ChangeKind::ContinueAlone if restores(assessment, change) => {
-            let nodes = &assessment.observed.nodes;
-            let kept = nodes.get(*change.nodes.first()?)?.as_ref()?.data?.revision;
-            let data = nodes.iter().flatten().filter_map(|node| node.data);
-            let older = data.filter(|data| data.revision.is_some() && data.revision <= kept);
-            let earlier = assessment.restored.iter().flat_map(|record| &record.superseded);
-            let superseded = older.map(|data| data.member).chain(earlier.copied()).collect();
-            Some(RestoreRecord { superseded, ..new()? })
+            Some(RestoreRecord { superseded: superseded_members(assessment, change)?, ..new()? })
         }
         ChangeKind::FinishRestore => assessment.restored.clone(),
         _ => None,
     }
+}
+
+/// The members whose data is no newer than the data with which a recovery continues, and those that
+/// earlier recoveries have superseded.
+fn superseded_members(assessment: &Assessment, recovery: &Change) -> Option<BTreeSet<MemberId>> {
+    let nodes = &assessment.observed.nodes;
+    let kept = nodes.get(*recovery.nodes.first()?)?.as_ref()?.data?.revision;
+
+    let data = nodes.iter().flatten().filter_map(|node| node.data);
+    let older = data.filter(|data| data.revision.is_some() && data.revision <= kept);
+    let earlier = assessment.restored.iter().flat_map(|record| &record.superseded);
+    Some(older.map(|data| data.member).chain(earlier.copied()).collect())
 }
 
 /// Everything that the user has to know before confirming a restore.
@@ -170,14 +188,18 @@ pub(super) fn findings(
     if !findings.is_empty() {
         return findings;
     }
+
     let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
     let other = other_cluster(observer, assessment, snapshot);
     findings.push(loss(assessment, surveys, snapshot, other.is_none()));
     findings.extend(other);
+
     if snapshot.content.alarms.contains(&Alarm::Corrupt) {
         findings.push(found(Key::SNAPSHOT_CORRUPT, None, values!()));
     }
-    findings.extend(is_database_copy(bytes).then(|| found(Key::DATABASE_COPY, None, values!())));
+    if is_database_copy(bytes) {
+        findings.push(found(Key::DATABASE_COPY, None, values!()));
+    }
     findings.extend(left_behind(observer));
     findings
 }
@@ -188,12 +210,14 @@ pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnos
     if surveys.is_empty() {
         return Some(found(Key::NEEDED_FOR_RESTORE_ALL, None, values!()));
     }
+
     let snapshot = inputs.request.operation.snapshot()?;
     let members = inputs.cluster.members.iter().filter(|m| !surveys.contains_key(&m.name));
     let names: Vec<_> = members.map(|member| member.name.to_string()).collect();
     let key =
         if names.len() == 1 { Key::NEEDED_FOR_RESTORE } else { Key::NEEDED_FOR_RESTORE_SEVERAL };
     let diagnosis = found(key, None, values!(subject = list(&names)));
+
     let file = quote(&snapshot.file.path.to_string_lossy()).into_owned();
     let gone = [inputs.request.consents.gone.clone(), names].concat();
     Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
@@ -225,33 +249,17 @@ fn loss(
     is_ours: bool,
 ) -> Diagnosis {
     let revision = snapshot.content.revision;
-    let taken = snapshot
-        .taken_unix
-        .map(|at| format!(", taken {} ago", age(assessment.now_unix.saturating_sub(at))));
-    let taken = taken.unwrap_or_else(|| ", of unknown age".to_owned());
+    let taken = match snapshot.taken_unix {
+        Some(at) => format!("taken {} ago", age(assessment.now_unix.saturating_sub(at))),
+        None => "of unknown age".to_owned(),
+    };
     let file = snapshot.file.path.file_name().unwrap_or_default().display();
-    let mut evidence =
-        vec![format!("file: {file}"), format!("snapshot: revision {revision}{taken}")];
-    evidence.push(match highest_revision(surveys, &assessment.lineage) {
-        // The difference between the revisions counts the lost writes only if no restore has bumped
-        // the revision in between.
-        Some(now)
-            if is_ours
-                && now >= revision
-                && assessment
-                    .restored
-                    .as_ref()
-                    .is_none_or(|r| (r.revision <= revision) == (r.revision <= now)) =>
-        {
-            let v2 = if assessment.v2_api.is_on() { ", and all keys of the v2 API" } else { "" };
-            format!("cluster: revision {now}; writes to be lost: {}{v2}", now - revision)
-        }
-        Some(now) => format!("cluster: revision {now}"),
-        None if surveys.values().all(|node| node.facts.data.is_none()) => {
-            "cluster: no node has data".to_owned()
-        }
-        None => "cluster: its revision cannot be read".to_owned(),
-    });
+    let evidence = vec![
+        format!("file: {file}"),
+        format!("snapshot: revision {revision}, {taken}"),
+        format!("cluster: {}", describe_lost_data(assessment, surveys, revision, is_ours)),
+    ];
+
     let mut nodes = surveys.values().map(|node| &node.facts);
     let key = if nodes.clone().any(|facts| facts.process.is_some()) {
         Key::RESTORE_LOSES_WRITES
@@ -263,25 +271,45 @@ fn loss(
     Diagnosis { evidence, ..found(key, None, values!(revision = revision)) }
 }
 
-/// Reports a snapshot of another cluster. A snapshot has no cluster ID, so without its metadata
-/// file, its member IDs identify the cluster.
+/// Describes the cluster's data, which a snapshot at `revision` replaces. `is_ours`: the snapshot
+/// is from this cluster.
+fn describe_lost_data(
+    assessment: &Assessment,
+    surveys: &Surveys,
+    revision: u64,
+    is_ours: bool,
+) -> String {
+    let Some(now) = highest_revision(surveys, &assessment.lineage) else {
+        let has_data = surveys.values().any(|node| node.facts.data.is_some());
+        let text = if has_data { "its revision cannot be read" } else { "no node has data" };
+        return text.to_owned();
+    };
+
+    // The difference between the revisions counts the lost writes only if no restore has bumped the
+    // revision in between.
+    let was_bumped = assessment
+        .restored
+        .as_ref()
+        .is_some_and(|record| revision < record.revision && record.revision <= now);
+    if !is_ours || now < revision || was_bumped {
+        return format!("revision {now}");
+    }
+
+    let v2 = if assessment.v2_api.is_on() { ", and all keys of the v2 API" } else { "" };
+    format!("revision {now}; writes to be lost: {}{v2}", now - revision)
+}
+
+/// Reports a snapshot of another cluster.
 fn other_cluster(
     observer: Observer<'_>,
     assessment: &Assessment,
     snapshot: &Snapshot,
 ) -> Option<Diagnosis> {
-    let members = &snapshot.content.members;
-    let predicted = Identity::predict(observer.inputs.cluster).members.into_values();
-    let on_disks =
-        assessment.observed.nodes.iter().flatten().filter_map(|node| Some(node.data?.member));
-    let mut known = predicted.chain(on_disks).chain(observer.entries().map(|entry| entry.id));
-    let id_from_members = ClusterId::of(members.iter().map(|member| member.id));
-    if assessment.lineage.contains(&snapshot.cluster.unwrap_or(id_from_members))
-        || known.any(|id| members.iter().any(|member| member.id == id))
-    {
+    if is_of_this_cluster(observer, assessment, snapshot) {
         return None;
     }
-    let describe = |m: &SnapshotMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
+
+    let members = &snapshot.content.members;
     // On new machines, nothing links a cluster to those that its restores have replaced.
     let has_node = |member: &SnapshotMember| {
         let mut addresses = member.peer_urls.iter().filter_map(|url| Address::in_url(url));
@@ -293,19 +321,41 @@ fn other_cluster(
     } else {
         Key::SNAPSHOT_OF_OTHER_CLUSTER
     };
-    let members: Vec<_> = members.iter().map(describe).collect();
-    Some(found(key, None, values!(members = members.join(", "))))
+
+    let members = members
+        .iter()
+        .map(|member| format!("{} ({})", member.name, member.peer_urls.join(", ")))
+        .join(", ");
+    Some(found(key, None, values!(members = members)))
+}
+
+/// A snapshot has no cluster ID, so without its metadata file, its member IDs identify the cluster.
+fn is_of_this_cluster(
+    observer: Observer<'_>,
+    assessment: &Assessment,
+    snapshot: &Snapshot,
+) -> bool {
+    let members = &snapshot.content.members;
+    let id_from_members = ClusterId::of(members.iter().map(|member| member.id));
+    if assessment.lineage.contains(&snapshot.cluster.unwrap_or(id_from_members)) {
+        return true;
+    }
+
+    let predicted = Identity::predict(observer.inputs.cluster).members.into_values();
+    let on_disks =
+        assessment.observed.nodes.iter().flatten().filter_map(|node| Some(node.data?.member));
+    let mut our_ids = predicted.chain(on_disks).chain(observer.entries().map(|entry| entry.id));
+    our_ids.any(|id| members.iter().any(|member| member.id == id))
 }
 
 /// Reports members that the restore does not reach.
 fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
     let is_restored = |entry: &&KnownMember| {
+        let mut owners = observer.surveys.values().filter_map(|node| node.facts.owner());
         observer.inputs.cluster.members.iter().any(|member| is_on_node(entry, member))
-            || observer
-                .surveys
-                .values()
-                .any(|node| node.facts.owner().is_some_and(|(id, _)| id == entry.id))
+            || owners.any(|(id, _)| id == entry.id)
     };
+
     let outside = observer.entries().filter(|entry| !entry.name.is_empty() && !is_restored(entry));
     let mut names: Vec<_> = outside
         .map(|entry| &entry.name)
@@ -332,7 +382,8 @@ pub(super) fn missed_restore(
     name: &MemberName,
     node: &SurveyedNode,
 ) -> Option<Diagnosis> {
-    let (record, existing) = assessment.restored.as_ref().zip(assessment.existing.as_ref())?;
+    let record = assessment.restored.as_ref()?;
+    let existing = assessment.existing.as_ref()?;
     if node.inputs.may_move_aside {
         return None;
     }

@@ -8,15 +8,16 @@ use super::{
     restore,
 };
 use crate::{
-    cluster::{Address, Cluster, Login, Member, MemberName},
+    cluster::{Address, Cluster, Login, Member, MemberId, MemberName},
     event::observation::KnownMember,
     logic::{
         plan::{Action, CaStage, Change, ChangeKind, Round, Scope},
         script::Task,
         steps::{
-            Assignment, Role, SurveyedNode,
+            Assignment, ExistingCluster, Role, SurveyedNode,
             members::{self, Host},
         },
+        survey::Facts,
     },
 };
 
@@ -27,68 +28,96 @@ pub fn assignments(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Assignment>> {
-    let existing = assessment.existing.as_ref();
     let change = &round.change;
     let replaces_cluster = change.kind == ChangeKind::Restore
         || change.kind.moves_to_tls()
         || change.kind.starts_over();
-    if existing.is_none() && !replaces_cluster && !change.kind.is_firewall() {
+    if assessment.existing.is_none() && !replaces_cluster && !change.kind.is_firewall() {
         return None;
     }
-    let members = surveys
-        .iter()
-        .filter(|(name, _)| existing.is_some_and(|e| matches!(e.role(name), Role::Member(_))));
-    let tls = members.filter_map(|(_, node)| node.facts.tls.as_ref());
-    let tls = tls.filter(|_| matches!(change.ca_stage, CaStage::AcceptBoth | CaStage::Replace));
-    let old_cas: BTreeSet<_> =
-        tls.clone().flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
-    let old_client_cas: BTreeSet<_> =
-        tls.flat_map(|tls| &tls.other_client_cas).map(String::as_str).collect();
-    let is_last =
-        change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
-    let is_request = round.actions.iter().any(|action| action.is_request());
-    // A round that replaces values records the file's version at once, because a later survey no
-    // longer shows the old values.
-    let replaces = is_request
-        || round
-            .actions
-            .iter()
-            .any(|action| matches!(action, Action::ReplaceData | Action::Switch));
-    // Nothing is recorded until a move to TLS is final: a rollback would return the nodes to a
-    // setup that quorate does not manage.
-    let is_undecided = change.kind.moves_to_tls() && change.kind != ChangeKind::FinishTlsMove;
-    let records_file =
-        (is_last || replaces) && !is_undecided && assessment.request.scope != Scope::Database;
-    let assignment = |actions| Assignment {
-        old_cas: old_cas.iter().copied().collect(),
-        old_client_cas: old_client_cas.iter().copied().collect(),
+
+    let shared = shared_assignment(cluster, assessment, surveys, round);
+    if is_request(round) {
+        let existing = assessment.existing.as_ref()?;
+        let (host, host_id) = choose_host(cluster, existing, surveys, change)?;
+        let request = request_tasks(&host, host_id, existing, change)?;
+        return Some([(host.member.name.clone(), Assignment { request, ..shared })].into());
+    }
+
+    let mut assignments = BTreeMap::new();
+    for index in &round.nodes {
+        let name = &cluster.members.get(*index)?.name;
+        let mut assignment = shared.clone();
+        assignment.actions.retain(|action| change.applies(*action, *index));
+
+        // These changes record no file version, which would mark the node as set up by quorate.
+        let is_set_up = surveys.get(name).is_some_and(|node| node.facts.was_set_up());
+        if change.kind.starts_over() || (change.kind.is_firewall() && !is_set_up) {
+            assignment.file = None;
+        }
+        assignments.insert(name.clone(), assignment);
+    }
+    Some(assignments)
+}
+
+/// The assignment with all of the round's actions, from which each node's is derived.
+fn shared_assignment(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    round: &Round,
+) -> Assignment {
+    let change = &round.change;
+
+    let mut old_cas = BTreeSet::new();
+    let mut old_client_cas = BTreeSet::new();
+    if matches!(change.ca_stage, CaStage::AcceptBoth | CaStage::Replace)
+        && let Some(existing) = &assessment.existing
+    {
+        let members = surveys.iter().filter(|(name, _)| member_id(existing, name).is_some());
+        for tls in members.filter_map(|(_, node)| node.facts.tls.as_ref()) {
+            old_cas.extend(tls.other_cas.iter().map(String::as_str));
+            old_client_cas.extend(tls.other_client_cas.iter().map(String::as_str));
+        }
+    }
+
+    Assignment {
+        old_cas: old_cas.into_iter().collect(),
+        old_client_cas: old_client_cas.into_iter().collect(),
         second_addresses: address::second_addresses(cluster, surveys, change),
-        file: records_file.then(|| assessment.file.clone()),
+        file: records_file(round, assessment.request.scope).then(|| assessment.file.clone()),
         replaced: assessment.replaced.clone(),
         restore: restore::record(cluster, assessment, surveys, change),
         recovers_damaged_data: restore::recovers_damaged_data(assessment, change),
         run_unix: Some(assessment.now_unix),
-        ..Assignment::new(change, actions)
-    };
-    if is_request {
-        let (host, tasks) = request(cluster, assessment, surveys, change)?;
-        return Some(
-            [(host, Assignment { request: tasks, ..assignment(round.actions.to_vec()) })].into(),
-        );
+        ..Assignment::new(change, round.actions.to_vec())
     }
-    let part = |index: &usize| {
-        let actions =
-            round.actions.iter().copied().filter(|action| change.applies(*action, *index));
-        let name = &cluster.members.get(*index)?.name;
-        let mut node_assignment = assignment(actions.collect());
-        // These changes record no file version, which would mark the node as set up by quorate.
-        let is_set_up = surveys.get(name).is_some_and(|node| node.facts.was_set_up());
-        if change.kind.starts_over() || change.kind.is_firewall() && !is_set_up {
-            node_assignment.file = None;
-        }
-        Some((name.clone(), node_assignment))
-    };
-    round.nodes.iter().map(part).collect()
+}
+
+fn is_request(round: &Round) -> bool {
+    round.actions.iter().any(|action| action.is_request())
+}
+
+/// Whether the round's nodes record the version of the cluster file.
+fn records_file(round: &Round, scope: Scope) -> bool {
+    let kind = round.change.kind;
+
+    // Nothing is recorded until a move to TLS is final: a rollback would return the nodes to a
+    // setup that quorate does not manage.
+    let is_undecided = kind.moves_to_tls() && kind != ChangeKind::FinishTlsMove;
+    if is_undecided || scope == Scope::Database {
+        return false;
+    }
+
+    let is_last = kind.rounds().last() == Some(&round.actions) && kind != ChangeKind::BackUp;
+    // A round that replaces values records the file's version at once, because a later survey no
+    // longer shows the old values.
+    let replaces_values = is_request(round)
+        || round
+            .actions
+            .iter()
+            .any(|action| matches!(action, Action::ReplaceData | Action::Switch));
+    is_last || replaces_values
 }
 
 /// The member that an entry of the member list describes, if it has ever run and its machine is not
@@ -100,71 +129,125 @@ pub(super) fn former_member(cluster: &Cluster, entry: &KnownMember) -> Option<Me
     is_outside.then(|| Member { name, address, login: Login::default(), ssh_host: None })
 }
 
-/// The tasks that send a change's request, and the node where they run.
-fn request(
-    cluster: &Cluster,
-    assessment: &Assessment,
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
-    change: &Change,
-) -> Option<(MemberName, Vec<Task>)> {
-    let existing = assessment.existing.as_ref()?;
-    let listed = |id| existing.members.iter().flatten().find(|known| known.id == id);
-    let id_of = |name: &MemberName| match existing.role(name) {
+/// The ID of the member whose data the node has.
+fn member_id(existing: &ExistingCluster, node: &MemberName) -> Option<MemberId> {
+    match existing.role(node) {
         Role::Member(id) => Some(id),
         _ => None,
-    };
-    let subject = change.nodes.first().and_then(|index| cluster.members.get(*index));
-    let is_subject = |name: &MemberName| {
-        subject.is_some_and(|subject| subject.name == *name)
-            || change.about.is_some_and(|id| id_of(name) == Some(id))
-    };
-    let hosts = cluster.members.iter().filter_map(|member| {
-        let (SurveyedNode { facts, inputs }, id) =
-            (surveys.get(&member.name)?, id_of(&member.name)?);
-        let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id);
-        // A member listens at its listed address until it has its new settings.
-        let listed = listed(id)?;
-        let address = facts.advertised_address().filter(|_| !facts.is_foreign());
-        let address = address.or(listed.client_urls.iter().find_map(|url| Address::in_url(url)));
-        let address = address.unwrap_or(member.address);
-        // A moving member is the last choice: its new certificate may not cover its old address.
-        let last = needs_restart_at_new_address(member, facts, listed);
-        serves.then_some((Host { cluster, member, facts, inputs, address }, id, last))
+    }
+}
+
+fn find_entry(existing: &ExistingCluster, id: MemberId) -> Option<&KnownMember> {
+    existing.members.iter().flatten().find(|entry| entry.id == id)
+}
+
+/// The node that a request is about.
+fn subject<'a>(cluster: &'a Cluster, change: &Change) -> Option<&'a Member> {
+    cluster.members.get(*change.nodes.first()?)
+}
+
+/// A serving member that could send a request.
+struct Candidate<'a> {
+    host: Host<'a>,
+    id: MemberId,
+    /// The request is about this member or its node.
+    is_subject: bool,
+    /// A moving member is a poor choice: its new certificate may not cover its old address.
+    is_moving: bool,
+}
+
+/// The serving member that sends a change's request, and its ID.
+fn choose_host<'a>(
+    cluster: &'a Cluster,
+    existing: &ExistingCluster,
+    surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+    change: &Change,
+) -> Option<(Host<'a>, MemberId)> {
+    let subject = subject(cluster, change);
+    let candidates = cluster.members.iter().filter_map(|member| {
+        let SurveyedNode { facts, inputs } = surveys.get(&member.name)?;
+        let id = member_id(existing, &member.name)?;
+        let entry = find_entry(existing, id)?;
+        if !facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id) {
+            return None;
+        }
+
+        let address = listening_address(facts, entry).unwrap_or(member.address);
+        Some(Candidate {
+            host: Host { cluster, member, facts, inputs, address },
+            id,
+            is_subject: subject.is_some_and(|subject| subject.name == member.name)
+                || change.about == Some(id),
+            is_moving: needs_restart_at_new_address(member, facts, entry),
+        })
     });
+
     // A single member can change its own address, but not leave.
     let moves = matches!(change.kind, ChangeKind::MoveAddress | ChangeKind::FreeAddress);
-    let hosts = hosts.filter(|(host, ..)| moves || !is_subject(&host.member.name));
-    let (host, host_id, _) =
-        hosts.min_by_key(|(host, _, last)| (is_subject(&host.member.name), *last))?;
+    let best = candidates
+        .filter(|candidate| moves || !candidate.is_subject)
+        .min_by_key(|candidate| (candidate.is_subject, candidate.is_moving))?;
+    Some((best.host, best.id))
+}
+
+/// A member listens at its listed address until it has its new settings.
+fn listening_address(facts: &Facts, entry: &KnownMember) -> Option<Address> {
+    if !facts.is_foreign()
+        && let Some(address) = facts.advertised_address()
+    {
+        return Some(address);
+    }
+    entry.client_urls.iter().find_map(|url| Address::in_url(url))
+}
+
+/// The tasks that send a change's request from `host`.
+fn request_tasks(
+    host: &Host<'_>,
+    host_id: MemberId,
+    existing: &ExistingCluster,
+    change: &Change,
+) -> Option<Vec<Task>> {
+    let subject = subject(host.cluster, change);
     let task = match change.kind {
-        ChangeKind::Remove => {
-            let id = change.about?;
-            let name = listed(id).map(|known| known.name.clone()).filter(|name| !name.is_empty());
-            let name = name.unwrap_or_else(|| format!("member {id}"));
-            let former = listed(id).and_then(|entry| former_member(cluster, entry));
-            let disable = former.map(|former| members::disable(former, id, existing.id));
-            let tasks = [members::remove(&host, host_id, id, &name)].into_iter().chain(disable);
-            return Some((host.member.name.clone(), tasks.collect()));
-        }
-        ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(&host, subject?),
+        ChangeKind::Remove => return Some(removal_tasks(host, host_id, existing, change.about?)),
+        ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(host, subject?),
         ChangeKind::Promote => {
-            members::promote(&host, id_of(&subject?.name)?, subject?.name.as_str())
+            let name = &subject?.name;
+            members::promote(host, member_id(existing, name)?, name.as_str())
         }
-        ChangeKind::MoveAddress => members::update_peer_url(
-            &host,
-            change.about?,
-            subject?.name.as_str(),
-            &subject?.address.peer_url(),
-        ),
+        ChangeKind::MoveAddress => {
+            let Member { name, address, .. } = subject?;
+            members::update_peer_url(host, change.about?, name.as_str(), &address.peer_url())
+        }
         ChangeKind::FreeAddress => {
             let id = change.about?;
-            members::update_peer_url(&host, id, &id.to_string(), &members::placeholder_url(id))
+            members::update_peer_url(host, id, &id.to_string(), &members::placeholder_url(id))
         }
-        ChangeKind::Disarm => members::disarm(&host),
-        ChangeKind::ClearCorruptAlarm => members::clear_corrupt_alarm(&host),
+        ChangeKind::Disarm => members::disarm(host),
+        ChangeKind::ClearCorruptAlarm => members::clear_corrupt_alarm(host),
         // This request names no member, so the node builds the task like any other.
-        ChangeKind::Compact => return Some((host.member.name.clone(), Vec::new())),
+        ChangeKind::Compact => return Some(Vec::new()),
         _ => return None,
     };
-    Some((host.member.name.clone(), vec![task]))
+    Some(vec![task])
+}
+
+/// The tasks that remove the member `id`, and disable its etcd if its machine has left the file.
+fn removal_tasks(
+    host: &Host<'_>,
+    host_id: MemberId,
+    existing: &ExistingCluster,
+    id: MemberId,
+) -> Vec<Task> {
+    let entry = find_entry(existing, id);
+    let name = match entry {
+        Some(entry) if !entry.name.is_empty() => entry.name.clone(),
+        _ => format!("member {id}"),
+    };
+
+    let mut tasks = vec![members::remove(host, host_id, id, &name)];
+    if let Some(former) = entry.and_then(|entry| former_member(host.cluster, entry)) {
+        tasks.push(members::disable(former, id, existing.id));
+    }
+    tasks
 }

@@ -13,7 +13,7 @@ use crate::{
     cluster::{Cluster, ClusterId, Identity, MemberName},
     logic::{
         findings::Keep,
-        plan::{AttemptNode, Content},
+        plan::{AttemptNode, Content, NodeIndex},
         steps::{
             ExistingCluster, Operation, Request, SurveyedNode,
             configure::env_file,
@@ -49,6 +49,25 @@ pub struct Part {
     process: Option<Process>,
 }
 
+impl Part {
+    /// Returns `None` if the node has no trace of an attempt.
+    fn find(cluster: &Cluster, node: NodeIndex, name: &MemberName, facts: &Facts) -> Option<Self> {
+        let teardown = Teardown::new(cluster, facts);
+        let content = match &facts.attempt {
+            Some(attempt) => attempt.content,
+            None if teardown.renames_settings || facts.is_unit_started() => Content::NeverQuorate,
+            None => return None,
+        };
+
+        Some(Self {
+            name: name.clone(),
+            teardown,
+            observed: AttemptNode { node, content, is_running: facts.process.is_some() },
+            process: facts.process.clone(),
+        })
+    }
+}
+
 /// Whether the run could start over at all.
 pub fn is_possible(request: &Request, known: Option<&KnownCluster>) -> bool {
     request.operation == Operation::Apply && request.consents.adopt.is_none() && known.is_none()
@@ -58,7 +77,7 @@ pub fn is_possible(request: &Request, known: Option<&KnownCluster>) -> bool {
 pub fn is_known_member(cluster: &Cluster, facts: &Facts) -> bool {
     let has_joined = env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE") == Some("existing");
     let is_configured = facts.was_set_up() || has_token(cluster, facts);
-    is_configured && (facts.data.is_some() || has_joined)
+    (is_configured && (facts.data.is_some() || has_joined))
         || facts.tls_move.is_some()
         || facts.restored.is_some()
         || facts.is_in_exam
@@ -79,27 +98,14 @@ impl EarlierAttempt {
         if content != Content::Kubernetes && nodes().any(Facts::may_be_in_container) {
             return None;
         }
+
         let existing = ExistingCluster::detect(cluster, surveys, None).map(|existing| existing.id);
         if existing.is_none() && nodes().all(|facts| is_replaced_by_setup(cluster, facts)) {
             return None;
         }
 
         let parts = cluster.members.iter().enumerate().filter_map(|(node, member)| {
-            let facts = &surveys.get(&member.name)?.facts;
-            let teardown = Teardown::new(cluster, facts);
-            let content = match &facts.attempt {
-                Some(attempt) => attempt.content,
-                None if teardown.renames_settings || facts.is_unit_started() => {
-                    Content::NeverQuorate
-                }
-                None => return None,
-            };
-            Some(Part {
-                name: member.name.clone(),
-                teardown,
-                observed: AttemptNode { node, content, is_running: facts.process.is_some() },
-                process: facts.process.clone(),
-            })
+            Part::find(cluster, node, &member.name, &surveys.get(&member.name)?.facts)
         });
         Some(Self {
             parts: parts.collect(),
@@ -147,19 +153,23 @@ fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
 }
 
 fn key_count(surveys: &Surveys) -> Option<usize> {
-    let used = surveys.values().filter_map(|SurveyedNode { facts, .. }| {
-        let attempt = facts.attempt.as_ref().filter(|attempt| !attempt.content.is_unused())?;
-        Some((facts.owner(), attempt.keys))
-    });
-    let (owners, counts): (Vec<_>, Vec<_>) = used.unzip();
-    let owners: Vec<_> = owners.into_iter().collect::<Option<_>>()?;
+    let mut owners = Vec::new();
+    let mut counts = Vec::new();
+    for SurveyedNode { facts, .. } in surveys.values() {
+        if let Some(attempt) = &facts.attempt
+            && !attempt.content.is_unused()
+        {
+            owners.push(facts.owner()?);
+            counts.extend(attempt.keys);
+        }
+    }
 
     // The lone members that a package starts have the same IDs on every machine.
     let ((first_member, first_cluster), others) = owners.split_first()?;
     if others.iter().any(|(member, cluster)| member == first_member || cluster != first_cluster) {
         return None;
     }
-    counts.into_iter().flatten().max()
+    counts.into_iter().max()
 }
 
 fn other_members(surveys: &Surveys) -> Vec<String> {

@@ -79,12 +79,14 @@ pub(super) fn drop_ins(facts: &Facts, new: &str) -> ScriptBuilder {
     if files.is_empty() {
         return Script::builder();
     }
+
     let list = files.join(" ");
     let content = format!(
         "# From the takeover: lets etcd keep its log file, even if logrotate has replaced it.\n\
          [Service]\nExecStartPre=+/bin/sh -c 'touch {list} && chown -h etcd {list}'\nReadWritePaths=-{}\n",
         files.join(" -")
     );
+
     Script::builder()
         .args(&files)
         .include(include_str!("takeover_logs.sh"))
@@ -109,7 +111,9 @@ pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
     // A move to TLS restores the database, and leaves the old WAL where it is.
     let restores =
         node.inputs.assignment.as_ref().is_some_and(|assignment| assignment.kind.moves_to_tls());
-    let wal_dir = process.and_then(|process| process.wal_dir.as_deref()).filter(|_| !restores);
+    let wal_dir =
+        if restores { None } else { process.and_then(|process| process.wal_dir.as_deref()) };
+
     Script::builder()
         .var("log_files", logs.join(" "))
         .var("old_data", node.facts.data_dir(node.cluster).display())
@@ -123,6 +127,7 @@ pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     if foreign.iter().all(|node| node.inputs.may_move_aside) {
         return None;
     }
+
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
     let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
     let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", ")))
@@ -132,9 +137,10 @@ pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
 
 fn loss(node: &NodeContext<'_>) -> Option<String> {
     let name = &node.member.name;
-    let text =
-        || format!("{name} is stopped, so its settings would be lost; start it to keep them");
-    node.facts.process.is_none().then(text)
+    node.facts
+        .process
+        .is_none()
+        .then(|| format!("{name} is stopped, so its settings would be lost; start it to keep them"))
 }
 
 /// The host name in a URL; `None` if it has an address.

@@ -2,7 +2,6 @@
 
 use super::{address, rehearsal, restart_member, takeover, tls_move};
 use crate::{
-    cluster::Member,
     event::Step,
     logic::{
         plan::{Action, CaStage, Change, ChangeKind},
@@ -22,6 +21,7 @@ use crate::{
             recover, start,
             start_over::Teardown,
         },
+        survey::Facts,
     },
 };
 
@@ -43,6 +43,7 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     if assignment.steps().all(|assigned| assigned != step) {
         return Vec::new();
     }
+
     let mut inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
     inputs.follow_renames(node.facts, assignment.version);
     let mut files = node.files.clone();
@@ -50,37 +51,53 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     if let Some(client) = &mut files.client {
         client.ca.push_str(&assignment.old_client_cas);
     }
-    let gets_old_address = assignment.actions.contains(&Action::AddSecondAddress);
-    let old = address::old_address(node.member, node.facts).filter(|_| gets_old_address);
-    let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
+    let mut member = node.member.clone();
+    if assignment.actions.contains(&Action::AddSecondAddress)
+        && let Some(old) = address::old_address(node.member, node.facts)
+    {
+        member.address = old;
+    }
     let node = NodeContext { member: &member, files: &files, inputs: &inputs, ..*node };
-    let actions = assignment.actions.iter().filter(|action| step_of(**action) == step);
+
+    let mut tasks = tasks_of_actions(step, assignment, &node);
+    if assignment.steps().last() == Some(step)
+        && let Some(file) = &assignment.file
+    {
+        let record = file.task(step, &assignment.replaced);
+        // The file's version is recorded before a move to TLS becomes final, so that an outdated
+        // copy of the cluster folder always finds that record on a finished node.
+        if assignment.kind == ChangeKind::FinishTlsMove {
+            tasks.insert(0, record);
+        } else {
+            tasks.push(record);
+        }
+    }
+    tasks
+}
+
+/// The tasks of the assigned actions that belong to `step`.
+fn tasks_of_actions(step: Step, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
     let previous = node.facts.before_data_move(node.cluster);
-    let tasks = actions.flat_map(|action| {
+    let mut tasks = Vec::new();
+    for action in assignment.actions.iter().filter(|action| step_of(**action) == step) {
         // A node that joins starts in the new directory. A member keeps its own until the data
         // moves.
-        let is_new_dir =
-            assignment.kind.moves_data() || assignment.kind.joins() && *action != Action::MoveAside;
+        let is_new_dir = assignment.kind.moves_data()
+            || (assignment.kind.joins() && *action != Action::MoveAside);
         let cluster = if is_new_dir { node.cluster } else { &previous };
-        action_tasks(*action, assignment, &NodeContext { cluster, ..node })
-    });
-    let version = assignment.file.as_ref().filter(|_| assignment.steps().last() == Some(step));
-    let version = version.map(|file| file.task(step, &assignment.replaced));
-    // The file's version is recorded before a move to TLS becomes final, so that an outdated copy
-    // of the cluster folder always finds that record on a finished node.
-    if assignment.kind == ChangeKind::FinishTlsMove {
-        return version.into_iter().chain(tasks).collect();
+        tasks.extend(action_tasks(*action, assignment, &NodeContext { cluster, ..*node }));
     }
-    tasks.chain(version).collect()
+    tasks
 }
 
 /// The tasks whose probes tell how a member differs from the file.
 pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
     let repair = Change::for_nodes(ChangeKind::Repair, Vec::new());
     // After its takeover, a member has the file's release.
-    let version = node.inputs.etcd.version.filter(|_| node.facts.is_foreign());
+    let version = if node.facts.is_foreign() { node.inputs.etcd.version } else { None };
     let assignment =
         Assignment { version, ..Assignment::new(&repair, repair.kind.actions().collect()) };
+
     let repairs =
         Step::BOOTSTRAP.into_iter().flat_map(|step| assigned_tasks(step, &assignment, node));
     let inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
@@ -112,9 +129,13 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::SaveSnapshot if node.facts.needs_tls_move() => vec![tls_move::back_up(node)],
         Action::SaveSnapshot => vec![save::before_upgrade(node)],
         Action::StageRestore => {
-            let restores = assignment.restore.iter().zip(node.inputs.request.operation.snapshot());
-            let tasks = restores.map(|(record, snapshot)| restore::stage(node, record, snapshot));
-            [data_dir::create(node.cluster)].into_iter().chain(tasks).collect()
+            let mut tasks = vec![data_dir::create(node.cluster)];
+            if let Some(record) = &assignment.restore
+                && let Some(snapshot) = node.inputs.request.operation.snapshot()
+            {
+                tasks.push(restore::stage(node, record, snapshot));
+            }
+            tasks
         }
         Action::ReplaceData => {
             assignment.restore.iter().map(|r| restore::replace_data(node, r)).collect()
@@ -134,9 +155,10 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
             vec![Teardown::new(node.cluster, node.facts).move_aside(node.cluster)]
         }
         Action::SetPermissions => configure::permissions(node).into(),
-        Action::CreateDataDir => {
-            node.moves_data_from().map(|_| data_dir::create(node.cluster)).into_iter().collect()
+        Action::CreateDataDir if node.moves_data_from().is_some() => {
+            vec![data_dir::create(node.cluster)]
         }
+        Action::CreateDataDir => Vec::new(),
         Action::StopOldMember => vec![tls_move::stop_old(assignment, node)],
         Action::FetchData => vec![tls_move::fetch_data(assignment, node)],
         Action::StageData => vec![tls_move::stage(assignment, node)],
@@ -192,6 +214,7 @@ fn certificate_action(
     if assignment.ca_stage == CaStage::Keep {
         return None;
     }
+
     let path = match task.id.name.as_str() {
         task_name::CA => CA,
         task_name::CLIENT_CA => CLIENT_CA,
@@ -216,9 +239,18 @@ fn certificate_action(
         }
         _ => return Some(Action::WriteCertificates),
     };
+    certificate_file_action(path, assignment, facts)
+}
+
+/// The action that writes a CA file, a certificate or a key. `path` also stands for the files that
+/// change together with it.
+fn certificate_file_action(path: &str, assignment: &Assignment, facts: &Facts) -> Option<Action> {
+    if assignment.kind.takes_over() && takeover::uses_file(facts, path) {
+        return None;
+    }
+
     let is_usable = facts.has_usable_certificate();
     match path {
-        _ if assignment.kind.takes_over() && takeover::uses_file(facts, path) => None,
         // Without a CA file, the node could not even ask the other members.
         CA | CLIENT_CA if facts.has_file(path) => Some(Action::WriteCaFiles),
         // Peers do not accept certificates from the new CA yet.

@@ -34,43 +34,25 @@ fn world(change: impl FnOnce(&mut World)) -> World {
 fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
     let mut cluster = lab();
     cluster.members.truncate(members);
-    let who = Identity::predict(&cluster);
-    let entry = |m: &Member| KnownMember {
-        id: who.members[&m.name],
-        name: m.name.to_string(),
-        peer_urls: vec![m.address.peer_url()],
-        client_urls: vec![m.address.client_url()],
+    let identity = Identity::predict(&cluster);
+
+    let entry = |member: &Member| KnownMember {
+        id: identity.members[&member.name],
+        name: member.name.to_string(),
+        peer_urls: vec![member.address.peer_url()],
+        client_urls: vec![member.address.client_url()],
         learner: false,
     };
     let list: Vec<_> = cluster.members.iter().map(entry).collect();
-    let node = |m: &Member| {
-        let mut facts = Facts::assumed(Release::Bookworm);
-        facts.data = Some(Data::Member(who.members[&m.name], who.cluster));
-        facts.inspection.revision = Some(7);
-        facts.drift = Some(BTreeMap::new());
-        facts.tls = Some(Tls {
-            trust: Trust::New,
-            certificate: CertificateState::Current,
-            has_same_cas: true,
-            keeps_old_ca: false,
-            other_client_cas: [].into(),
-            other_cas: BTreeSet::new(),
-            local_names: BTreeSet::new(),
-            other_names: BTreeSet::new(),
-            new_names: BTreeSet::new(),
-            ca_change: None,
-            certificate_change: None,
-        });
-        facts.settings_lines = vec![
-            format!("ETCD_INITIAL_CLUSTER={}={}", m.name, m.address.peer_url()),
-            "ETCD_INITIAL_CLUSTER_STATE=existing".to_owned(),
-        ];
-        (m.name.clone(), facts.into())
-    };
-    let surveys = cluster.members.iter().map(node).collect();
+    let surveys = cluster
+        .members
+        .iter()
+        .map(|member| (member.name.clone(), stopped_member(member, &identity).into()))
+        .collect();
+
     let mut world = World {
         cluster,
-        id: who.cluster,
+        id: identity.cluster,
         list: Some(list),
         surveys,
         request: Request::default(),
@@ -79,6 +61,32 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
     };
     change(&mut world);
     world
+}
+
+/// The facts of a member that matches the file, but is not running.
+fn stopped_member(member: &Member, identity: &Identity) -> Facts {
+    let mut facts = Facts::assumed(Release::Bookworm);
+    facts.data = Some(Data::Member(identity.members[&member.name], identity.cluster));
+    facts.inspection.revision = Some(7);
+    facts.drift = Some(BTreeMap::new());
+    facts.tls = Some(Tls {
+        trust: Trust::New,
+        certificate: CertificateState::Current,
+        has_same_cas: true,
+        keeps_old_ca: false,
+        other_client_cas: [].into(),
+        other_cas: BTreeSet::new(),
+        local_names: BTreeSet::new(),
+        other_names: BTreeSet::new(),
+        new_names: BTreeSet::new(),
+        ca_change: None,
+        certificate_change: None,
+    });
+    facts.settings_lines = vec![
+        format!("ETCD_INITIAL_CLUSTER={}={}", member.name, member.address.peer_url()),
+        "ETCD_INITIAL_CLUSTER_STATE=existing".to_owned(),
+    ];
+    facts
 }
 
 /// Builds five serving members and their lock. The first is the leader.
@@ -132,7 +140,9 @@ impl World {
     fn stop(&mut self, numbers: impl IntoIterator<Item = usize>) {
         for number in numbers {
             let facts = self.node(number);
-            (facts.running, facts.process, facts.unit) = (None, None, BTreeMap::new());
+            facts.running = None;
+            facts.process = None;
+            facts.unit.clear();
         }
     }
 
@@ -143,7 +153,8 @@ impl World {
     fn unmount(&mut self, number: usize) {
         self.stop([number]);
         let facts = self.node(number);
-        (facts.data, facts.unmounted) = (None, Some("/var/lib/etcd".to_owned()));
+        facts.data = None;
+        facts.unmounted = Some("/var/lib/etcd".to_owned());
     }
 
     fn damage(&mut self, number: usize) {
@@ -153,7 +164,6 @@ impl World {
         facts.inspection.failures.push("walpb: crc mismatch".to_owned());
     }
 
-    /// The cluster file has certificates from a new CA.
     fn set_hashes(&mut self, hashes: [u64; 5]) {
         for (facts, hash) in self.nodes().zip(hashes) {
             let hash =
@@ -162,9 +172,11 @@ impl World {
         }
     }
 
+    /// The cluster file has certificates from a new CA.
     fn change_ca(&mut self) {
         for tls in self.nodes().filter_map(|facts| facts.tls.as_mut()) {
-            (tls.trust, tls.certificate) = (Trust::Old, CertificateState::OldCa);
+            tls.trust = Trust::Old;
+            tls.certificate = CertificateState::OldCa;
             tls.ca_change = Some(Replacement {
                 old: Some("old".to_owned()),
                 new: "new".to_owned(),
@@ -201,6 +213,7 @@ impl World {
                 facts.running = Some(running(id, cluster, list.clone()));
             }
         }
+
         for facts in self.nodes().filter(|facts| facts.running.is_some()) {
             facts.process.get_or_insert_with(etcd_process);
             facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
@@ -243,6 +256,7 @@ impl World {
         let assessment = self.assess();
         let inputs = self.inputs(&assessment.file.digest);
         let plan = assessment.plan();
+
         let mut found = findings(inputs, &assessment, &self.surveys, &plan, changes);
         // The engine omits these refusals too.
         let refusal = plan.refusal().filter(|refusal| match refusal {
@@ -251,7 +265,8 @@ impl World {
             _ => true,
         });
         found.extend(refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, None)));
-        let told = |finding: &crate::logic::findings::Diagnosis| {
+
+        let summary = |finding: &crate::logic::findings::Diagnosis| {
             let mark = if finding.severity == Severity::Stop { "!" } else { "" };
             let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
             assert!(
@@ -259,7 +274,7 @@ impl World {
             );
             format!("{mark}{}{node}", finding.id())
         };
-        found.iter().map(told).collect()
+        found.iter().map(summary).collect()
     }
 }
 
@@ -322,8 +337,10 @@ fn replaced(world: &mut World) {
 }
 
 fn swapped(world: &mut World) {
-    let (first, second) = (world.list()[0].peer_urls.clone(), world.list()[1].peer_urls.clone());
-    (world.list()[0].peer_urls, world.list()[1].peer_urls) = (second, first);
+    let first = world.list()[0].peer_urls.clone();
+    let second = world.list()[1].peer_urls.clone();
+    world.list()[0].peer_urls = second;
+    world.list()[1].peer_urls = first;
 }
 
 #[test]
@@ -405,6 +422,7 @@ fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
             &["!same-member-twice icc-etcd-4"],
         ),
     ];
+
     for (what, change, check, up) in cases {
         assert_eq!(world(change).findings(false), *check, "{what}");
         assert_eq!(world(change).findings(true), *up, "{what}");
@@ -412,7 +430,7 @@ fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
 }
 
 #[test]
-fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
+fn the_predicted_member_list_has_joining_members_and_no_leaving_ones() {
     let outcome = |change: fn(&mut World)| {
         let mut world = world(change);
         world.run();
@@ -424,8 +442,10 @@ fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
             .members_after(&world.cluster, &assessment.plan())
             .unwrap()
     };
+
     let same = world(|_| ()).list.unwrap();
     assert_eq!(outcome(|_| ()), same);
+
     let second = KnownMember { id: MemberId::NONE, ..same[1].clone() };
     for change in [
         |w: &mut World| w.node(2).data = None,
@@ -438,6 +458,7 @@ fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
         assert_eq!(new.len(), 5, "{new:?}");
         assert!(new.contains(&second), "{new:?}");
     }
+
     let mut moved = outcome(swapped);
     moved.sort_by_key(|member| member.name.clone());
     assert_eq!(moved, same);
@@ -449,6 +470,7 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
     let right = world(|_| ()).list;
     let mut world = world(swapped);
     let mut changes = Vec::new();
+
     loop {
         world.nodes().for_each(|facts| facts.running = None);
         world.run();
@@ -462,6 +484,7 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
         world.list().iter_mut().find(|member| member.id == id).unwrap().peer_urls = vec![url];
         changes.push(change.kind);
     }
+
     assert_eq!(
         changes,
         [ChangeKind::FreeAddress, ChangeKind::MoveAddress, ChangeKind::MoveAddress]
@@ -483,6 +506,7 @@ fn a_member_that_is_called_at_its_new_address_restarts_there_before_others_move(
             }
         }
     });
+
     world.run();
     let phases = world.changes();
     assert_eq!(phases[0], (ChangeKind::MoveAddress, vec![3]));
@@ -496,12 +520,15 @@ fn promise_11_an_existing_cluster_is_never_mistaken_for_a_new_one() {
         for number in 1..=5 {
             let gone = without.contains(&number);
             let node = world.node(number);
-            node.data = node.data.filter(|_| !gone);
+            if gone {
+                node.data = None;
+            }
             node.settings_lines.clear();
             node.never_written = unused && !gone;
         }
         world
     };
+
     assert_eq!(stopped(&[2], false).findings(true), ["missing-data icc-etcd-2"]);
     assert_eq!(stopped(&[1, 2, 3], false).findings(true), ["!lost-quorum"]);
     // A setup that was interrupted before the first write continues.
@@ -521,7 +548,8 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
         world(|w| {
             w.list = None;
             for facts in w.nodes() {
-                let (id, cluster) = (MemberId(0x8e9e), ClusterId(0xcdf8));
+                let id = MemberId(0x8e9e);
+                let cluster = ClusterId(0xcdf8);
                 let list = vec![entry(0x8e9e, "host", "localhost")];
                 facts.data = None;
                 facts.settings_lines.clear();
@@ -530,6 +558,7 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
             }
         })
     };
+
     assert_eq!(lone(1).findings(true), Vec::<String>::new());
     let wanted: Vec<_> = (1..=5).map(|n| format!("!foreign-etcd icc-etcd-{n}")).collect();
     assert_eq!(lone(2).findings(true), wanted);
@@ -538,7 +567,8 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
 #[test]
 fn a_new_ca_that_nobody_trusts_is_refused() {
     let mut world = world(|_| ());
-    let (id, cluster) = (world.list()[0].id, world.id);
+    let id = world.list()[0].id;
+    let cluster = world.id;
     let list = world.list().clone();
     let distrust = Some("unknown certificate authority".to_owned());
     world.node(1).running = Some(RunningEtcd { tls_error: distrust, ..running(id, cluster, list) });
@@ -560,6 +590,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
         world.node(5).installed = version.parse().ok();
         world.findings(true)
     };
+
     assert_eq!(joins("3.5.24"), ["not-a-member icc-etcd-5"]);
     assert_eq!(joins("3.6.17"), ["not-a-member icc-etcd-5", "!node-needs-version"]);
 }
@@ -583,6 +614,7 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
             facts.data = Some(Data::Member(member, id));
         }
     }
+
     let unknown = |surveys: &BTreeMap<_, _>, adopt, known: Option<ClusterId>| {
         let request =
             Request { consents: Consents { adopt, ..Consents::default() }, ..Request::default() };
@@ -598,10 +630,12 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
         let inputs = Inputs { request: &request, known: known.as_ref(), ..world.inputs(&digest) };
         Assessment::new(inputs, &mut surveys.clone()).observed.unconfirmed
     };
+
     assert!(unknown(&world.surveys, None, None));
     assert!(unknown(&world.surveys, Some(ClusterId(8)), None), "another one was confirmed");
     assert!(!unknown(&world.surveys, Some(id), None));
     assert!(!unknown(&world.surveys, None, Some(id)), "`cluster.lock` has it");
+
     let mut surveys = world.surveys.clone();
     let last = &mut surveys.values_mut().last().unwrap().facts;
     last.settings_lines = vec![format!("ETCD_INITIAL_CLUSTER_TOKEN={}", world.cluster.token)];
@@ -623,9 +657,11 @@ fn a_cluster_that_is_known_is_recognized_by_few_of_its_members() {
             facts.data = Some(Data::Member(member, id));
         }
     }
+
     let of = |known| ExistingCluster::detect(&world.cluster, &surveys, known);
     assert!(of(None).is_none(), "two of five may be somebody else's");
     assert_eq!(of(Some(id)).map(|existing| existing.id), Some(id));
+
     let calculated = Identity::predict(&world.cluster).cluster;
     let existing = ExistingCluster::detect(&world.cluster, &world.surveys, Some(id));
     assert_eq!(existing.map(|existing| existing.id), Some(calculated));
@@ -645,11 +681,13 @@ fn those_that_moved_find_each_other_through_one_old_address() {
         let changes = world.changes().into_iter();
         changes.map(|(kind, nodes)| (kind, nodes[0])).collect::<Vec<_>>()
     };
+
     assert_eq!(
         move_away(2)[0].0,
         ChangeKind::StartQuorum,
         "the others can start, and have a quorum"
     );
+
     let changes = move_away(3);
     assert_eq!(changes[0], (ChangeKind::BringBackAddress, 2), "it has the newest data");
     let later = [1, 3].map(|number| (ChangeKind::Start, number));
@@ -667,6 +705,7 @@ fn those_that_swapped_start_where_the_one_in_place_is_found() {
             w.node(number).settings_lines.push(line);
         }
     });
+
     let changes = world.changes();
     assert_eq!(changes[0], (ChangeKind::StartQuorum, vec![3, 1]));
     let changes: Vec<_> = changes.iter().filter(|(kind, _)| !kind.starts()).collect();

@@ -6,6 +6,8 @@ pub(super) mod costs;
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::{restart_member, takeover};
 use crate::{
     event::Step,
@@ -144,8 +146,9 @@ fn timeout(node: &NodeContext<'_>) -> Duration {
 /// the variables set here, because a survey no longer shows the unit and files of a stopped member.
 fn call(assignment: &Assignment, node: &NodeContext<'_>, command: &str) -> Script {
     let files = restart_member::staged_files(assignment, node);
-    let paths: Vec<_> = files.into_iter().map(|(path, _)| path).collect();
+    let paths = files.into_iter().map(|(path, _)| path).join(" ");
     let old_unit = node.facts.process.as_ref().and_then(|process| process.unit.as_deref());
+
     Script::builder()
         .var("member", &node.member.name)
         .var("token", &node.cluster.token)
@@ -153,7 +156,7 @@ fn call(assignment: &Assignment, node: &NodeContext<'_>, command: &str) -> Scrip
         .var("peer_url", node.member.address.peer_url())
         .var("own_url", node.member.address.client_url())
         .var("old_unit", old_unit.unwrap_or(process::UNIT))
-        .var("paths", paths.join(" "))
+        .var("paths", paths)
         .include(shell::for_member(node, FAILURE))
         .include(file_functions())
         .include(inspect::FATAL)

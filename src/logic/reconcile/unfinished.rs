@@ -7,7 +7,7 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
         findings::{Diagnosis, Key, found, values},
-        plan::RestoreProgress,
+        plan::{Observed, RestoreProgress},
         steps::SurveyedNode,
         survey::records::RecordedState,
     },
@@ -25,29 +25,43 @@ pub(super) fn findings(
     if inputs.request.operation.snapshot().is_some() {
         return vec![found(Key::RESTORE_ONLY_FINISHED, None, values!())];
     }
-    // etcd reports a downgrade for some seconds after the last member has the older version, so it
-    // counts as unfinished only while a member runs a newer one.
-    let downgrade = observed.downgrade.filter(|target| {
-        observed.reports.iter().filter_map(|r| r.version).any(|runs| runs.minor > target.minor)
-    });
-    if let Some(target) = downgrade {
+
+    if let Some(target) = unfinished_downgrade(observed) {
         let is_in_file = observed.target_version.is_some_and(|wanted| wanted.minor == target.minor);
+        if changes && is_in_file {
+            return Vec::new();
+        }
+
         let key =
             if is_in_file { Key::DOWNGRADE_UNFINISHED } else { Key::DOWNGRADE_UNFINISHED_FILE };
         let release = target.latest_patch().unwrap_or(target);
-        let values = values!(minor = target.minor, release = release);
-        return (!changes || !is_in_file).then(|| found(key, None, values)).into_iter().collect();
+        return vec![found(key, None, values!(minor = target.minor, release = release))];
     }
     if changes {
         return Vec::new();
     }
-    let restore =
-        (observed.restore == Some(RestoreProgress::Replaced)).then(|| unfinished_restore(true));
+
+    let mut findings = Vec::new();
+    if observed.restore == Some(RestoreProgress::Replaced) {
+        findings.push(unfinished_restore(true));
+    }
     let members = observed.reports.iter().filter(|report| Some(report.cluster) == observed.cluster);
-    let upgrade = unfinished_upgrade(observed.target_version, members.filter_map(|r| r.version));
-    let restarts = surveys.iter().filter(|(_, node)| node.facts.interrupted);
-    let restarts = restarts.map(|(node, _)| found(Key::RESTART_UNFINISHED, Some(node), values!()));
-    restore.into_iter().chain(upgrade).chain(restarts).collect()
+    let versions = members.filter_map(|report| report.version);
+    findings.extend(unfinished_upgrade(observed.target_version, versions));
+    for (name, node) in surveys {
+        if node.facts.interrupted {
+            findings.push(found(Key::RESTART_UNFINISHED, Some(name), values!()));
+        }
+    }
+    findings
+}
+
+/// The target of a downgrade. etcd reports a downgrade for some seconds after the last member has
+/// the older version, so it counts as unfinished only while a member runs a newer one.
+fn unfinished_downgrade(observed: &Observed) -> Option<EtcdVersion> {
+    let target = observed.downgrade?;
+    let mut running = observed.reports.iter().filter_map(|report| report.version);
+    running.any(|version| version.minor > target.minor).then_some(target)
 }
 
 /// Reports an unfinished restore. `is_replaced`: the restored data is known to be in place, so that

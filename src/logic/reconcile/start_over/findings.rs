@@ -31,7 +31,7 @@ const LAUNCHERS: [&str; 11] = [
     "tailscaled",
 ];
 
-/// Says what is there, and offers the ways on.
+/// Describes the earlier attempt, and offers to start over or to keep it.
 pub(in crate::logic::reconcile) fn refusal(
     assessment: &Assessment,
     surveys: &Surveys,
@@ -246,20 +246,12 @@ pub(in crate::logic::reconcile) fn cost(
     let mut evidence = Vec::from_iter(attempt.and_then(other_members));
     for (name, node) in surveys {
         let part = attempt.and_then(|attempt| attempt.parts.iter().find(|part| part.name == *name));
-        let teardown =
-            part.map_or_else(|| replaced_by_setup(inputs, node), |part| part.teardown.clone());
-        let mut renamed = teardown.renamed();
-        if node.facts.obstacles.unit == Some(LocalUnit::Foreign) {
-            renamed.push(LOCAL_UNIT_PATH.to_owned());
-        }
-
-        let clauses: Vec<_> = [("stops", teardown.stopped()), ("renames", renamed)]
-            .iter()
-            .filter(|(_, names)| !names.is_empty())
-            .map(|(verb, names)| format!("{verb} {}", list(names)))
-            .collect();
-        if !clauses.is_empty() {
-            evidence.push(format!("{name}: {}", clauses.join("; ")));
+        let teardown = match part {
+            Some(part) => part.teardown.clone(),
+            None => replaced_by_setup(inputs, node),
+        };
+        if let Some(effects) = describe_teardown(&teardown, &node.facts) {
+            evidence.push(format!("{name}: {effects}"));
         }
     }
 
@@ -273,6 +265,21 @@ pub(in crate::logic::reconcile) fn cost(
         Key::REPLACES_ETCD
     };
     Some(Diagnosis { evidence, ..found(key, None, values!()) })
+}
+
+/// What is stopped and renamed on a node; `None` if nothing is.
+fn describe_teardown(teardown: &Teardown, facts: &Facts) -> Option<String> {
+    let mut renamed = teardown.renamed();
+    if facts.obstacles.unit == Some(LocalUnit::Foreign) {
+        renamed.push(LOCAL_UNIT_PATH.to_owned());
+    }
+
+    let clauses: Vec<_> = [("stops", teardown.stopped()), ("renames", renamed)]
+        .iter()
+        .filter(|(_, names)| !names.is_empty())
+        .map(|(verb, names)| format!("{verb} {}", list(names)))
+        .collect();
+    (!clauses.is_empty()).then(|| clauses.join("; "))
 }
 
 /// What the setup's own tasks stop and rename on a node.

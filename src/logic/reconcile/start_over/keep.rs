@@ -61,7 +61,9 @@ pub(super) fn offer(
 }
 
 fn other_ca(facts: &Facts) -> Option<String> {
-    facts.tls.as_ref().filter(|tls| !tls.other_cas.is_empty())?;
+    if facts.tls.as_ref()?.other_cas.is_empty() {
+        return None;
+    }
     facts.process.as_ref()?.setting("ETCD_TRUSTED_CA_FILE").map(str::to_owned)
 }
 
@@ -95,7 +97,7 @@ fn data_dir_to_keep<'a>(
 ) -> Option<String> {
     let first = members.next()?;
     let dir = first.data_dir(cluster);
-    if dir == cluster.data_dir || members.any(|other| other.data_dir(cluster) != dir) {
+    if dir == cluster.data_dir || members.any(|member| member.data_dir(cluster) != dir) {
         return None;
     }
 

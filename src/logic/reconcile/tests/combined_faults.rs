@@ -75,10 +75,13 @@ fn a_setup_does_not_continue_once_a_member_has_lost_its_data() {
             facts.settings_lines.truncate(1);
         }
         w.node(1).never_written = true;
-        (w.node(2).data, w.node(3).data) = (None, None);
+        w.node(2).data = None;
+        w.node(3).data = None;
     });
+
     world.node(2).inspection.failures = vec!["bind: address already in use".to_owned()];
     assert_eq!(world.changes(), [(ChangeKind::SetUp, vec![1, 2, 3])]);
+
     world.node(2).inspection.failures =
         vec!["member 8e9e05c52164694d has already been bootstrapped".to_owned()];
     assert_eq!(world.assess().plan().refusal(), Some(Reason::QuorumDataLost));
@@ -89,8 +92,8 @@ fn a_silent_member_is_removed_only_if_the_leader_refuses_its_ca() {
     let is_removed = |refusing: usize| {
         let mut world = world_of(3, World::run);
         (1..=3).for_each(|number| world.tls(number).trust = Trust::Both);
-        (world.tls(refusing).trust, world.tls(refusing).certificate) =
-            (Trust::Old, CertificateState::OldCa);
+        world.tls(refusing).trust = Trust::Old;
+        world.tls(refusing).certificate = CertificateState::OldCa;
         world.node(2).running = None;
         world.assess().plan().has(ChangeKind::Remove)
     };
@@ -117,6 +120,7 @@ fn a_member_that_a_restore_left_with_other_cas_than_its_peers_gets_both() {
             (world.tls(number).trust, world.tls(number).certificate) = tls;
         }
         wait_for_quorum(&mut world, 3);
+
         let plan = world.assess().plan();
         let first = &plan.changes[0];
         assert_eq!((first.kind, first.ca_stage, plan.blocker), (ChangeKind::Start, stage, None));

@@ -22,7 +22,8 @@ fn one_by_one(kind: ChangeKind, numbers: &[usize]) -> Vec<(ChangeKind, Vec<usize
 pub(super) fn install(world: &mut World, number: usize, version: &str) {
     let version = version.parse().ok();
     world.etcd(number).version = version;
-    (world.node(number).installed, world.node(number).upstream) = (version, version);
+    world.node(number).installed = version;
+    world.node(number).upstream = version;
 }
 
 fn upgrade(from: &str, to: &str) -> World {
@@ -35,7 +36,8 @@ fn upgrade(from: &str, to: &str) -> World {
 fn lose_data(world: &mut World, numbers: &[usize]) {
     for number in numbers {
         world.stop([*number]);
-        (world.node(*number).data, world.node(*number).tls) = (None, None);
+        world.node(*number).data = None;
+        world.node(*number).tls = None;
     }
 }
 
@@ -50,6 +52,7 @@ fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
     ] {
         assert_eq!(refusal(&mut upgrade(from, to)), Some(reason), "{from} to {to}");
     }
+
     let rolling = one_by_one(ChangeKind::Upgrade, &[2, 3, 4, 5, 1]);
     assert_eq!(upgrade("3.5.16", "3.5.36").changes(), rolling);
     for (from, to) in [("3.5.32", "3.6.17"), ("3.4.23", "3.5.36")] {
@@ -99,6 +102,7 @@ fn the_upgrade_to_3_4_warns_that_it_turns_the_v2_api_off() {
     };
     assert!(warns(upgrade("3.3.25", "3.4.45")));
     assert!(!warns(upgrade("3.4.23", "3.5.36")));
+
     let mut kept = upgrade("3.3.25", "3.4.45");
     for node in kept.surveys.values_mut() {
         Arc::make_mut(&mut node.inputs.etcd).settings.insert("enable-v2".into(), "true".into());
@@ -140,6 +144,7 @@ fn one_plan_installs_the_root_user_and_then_changes_the_member_list() {
         let task = TaskId::new(Step::Certificates, task_name::ROOT_USER_CERT);
         world.node(number).drift = Some([(task, Vec::new())].into());
     }
+
     let changes = world.changes();
     assert_eq!(
         changes[..2],
@@ -219,11 +224,14 @@ fn the_alarm_corrupt_is_cleared_only_once_all_members_are_proved_to_agree() {
             w.set_hashes(hashes);
         })
     };
+
     assert_eq!(alarmed([1; 5]).changes(), [(ClearCorruptAlarm, Vec::new())]);
     assert_eq!(refusal(&mut alarmed([1, 2, 2, 1, 3])), Some(Reason::Corrupt));
+
     let mut behind = alarmed([1; 5]);
     behind.etcd(2).revision = Some(6);
     assert_eq!(refusal(&mut behind), Some(Reason::Corrupt));
+
     let mut world = alarmed([1, 2, 1, 1, 1]);
     assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
     world.request.consents.move_aside.insert("icc-etcd-2".parse().unwrap());
@@ -239,12 +247,15 @@ fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data(
             w.request.consents.move_aside.insert(named.parse().unwrap());
         })
     };
+
     assert_eq!(with_hashes([1; 5], "icc-etcd-2").changes(), []);
     assert_eq!(with_hashes([1, 2, 2, 1, 3], "icc-etcd-2").changes(), []);
     assert_eq!(refusal(&mut with_hashes([1, 2, 1, 1, 1], "icc-etcd-3")), Some(Reason::Damaged(1)));
+
     let mut world = with_hashes([1, 2, 1, 1, 1], "icc-etcd-2");
     let rejoin = [ChangeKind::Remove, ChangeKind::JoinAsLearner, ChangeKind::Promote];
     assert_eq!(world.changes(), rejoin.map(|kind| (kind, vec![2])));
+
     world.etcd(2).revision = Some(8);
     assert_eq!(refusal(&mut world), Some(Reason::NewerData { node: 1, theirs: 8, ours: 7 }));
     // It was asked one log entry later. That explains one more revision, but not two.
@@ -267,14 +278,17 @@ fn a_stopped_cluster_starts_before_it_grows() {
     for (members, has_lock) in [(3, true), (3, false), (2, true), (2, false), (1, true), (1, false)]
     {
         let mut world = world_of(members, World::run);
-        world.known = world.assess().known.filter(|_| has_lock);
+        let lock = world.assess().known;
+        world.known = if has_lock { lock } else { None };
         world.stop(1..=members);
         let token = format!("ETCD_INITIAL_CLUSTER_TOKEN={}", world.cluster.token);
         world.nodes().for_each(|facts| facts.settings_lines.push(token.clone()));
+
         world.cluster = lab();
         for member in &world.cluster.members[members..] {
             world.surveys.insert(member.name.clone(), Facts::assumed(Release::Bookworm).into());
         }
+
         let plan = world.assess().plan();
         let case = format!("{members}, lock: {has_lock}");
         if members < 3 && !has_lock {
@@ -294,12 +308,13 @@ fn the_old_ca_stays_while_a_member_is_off() {
     let plan = |members| {
         let mut world = world_of(members, World::run);
         for number in 1..=members {
-            (world.tls(number).trust, world.tls(number).certificate) =
-                (Trust::Old, CertificateState::OldCa);
+            world.tls(number).trust = Trust::Old;
+            world.tls(number).certificate = CertificateState::OldCa;
         }
         world.power_off(3);
         world.assess().plan()
     };
+
     assert_eq!(plan(3).refusal(), Some(Reason::TooFewHealthy { healthy: 1, needed: 2 }));
     let five = plan(5);
     assert!(five.has(ChangeKind::Restart) && five.blocker.is_some());
@@ -326,11 +341,13 @@ fn a_takeover_keeps_the_version_and_takes_the_leader_last() {
             w.node(number).process.as_mut().unwrap().ignores_env_file = true;
         }
     });
+
     let cluster = "3.5.36".parse().unwrap();
     for other in ["none", "3.5.16", "3.6.17"] {
         world.set_target_version(other);
         assert_eq!(refusal(&mut world), Some(Reason::NeedsVersion { node: 1, cluster }), "{other}");
     }
+
     world.set_target_version("3.5.36");
     assert_eq!(world.changes()[..5], one_by_one(ChangeKind::TakeOver, &[2, 3, 4, 5, 1]));
     assert_eq!(world.assess().plan().changes[0].version, Some(cluster));

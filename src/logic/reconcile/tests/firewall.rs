@@ -49,7 +49,8 @@ fn first_has(world: &mut World, place: &str, lines: &[&str]) {
 /// The firewalls' findings in the preflight.
 fn preflight(world: &mut World) -> Vec<Finding> {
     world.assess();
-    let (cluster, member) = (&world.cluster, &world.cluster.members[0]);
+    let cluster = &world.cluster;
+    let member = &cluster.members[0];
     let files = NodeFiles::placeholder("/lab/key.pem".into(), Arc::default());
     let node = NodeContext::new(cluster, member, &files, &world.surveys[&member.name]);
     let found = [check_node(&node), check_across_nodes(cluster, &world.surveys)].concat();
@@ -93,7 +94,9 @@ fn firewalls_open_before_a_member_joins_and_close_after_one_has_left() {
         let fifth = w.list().pop().unwrap();
         let list = w.list().clone();
         w.stop([5]);
-        (w.node(5).data, w.node(5).tls, w.node(5).settings_lines) = (None, None, Vec::new());
+        w.node(5).data = None;
+        w.node(5).tls = None;
+        w.node(5).settings_lines.clear();
         (1..=4).for_each(|number| w.etcd(number).members.clone_from(&list));
         w.known.as_mut().unwrap().members.retain(|member| member.id != fifth.id);
     });
@@ -148,12 +151,14 @@ fn a_metrics_address_gets_only_the_metrics_port() {
     world.firewall = Some(FirewallPolicy { metrics, ..FirewallPolicy::default() });
     assert_eq!(world.changes(), []);
     assert_eq!(preflight(&mut world)[0].id, "no-metrics-port");
+
     for node in world.surveys.values_mut() {
         let settings = &mut Arc::make_mut(&mut node.inputs.etcd).settings;
         settings.insert("listen-metrics-urls".to_owned(), "http://0.0.0.0:9379".to_owned());
     }
     assert_eq!(preflight(&mut world), []);
     assert!(lines(&mut world)[0].ends_with(": changes ufw; opens 9379 to 10.0.6.9"));
+
     world.firewall = Some(FirewallPolicy::default());
     assert_eq!(world.changes(), [], "the port alone opens nothing");
     first_has(&mut world, "ufw", &["rule ufw 10.0.6.9 9379"]);
@@ -203,8 +208,10 @@ fn only_zones_that_a_source_passes_get_its_rule() {
         "zone runtime:drop blocks ipset:attackers",
     ];
     first_has(&mut world, "runtime:public", &zones);
+
     let line = lines(&mut world).remove(0);
     assert!(line.contains("changes firewalld (zones internal, public and quarantine)"), "{line}");
+
     let node = &world.surveys[&world.cluster.members[0].name];
     let firewall =
         node.inputs.firewalls.managed(&world.cluster.members[0].name, &node.facts).unwrap();
@@ -243,6 +250,7 @@ fn the_administrators_settings_that_block_a_source_are_named() {
         ("ufw", &["filter ufw 5 deny 0.0.0.0/0 2380"], look("firewall-denies")),
         ("ufw", &["ipv4-only"], look("firewall-without-ipv6")),
     ];
+
     for (place, lines, expected) in cases {
         let mut world = serving(|w| name_clients(w, &["10.0.0.0/16", "fd00::/64"]));
         first_has(&mut world, place, lines);

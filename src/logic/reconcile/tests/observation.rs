@@ -33,6 +33,7 @@ fn fields(world: &mut World) -> Fields {
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
+
     fields.insert("Observed.nodes", nodes.iter().flatten().count().to_string());
     fields.insert("Observed.reports", reports.len().to_string());
     if let Some(node) = nodes[0] {
@@ -44,6 +45,7 @@ fn fields(world: &mut World) -> Fields {
             add!(fields, data, Data: cluster member revision version unused has_v2_keys damaged);
         }
     }
+
     if let Some(answer) = reports.first() {
         add!(fields, answer, MemberReport: id cluster version revision index is_leader location has_new_ca
             consistent members);
@@ -61,7 +63,8 @@ fn other_cluster(w: &mut World) {
 
 fn other_member(w: &mut World) {
     w.list()[0].id = MemberId(9);
-    (w.etcd(1).id, w.etcd(1).members[0].id) = (MemberId(9), MemberId(9));
+    w.etcd(1).id = MemberId(9);
+    w.etcd(1).members[0].id = MemberId(9);
 }
 
 fn runs_at(w: &mut World, address: &str) {
@@ -92,7 +95,8 @@ pub(super) fn serve_old_data(w: &mut World) {
     let record = w.node(1).restored.take();
     w.node(2).restored = record.map(|old| RestoreRecord { replaces: vec![ClusterId(9)], ..old });
     w.node(1).data = Some(Data::Member(MemberId(9), ClusterId(9)));
-    (w.etcd(1).id, w.etcd(1).cluster) = (MemberId(9), ClusterId(9));
+    w.etcd(1).id = MemberId(9);
+    w.etcd(1).cluster = ClusterId(9);
     w.request.consents.move_aside.insert(w.cluster.members[0].name.clone());
 }
 
@@ -111,11 +115,16 @@ fn silent(w: &mut World) {
     w.node(1).running = None;
 }
 
-/// The field, what happens to a healthy cluster, and the field's value then.
-type Case = (&'static str, fn(&mut World), String);
+struct Case {
+    field: &'static str,
+    /// What happens to a healthy cluster.
+    change: fn(&mut World),
+    /// The field's value after the change.
+    value: String,
+}
 
 fn case(field: &'static str, change: fn(&mut World), value: impl std::fmt::Debug) -> Case {
-    (field, change, format!("{value:?}"))
+    Case { field, change, value: format!("{value:?}") }
 }
 
 #[rustfmt::skip]
@@ -216,9 +225,10 @@ fn every_field_follows_the_facts() {
     let healthy = fields(&mut serving(|_| ()));
     let cases = cases();
     for field in healthy.keys() {
-        assert!(cases.iter().any(|(name, ..)| name == field), "no case changes {field}");
+        assert!(cases.iter().any(|case| case.field == *field), "no case changes {field}");
     }
-    for (field, change, value) in cases {
+
+    for Case { field, change, value } in cases {
         assert_ne!(healthy[field], value, "{field} has that value in a healthy cluster, too");
         assert_eq!(fields(&mut serving(change))[field], value, "{field}");
     }

@@ -18,6 +18,7 @@ pub(in crate::logic::reconcile) fn of_plan(
     if !plan.has(ChangeKind::MoveToTls) {
         return Vec::new();
     }
+
     let size = assessment.db_bytes.map_or_else(|| "the database".to_owned(), bytes);
     let url = |member: &Member| {
         assessment.client_addresses.get(&member.name).unwrap_or(&member.address).client_url()
@@ -28,7 +29,10 @@ pub(in crate::logic::reconcile) fn of_plan(
         format!("Afterwards, clients connect to {}", urls.join(", ")),
         format!("They trust {}, and present a certificate from it", cluster.tls.ca.display()),
     ];
-    let outage = Diagnosis { evidence, ..found(Key::TLS_OUTAGE, None, values!()) };
-    let v2 = assessment.v2_api.is_on().then(|| found(Key::V2_KEYS_LOST, None, values!()));
-    [outage].into_iter().chain(v2).collect()
+
+    let mut costs = vec![Diagnosis { evidence, ..found(Key::TLS_OUTAGE, None, values!()) }];
+    if assessment.v2_api.is_on() {
+        costs.push(found(Key::V2_KEYS_LOST, None, values!()));
+    }
+    costs
 }
