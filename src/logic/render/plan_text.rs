@@ -23,7 +23,7 @@ use crate::{
     },
     logic::{
         findings::Diagnosis,
-        plan::{ChangeKind, Plan, Round},
+        plan::{Change, ChangeKind, Plan, Round},
         reconcile::{self, Assessment, start_over::EarlierAttempt, tasks},
         record::{
             change::{Cost, Difference, PlannedChange, Subject},
@@ -31,7 +31,7 @@ use crate::{
         },
         script::{Script, Task, task_name},
         steps::{
-            self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
+            ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
             configure::client_address, install::apt_cache, preflight,
         },
         survey::Facts,
@@ -110,6 +110,9 @@ struct Changes<'a> {
     deletions: BTreeSet<&'static str>,
 }
 
+/// A node's context, and its member with the longer lifetime of the cluster.
+type PlannedNode<'a, 'n> = (&'a Member, NodeContext<'n>);
+
 impl<'a> PlanText<'a> {
     /// Builds the plan for the members that have both files and facts.
     pub fn new(
@@ -118,59 +121,45 @@ impl<'a> PlanText<'a> {
         surveys: &BTreeMap<MemberName, SurveyedNode>,
         basis: Basis,
     ) -> Self {
-        let nodes: Vec<_> = cluster
+        let nodes: Vec<PlannedNode<'a, '_>> = cluster
             .members
             .iter()
             .filter_map(|member| {
-                let files = node_files.get(&member.name)?;
-                let surveyed = surveys.get(&member.name)?;
-                Some((member, NodeContext::new(cluster, member, files, surveyed)))
+                Some((member, node_context(cluster, member, node_files, surveys)?))
             })
             .collect();
-        let step_tasks = |step: Step| {
-            let node_tasks = nodes.iter().flat_map(|&(member, node)| {
-                let facts = &facts_before(&node, step);
-                let tasks = tasks(step, &NodeContext { facts, ..node });
-                tasks.into_iter().map(move |task| (member, task))
-            });
-            (step, node_tasks.collect())
-        };
-        let aside = nodes.iter().flat_map(|(member, node)| {
-            let paths = preflight::conflicting_paths(node).into_iter();
-            paths.map(|path| format!("{path} on {}", member.name))
-        });
-        let aside = aside.collect();
-        let cleaned = nodes.iter().filter(|(_, node)| apt_cache::cleaning_helps(node.facts));
-        let cleaned = cleaned.map(|(member, _)| member.name.as_str()).collect();
+        let contexts = || nodes.iter().map(|(_, node)| node);
+
+        let cache_cleanup_nodes = nodes
+            .iter()
+            .filter(|(_, node)| apt_cache::cleaning_helps(node.facts))
+            .map(|(member, _)| member.name.as_str())
+            .collect();
         let machines =
             nodes.iter().map(|(member, node)| (*member, describe_machine(node.facts))).collect();
-        let files: Vec<_> = nodes.iter().flat_map(|(_, node)| files::changes(node)).collect();
-        let existing = nodes.iter().find_map(|(_, node)| node.inputs.existing.clone());
-        let version = nodes.iter().find_map(|(_, node)| {
+        let client_urls = nodes
+            .iter()
+            .filter_map(|(member, node)| Some((member.name.as_str(), changed_client_url(node)?)))
+            .collect();
+        let version = contexts().find_map(|node| {
             node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
         });
-        let client_urls = nodes.iter().filter_map(|(member, node)| {
-            let dropped = client_address::on_node(node.facts).map(|_| member.address);
-            Some((member.name.as_str(), node.inputs.client_address.or(dropped)?.client_url()))
-        });
-        let client_urls = client_urls.collect();
-        let steps = Step::BOOTSTRAP.map(step_tasks).into();
-        let request = nodes.first().map(|(_, node)| &node.inputs.request);
-        let operation = request.map_or(OperationKind::Apply, |request| request.operation.kind());
+        let request = contexts().next().map(|node| &node.inputs.request);
+
         Self {
             cluster,
             argument: cluster.name.to_string(),
             basis,
-            steps,
-            moved_aside: aside,
-            cache_cleanup_nodes: cleaned,
+            steps: Step::BOOTSTRAP.map(|step| (step, setup_tasks(step, &nodes))).into(),
+            moved_aside: contexts().flat_map(paths_moved_aside).collect(),
+            cache_cleanup_nodes,
             machines,
-            files,
+            files: contexts().flat_map(files::changes).collect(),
             version,
             release_notes: reconcile::release_notes(cluster, surveys, &[]),
-            existing,
+            existing: contexts().find_map(|node| node.inputs.existing.clone()),
             client_urls,
-            operation,
+            operation: request.map_or(OperationKind::Apply, |request| request.operation.kind()),
             used_for: None,
             changes: None,
         }
@@ -198,31 +187,14 @@ impl<'a> PlanText<'a> {
 
         let cluster = self.cluster;
         let replaces_cluster = plan.has(ChangeKind::Restore) || assessment.is_in_tls_move();
-        if self.existing.is_none() && !replaces_cluster || plan.has(ChangeKind::SetUp) {
+        if (self.existing.is_none() && !replaces_cluster) || plan.has(ChangeKind::SetUp) {
             return self;
         }
-        let node_tasks = |(name, assignment): (MemberName, steps::Assignment)| {
-            let member = cluster.member(&name)?;
-            let files = node_files.get(&name)?;
-            let surveyed = surveys.get(&name)?;
-            let node = NodeContext::new(cluster, member, files, surveyed);
-            let steps = Step::BOOTSTRAP.into_iter().chain([Step::Members]);
-            let tasks: Vec<_> = steps
-                .flat_map(|step| reconcile::assigned_tasks(step, &assignment, &node))
-                .collect();
-            Some(tasks.into_iter().map(move |task| (member, task)))
-        };
-        let tasks = plan.changes.iter().map(|change| {
-            let rounds = change.kind.rounds().iter();
-            let rounds = rounds.map(|actions| Round {
-                change: change.clone(),
-                actions,
-                nodes: change.nodes.clone(),
-            });
-            let stages = rounds
-                .filter_map(|round| reconcile::assignments(cluster, assessment, surveys, &round));
-            stages.flatten().filter_map(node_tasks).flatten().collect()
-        });
+
+        let tasks = plan
+            .changes
+            .iter()
+            .map(|change| change_tasks(cluster, node_files, surveys, assessment, change));
         let described = reconcile::describe(cluster, surveys, &plan);
         let differences = described.iter().flat_map(|change| &change.differences);
         let changes = Changes {
@@ -273,22 +245,26 @@ impl<'a> PlanText<'a> {
     }
 
     fn members_after(&self) -> Vec<KnownMember> {
-        let existing = self.existing.as_ref().zip(self.changes.as_ref());
-        let after = existing.and_then(|(e, changes)| e.members_after(self.cluster, &changes.plan));
-        let mut members = after.unwrap_or_else(|| {
-            let identity = Identity::predict(self.cluster);
-            let members = self.cluster.members.iter();
-            let members: Vec<_> = members
-                .filter_map(|m| Some((m.name.clone(), m.address, *identity.members.get(&m.name)?)))
-                .collect();
-            predicted(&members)
-        });
+        let mut members = self.existing_members_after().unwrap_or_else(|| self.new_members());
         for member in &mut members {
             if let Some(url) = self.client_urls.get(member.name.as_str()) {
                 member.client_urls = vec![url.clone()];
             }
         }
         members
+    }
+
+    fn existing_members_after(&self) -> Option<Vec<KnownMember>> {
+        self.existing.as_ref()?.members_after(self.cluster, &self.changes.as_ref()?.plan)
+    }
+
+    fn new_members(&self) -> Vec<KnownMember> {
+        let identity = Identity::predict(self.cluster);
+        let members = self.cluster.members.iter();
+        let members: Vec<_> = members
+            .filter_map(|m| Some((m.name.clone(), m.address, *identity.members.get(&m.name)?)))
+            .collect();
+        predicted(&members)
     }
 
     /// Renders the plan for a change ticket, with file diffs and the command that runs it.
@@ -318,29 +294,24 @@ impl<'a> PlanText<'a> {
 
     /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
     pub fn number(&self) -> String {
-        let machines = self
-            .machines
-            .iter()
-            .flat_map(|(m, description)| [m.name.to_string(), description.clone()]);
-        let machines = machines.chain(self.moved_aside.iter().cloned());
+        let mut parts = Vec::new();
+        for (member, task) in self.steps.iter().flat_map(|(_, tasks)| tasks) {
+            let undo = task.undo.as_ref().map_or("", |script| &script.text);
+            parts.extend([member.name.to_string(), task.id.to_string()]);
+            parts.extend([&task.probe.text, &task.change.text, undo].map(str::to_owned));
+        }
+        for (member, description) in &self.machines {
+            parts.extend([member.name.to_string(), description.clone()]);
+        }
+        parts.extend(self.moved_aside.iter().cloned());
+
         // The order of the changes depends on the current leader.
         let mut changes = self.change_lines();
         changes.sort();
-        let machines = machines.chain(changes);
+        parts.extend(changes);
+
         // Length prefixes make the concatenation unambiguous.
-        let input: String = self
-            .steps
-            .iter()
-            .flat_map(|(_, tasks)| tasks)
-            .flat_map(|(m, task)| {
-                let undo = task.undo.as_ref().map_or("", |script| &script.text);
-                let scripts = [&task.probe.text, &task.change.text, undo];
-                let heads = [m.name.to_string(), task.id.to_string()];
-                heads.into_iter().chain(scripts.map(str::to_owned))
-            })
-            .chain(machines)
-            .map(|text| format!("{} {text}\n", text.len()))
-            .collect();
+        let input: String = parts.iter().map(|text| format!("{} {text}\n", text.len())).collect();
         let digest = Digest::of(input.as_bytes());
         let (first, second) = digest.short().split_at(4);
         format!("{first}-{second}")
@@ -352,78 +323,14 @@ impl<'a> PlanText<'a> {
     }
 
     fn render(&self, table: &str, form: Form) -> String {
-        let show_scripts = form == Form::Verbose;
-        let cluster = self.cluster;
-        let members = cluster.members.len();
-        let quorum = cluster.quorum();
-        let can_fail = cluster.tolerates();
-        let steps: String = self
-            .steps
-            .iter()
-            .zip(1..)
-            .map(|((step, tasks), number)| {
-                let title = step.title();
-                let about = step_summary(*step);
-                format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, show_scripts))
-            })
-            .collect();
-        let steps = self.changes.as_ref().map_or(steps, |changes| self.changes(changes, form));
-
-        let is_up_to_date =
-            self.changes.as_ref().is_some_and(|changes| changes.described.is_empty());
-        let aside = if self.moved_aside.is_empty() {
-            "nothing".to_owned()
+        let steps = match &self.changes {
+            Some(changes) => self.changes(changes, form),
+            None => self.setup_steps(form),
+        };
+        let rules = if self.is_up_to_date() {
+            String::new()
         } else {
-            format!("{}; the date is added to the name", self.moved_aside.join(", "))
-        };
-        let in_changes = self.changes.iter().flat_map(|changes| &changes.deletions);
-        let mut deleted: Vec<_> = in_changes.map(|&what| what.to_owned()).collect();
-        if !self.cache_cleanup_nodes.is_empty() {
-            let nodes = self.cache_cleanup_nodes.join(", ");
-            deleted.push(format!("packages in apt's cache, on {nodes}"));
-        }
-        let deleted = match deleted.as_slice() {
-            [] => "Nothing is deleted".to_owned(),
-            all => format!("Deleted: only {}", all.join("; ")),
-        };
-
-        let is_restore = self.operation == OperationKind::Restore;
-        let moves_to_tls = self.changes.as_ref().is_some_and(|c| c.plan.has(ChangeKind::MoveToTls));
-        let undo = match self.changes {
-            Some(_) if is_restore => "A restore is not rolled back.".to_owned(),
-            Some(_) if moves_to_tls => {
-                "If a member fails to start, the old units and data come back.".to_owned()
-            }
-            Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
-            None => format!(
-                "Tasks that are already done are skipped. To start over: quorate reset {}",
-                self.argument
-            ),
-        };
-
-        let result = if is_restore || moves_to_tls {
-            "The cluster and all its members get new IDs.".to_owned()
-        } else if form == Form::Brief && self.changes.is_some() {
-            let members = self.members_after().into_iter();
-            // A member that has never started has no name.
-            let mut names: Vec<_> =
-                members
-                    .map(|member| {
-                        if member.name.is_empty() {
-                            member.peer_urls.join(" ")
-                        } else {
-                            member.name
-                        }
-                    })
-                    .collect();
-            names.sort();
-            let label = if is_up_to_date { "Members" } else { "Members afterwards" };
-            format!("{label}: {}.", names.join(", "))
-        } else {
-            let tense = if is_up_to_date { "as it is" } else { "you will get" };
-            let predicted = || Identity::predict(cluster).cluster;
-            let id = self.existing.as_ref().map_or_else(predicted, |existing| existing.id);
-            format!("The cluster {tense}, {id}:\n\n{}", table.trim_end())
+            format!("{}. Moved aside: {}.\n{}\n", self.deleted(), self.moved_aside(), self.undo())
         };
 
         // The notes change with quorate's version, and a saved plan must not.
@@ -433,7 +340,7 @@ impl<'a> PlanText<'a> {
                 self.release_notes.iter().map(|note| format!("{note}\n")).collect()
             }
         };
-        let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
+
         format!(
             "Plan {number} for {name}: {members} members, quorum {quorum}, {can_fail} can fail\n\n\
              For {basis}:\n\
@@ -443,13 +350,92 @@ impl<'a> PlanText<'a> {
              {notes}\
              {kubernetes}\n\
              {result}\n",
+            number = self.number(),
+            name = self.cluster.name,
+            members = self.cluster.members.len(),
+            quorum = self.cluster.quorum(),
+            can_fail = self.cluster.tolerates(),
             basis = self.basis,
             machines = self.machines(),
-            rules = if is_up_to_date { "" } else { rules.as_str() },
             kubernetes = self.kubeadm_note(),
-            number = self.number(),
-            name = cluster.name,
+            result = self.result(table, form),
         )
+    }
+
+    fn is_up_to_date(&self) -> bool {
+        self.changes.as_ref().is_some_and(|changes| changes.described.is_empty())
+    }
+
+    fn moves_to_tls(&self) -> bool {
+        self.changes.as_ref().is_some_and(|changes| changes.plan.has(ChangeKind::MoveToTls))
+    }
+
+    fn setup_steps(&self, form: Form) -> String {
+        let steps = self.steps.iter().zip(1..).map(|((step, tasks), number)| {
+            let title = step.title();
+            let about = step_summary(*step);
+            format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, form == Form::Verbose))
+        });
+        steps.collect()
+    }
+
+    fn deleted(&self) -> String {
+        let in_changes = self.changes.iter().flat_map(|changes| &changes.deletions);
+        let mut deleted: Vec<_> = in_changes.map(|&what| what.to_owned()).collect();
+        if !self.cache_cleanup_nodes.is_empty() {
+            let nodes = self.cache_cleanup_nodes.join(", ");
+            deleted.push(format!("packages in apt's cache, on {nodes}"));
+        }
+
+        match deleted.as_slice() {
+            [] => "Nothing is deleted".to_owned(),
+            all => format!("Deleted: only {}", all.join("; ")),
+        }
+    }
+
+    fn moved_aside(&self) -> String {
+        if self.moved_aside.is_empty() {
+            "nothing".to_owned()
+        } else {
+            format!("{}; the date is added to the name", self.moved_aside.join(", "))
+        }
+    }
+
+    /// How the plan is undone if it fails.
+    fn undo(&self) -> String {
+        if self.changes.is_none() {
+            format!(
+                "Tasks that are already done are skipped. To start over: quorate reset {}",
+                self.argument
+            )
+        } else if self.operation == OperationKind::Restore {
+            "A restore is not rolled back.".to_owned()
+        } else if self.moves_to_tls() {
+            "If a member fails to start, the old units and data come back.".to_owned()
+        } else {
+            "A member that does not serve after its restart is rolled back.".to_owned()
+        }
+    }
+
+    /// Describes the cluster after the run.
+    fn result(&self, table: &str, form: Form) -> String {
+        if self.operation == OperationKind::Restore || self.moves_to_tls() {
+            return "The cluster and all its members get new IDs.".to_owned();
+        }
+
+        if form == Form::Brief && self.changes.is_some() {
+            let mut names: Vec<_> = self.members_after().into_iter().map(member_label).collect();
+            names.sort();
+            let label = if self.is_up_to_date() { "Members" } else { "Members afterwards" };
+            return format!("{label}: {}.", names.join(", "));
+        }
+
+        let tense = if self.is_up_to_date() { "as it is" } else { "you will get" };
+        let id = match &self.existing {
+            Some(existing) => existing.id,
+            None => Identity::predict(self.cluster).cluster,
+        };
+        format!("The cluster {tense}, {id}:\n\n{}", table.trim_end())
     }
 
     fn changes(&self, changes: &Changes<'_>, form: Form) -> String {
@@ -460,6 +446,7 @@ impl<'a> PlanText<'a> {
             };
             return format!("\n{verdict}.\n");
         }
+
         let lines = changes.described.iter().zip(&changes.tasks).zip(1..).map(
             |((change, tasks), number)| {
                 let line = if form == Form::Brief { change.to_string() } else { change.exact() };
@@ -468,12 +455,14 @@ impl<'a> PlanText<'a> {
                 format!("    {number}. {line}\n{tasks}")
             },
         );
+
         let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
         let costs = changes
             .costs
             .iter()
             .map(|cost| cost.clone().for_cluster(&self.argument).finding())
             .map(|cost| format!("{} {}\n", cost.says, cost.remedy));
+
         format!(
             "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",
             self.operation.plan_heading(),
@@ -491,7 +480,10 @@ impl<'a> PlanText<'a> {
     /// For a Kubernetes cluster, states that kubeadm accepts this etcd version. If it is too old
     /// and the cluster is not set up yet, suggests a newer one.
     fn kubeadm_note(&self) -> String {
-        match self.version.filter(|_| self.used_for.is_some_and(Application::uses_kubeadm)) {
+        if !self.used_for.is_some_and(Application::uses_kubeadm) {
+            return String::new();
+        }
+        match self.version {
             Some(version) if kubeadm::accepts(version) => {
                 format!("kubeadm {}.\n", kubeadm::verdict(version))
             }
@@ -553,6 +545,75 @@ impl<'a> PlanText<'a> {
     }
 }
 
+/// Returns `None` if the member has no files or no facts.
+fn node_context<'a>(
+    cluster: &'a Cluster,
+    member: &'a Member,
+    node_files: &'a BTreeMap<MemberName, NodeFiles>,
+    surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+) -> Option<NodeContext<'a>> {
+    let files = node_files.get(&member.name)?;
+    let surveyed = surveys.get(&member.name)?;
+    Some(NodeContext::new(cluster, member, files, surveyed))
+}
+
+/// The tasks of all nodes in one step of a setup.
+fn setup_tasks<'a>(step: Step, nodes: &[PlannedNode<'a, '_>]) -> Vec<(&'a Member, Task)> {
+    let mut all = Vec::new();
+    for (member, node) in nodes {
+        let facts = &facts_before(node, step);
+        let tasks = tasks(step, &NodeContext { facts, ..*node });
+        all.extend(tasks.into_iter().map(|task| (*member, task)));
+    }
+    all
+}
+
+/// The tasks of all nodes in all rounds of a change, predicted from the current facts.
+fn change_tasks<'a>(
+    cluster: &'a Cluster,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    assessment: &Assessment,
+    change: &Change,
+) -> Vec<(&'a Member, Task)> {
+    let mut all = Vec::new();
+    for actions in change.kind.rounds() {
+        let round = Round { change: change.clone(), actions, nodes: change.nodes.clone() };
+        let assignments = reconcile::assignments(cluster, assessment, surveys, &round);
+
+        for (name, assignment) in assignments.into_iter().flatten() {
+            let Some(member) = cluster.member(&name) else { continue };
+            let Some(node) = node_context(cluster, member, node_files, surveys) else { continue };
+            for step in Step::BOOTSTRAP.into_iter().chain([Step::Members]) {
+                let tasks = reconcile::assigned_tasks(step, &assignment, &node);
+                all.extend(tasks.into_iter().map(|task| (member, task)));
+            }
+        }
+    }
+    all
+}
+
+fn paths_moved_aside(node: &NodeContext<'_>) -> Vec<String> {
+    let paths = preflight::conflicting_paths(node).into_iter();
+    paths.map(|path| format!("{path} on {}", node.member.name)).collect()
+}
+
+/// The member's client URL, if a `client_address` is set or was removed.
+fn changed_client_url(node: &NodeContext<'_>) -> Option<String> {
+    match node.inputs.client_address {
+        Some(address) => Some(address.client_url()),
+        None if client_address::on_node(node.facts).is_some() => {
+            Some(node.member.address.client_url())
+        }
+        None => None,
+    }
+}
+
+/// A member that has never started has no name.
+fn member_label(member: KnownMember) -> String {
+    if member.name.is_empty() { member.peer_urls.join(" ") } else { member.name }
+}
+
 /// What removing a difference deletes, rather than moves aside.
 fn deletion(difference: &Difference) -> Option<&'static str> {
     match (&difference.subject, &difference.cost) {
@@ -567,19 +628,12 @@ fn deletion(difference: &Difference) -> Option<&'static str> {
 
 /// Describes a machine only by facts that a run does not change, so a resumed plan still matches.
 fn describe_machine(facts: &Facts) -> String {
-    let etcd = facts.installed.or(facts.offered).map_or_else(
-        || {
-            let known = if facts.obstacles.lacks_apt {
-                "no apt"
-            } else if facts.has_apt_lists {
-                "no etcd in apt"
-            } else {
-                "apt's package lists not fetched yet"
-            };
-            known.to_owned()
-        },
-        |version| format!("etcd {version}"),
-    );
+    let etcd = match facts.installed.or(facts.offered) {
+        Some(version) => format!("etcd {version}"),
+        None if facts.obstacles.lacks_apt => "no apt".to_owned(),
+        None if facts.has_apt_lists => "no etcd in apt".to_owned(),
+        None => "apt's package lists not fetched yet".to_owned(),
+    };
     format!("{}, {etcd}", facts.system())
 }
 

@@ -17,33 +17,30 @@ use crate::{
     },
 };
 
+/// The scripts and file contents of one node, by their keys in the manifest's `$text`.
+type Texts<'a> = BTreeMap<&'a String, &'a String>;
+
 /// Renders one manifest for all `nodes`. They must have the same facts, because they share one list
 /// of resources.
 pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> String {
     let resources: Vec<_> = nodes.iter().map(resources::for_node).collect();
     let declarations: Vec<_> =
         resources.iter().take(1).flatten().map(Resource::declaration).collect();
-    let texts: Vec<BTreeMap<_, _>> = resources
+
+    let texts: Vec<Texts<'_>> = resources
         .iter()
         .map(|list| list.iter().flat_map(|resource| &resource.texts).collect())
         .collect();
-    let entries = |node_texts: &BTreeMap<&String, &String>, shared: bool, indent: &str| -> String {
-        node_texts
-            .iter()
-            .filter(|(key, text)| texts.iter().all(|other| other.get(*key) == Some(text)) == shared)
-            .map(|(key, text)| hash_entry(indent, key, text))
-            .collect()
-    };
+    let (shared, per_member) = split_shared(texts);
     let names: Vec<_> = nodes.iter().map(|node| string(node.member.name.as_str())).collect();
-    let shared_texts: String =
-        texts.iter().take(1).map(|node_texts| entries(node_texts, true, "    ")).collect();
     let member_texts: String = names
         .iter()
-        .zip(&texts)
-        .map(|(name, node_texts)| {
-            format!("    {name} => {{\n{}    }},\n", entries(node_texts, false, "      "))
+        .zip(&per_member)
+        .map(|(name, texts)| {
+            format!("    {name} => {{\n{}    }},\n", hash_entries("      ", texts))
         })
         .collect();
+
     fill(
         include_str!("puppet/manifest.pp"),
         &[
@@ -54,10 +51,25 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
             ("MEMBERS", &names.join(", ")),
             // The ordering arrows (`->`) make Puppet skip all resources after one that fails.
             ("RESOURCES", &format!("  {}", declarations.join("  -> "))),
-            ("SHARED_TEXTS", &shared_texts),
+            ("SHARED_TEXTS", &hash_entries("    ", &shared)),
             ("MEMBER_TEXTS", &member_texts),
         ],
     )
+}
+
+/// Separates the texts that are the same on all nodes from each node's remaining ones.
+fn split_shared(mut per_node: Vec<Texts<'_>>) -> (Texts<'_>, Vec<Texts<'_>>) {
+    let mut shared = per_node.first().cloned().unwrap_or_default();
+    shared.retain(|key, text| per_node.iter().all(|texts| texts.get(key) == Some(&*text)));
+
+    for texts in &mut per_node {
+        texts.retain(|key, _| !shared.contains_key(key));
+    }
+    (shared, per_node)
+}
+
+fn hash_entries(indent: &str, texts: &Texts<'_>) -> String {
+    texts.iter().map(|(key, text)| hash_entry(indent, key, text)).collect()
 }
 
 /// Comment lines that list the node's keys, and its release archive if that is not downloaded.

@@ -10,6 +10,8 @@ mod verify;
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::plan_text::Basis;
 use crate::{
     cluster::{Cluster, Identity, Member, MemberName},
@@ -51,34 +53,40 @@ pub fn as_sh_through(
     // Their probes decide at run time whether they are needed.
     let mut surveys = surveys.clone();
     for node in surveys.values_mut() {
-        (node.facts.has_apt_lists, node.facts.dpkg_broken) =
-            (false, !node.facts.obstacles.lacks_apt);
+        node.facts.has_apt_lists = false;
+        node.facts.dpkg_broken = !node.facts.obstacles.lacks_apt;
     }
     let nodes: Vec<_> = NodeContext::all(cluster, node_files, &surveys).collect();
     let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();
-    let for_all = |name: &str, text: &dyn Fn(&NodeContext<'_>) -> String| {
-        function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))
-    };
 
-    let mut script = preamble(cluster, jump, basis, &names);
-    script += &for_all("preflight", &|node| print_checks(&preflight::checks(node)));
-    for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
-        script +=
-            &for_all(step.id(), &|node| print_tasks(&tasks(step, node), |t| !waits_for_quorum(t)));
-    }
-    script += &for_all("ready", &|node| print_tasks(&tasks(Step::Start, node), waits_for_quorum));
-    let verify = print_checks(&verify::checks(cluster)) + &print_text(verify::PRINT_MEMBER_TABLE);
-    script += &function("verify", names.iter().take(1).map(|name| (*name, verify.clone())));
     let starts_first =
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
     let (first, others): (Vec<_>, Vec<_>) = names.iter().copied().partition(starts_first);
     Script::builder()
-        .include(script)
+        .include(preamble(cluster, jump, basis, &names) + &step_functions(cluster, &nodes))
         .var("first", first.join(" "))
         .var("others", others.join(" "))
         .var("verifier", names.first().copied().unwrap_or_default())
         .include(RUN_STEPS)
         .into()
+}
+
+/// Defines one shell function for each step, which prints that step's script for a node.
+fn step_functions(cluster: &Cluster, nodes: &[NodeContext<'_>]) -> String {
+    let for_all = |name: &str, text: &dyn Fn(&NodeContext<'_>) -> String| {
+        function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))
+    };
+
+    let mut script = for_all("preflight", &|node| print_checks(&preflight::checks(node)));
+    for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
+        script +=
+            &for_all(step.id(), &|node| print_tasks(&tasks(step, node), |t| !waits_for_quorum(t)));
+    }
+    script += &for_all("ready", &|node| print_tasks(&tasks(Step::Start, node), waits_for_quorum));
+
+    let verify = print_checks(&verify::checks(cluster)) + &print_text(verify::PRINT_MEMBER_TABLE);
+    let verifier = nodes.first().map(|node| (node.member.name.as_str(), verify));
+    script + &function("verify", verifier.into_iter())
 }
 
 /// Whether a task is one of the last of the Start step, which can finish only with a quorum.
@@ -91,24 +99,25 @@ fn preamble(cluster: &Cluster, jump: Option<&str>, basis: Basis, names: &[&str])
     let identity = Identity::predict(cluster);
     let id =
         |m: &Member| identity.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
-    let members: Vec<_> = cluster
+    let members = cluster
         .members
         .iter()
         .map(|m| format!("#   {}  {}  {}", id(m), m.name, m.address.peer_url()))
-        .collect();
-    let logins: Vec<_> = cluster
+        .join("\n");
+    let logins = cluster
         .members
         .iter()
         .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh_command(cluster, jump, m)))
-        .collect();
+        .join("\n");
+
     fill(
         WORKSTATION,
         &[
             ("CLUSTER", &format!("{} ({})", cluster.name, identity.cluster)),
-            ("MEMBERS", &members.join("\n")),
+            ("MEMBERS", &members),
             ("NODES", &names.join(" ")),
             ("FRAME", &here_doc(FRAME)),
-            ("LOGINS", &logins.join("\n")),
+            ("LOGINS", &logins),
             ("BASIS", &basis),
         ],
     )
@@ -117,8 +126,7 @@ fn preamble(cluster: &Cluster, jump: Option<&str>, basis: Basis, names: &[&str])
 fn ssh_command(cluster: &Cluster, jump: Option<&str>, member: &Member) -> String {
     let options = ["-o", "BatchMode=yes", "-o", "ConnectTimeout=10"].map(str::to_owned);
     let args = super::ssh_arguments::ssh_arguments(cluster, jump, member, &options);
-    let args: Vec<_> = args.iter().map(|arg| quote(arg)).collect();
-    format!("ssh {}", args.join(" "))
+    format!("ssh {}", args.iter().map(|arg| quote(arg)).join(" "))
 }
 
 /// Defines a shell function that prints the script for node `$1`. Identical scripts share a case.
@@ -148,28 +156,33 @@ fn print_tasks(tasks: &[Task], include: impl Fn(&Task) -> bool) -> String {
 fn print_task(task: &Task) -> String {
     let probe = &task.probe.text;
     let change = &task.change;
-    let mut before = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
-    let mut uploaded = String::new();
+    let mut commands = String::new();
+    // The part of the task's text that no command prints yet.
+    let mut pending = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
+
     if let Some(Upload { file, to }) = &change.upload {
         let folder = to.rsplit_once('/').map_or("/", |(folder, _)| folder);
-        let (folder, to) = (quote(folder), quote(to));
-        before = before + "mkdir -p " + &folder + "\nbase64 -d >" + &to + " <<'END OF FILE'\n";
-        let content = format!("base64 {} || return 1\n", quote(&file.path.to_string_lossy()));
-        uploaded =
-            print_text(&std::mem::replace(&mut before, "END OF FILE\n".to_owned())) + &content;
+        let receive =
+            format!("mkdir -p {}\nbase64 -d >{} <<'END OF FILE'\n", quote(folder), quote(to));
+        let send = format!("base64 {} || return 1\n", quote(&file.path.to_string_lossy()));
+        commands += &print_text(&(pending + &receive));
+        commands += &send;
+        pending = String::from("END OF FILE\n");
     }
-    let after = format!("}}\ntask {}\n", task.id);
-    match (&change.inline_file, change.split_at_placeholder()) {
-        (Some(file), Some((head, tail))) => {
-            let path = quote(&file.path.to_string_lossy()).into_owned();
-            let key = format!("key {path} {} || return 1\n", file.bytes);
-            uploaded
-                + &print_text(&(before + head))
-                + &key
-                + &print_text(&(tail.to_owned() + &after))
-        }
-        _ => uploaded + &print_text(&(before + &change.text + &after)),
+
+    if let Some(file) = &change.inline_file
+        && let Some((head, tail)) = change.split_at_placeholder()
+    {
+        let path = quote(&file.path.to_string_lossy()).into_owned();
+        let key = format!("key {path} {} || return 1\n", file.bytes);
+        commands += &print_text(&(pending + head));
+        commands += &key;
+        pending = String::from(tail);
+    } else {
+        pending += &change.text;
     }
+
+    commands + &print_text(&format!("{pending}}}\ntask {}\n", task.id))
 }
 
 /// Commands that print read-only checks.

@@ -29,12 +29,18 @@ pub(crate) fn ssh_arguments(
 
 fn login_options(login: Login) -> Vec<String> {
     let mut args = Vec::new();
-    args.extend(login.port.into_iter().flat_map(|port| ["-p".to_owned(), port.to_string()]));
-    args.extend(login.user.into_iter().flat_map(|user| ["-l".to_owned(), user]));
+    if let Some(port) = login.port {
+        args.extend(["-p".to_owned(), port.to_string()]);
+    }
+    if let Some(user) = login.user {
+        args.extend(["-l".to_owned(), user]);
+    }
+
     let files = [("IdentityFile", login.identity), ("UserKnownHostsFile", login.known_hosts)];
     for (option, path) in files {
-        let setting = |path: &Path| format!("{option}={}", ssh_config_path(path));
-        args.extend(path.iter().flat_map(|path| ["-o".to_owned(), setting(path)]));
+        if let Some(path) = path {
+            args.extend(["-o".to_owned(), format!("{option}={}", ssh_config_path(&path))]);
+        }
     }
     args
 }

@@ -5,8 +5,12 @@ use crate::{
     cluster::Digest,
     event::FileChange,
     logic::{
-        script::layout::{
-            self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+        script::{
+            LocalFile,
+            layout::{
+                self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT,
+                ROOT_USER_KEY,
+            },
         },
         steps::{
             NodeContext,
@@ -18,45 +22,54 @@ use crate::{
 
 /// The files of a member, in the order in which they are written.
 pub(super) fn changes(node: &NodeContext<'_>) -> Vec<FileChange> {
-    let change = |path: &str, diff| FileChange {
-        node: node.member.name.clone(),
-        path: path.to_owned(),
-        diff,
-    };
-    let summarize = |path: &str, bytes: usize, digest: &Digest| {
-        let name = path.rsplit('/').next().unwrap_or(path);
-        let line = format!("+ <{name}: {bytes} bytes, sha256 {}…>", digest.short());
-        change(path, replacement_diff(node.facts, path, digest, vec![line]))
-    };
-    let text = |path: &str, text: &str| summarize(path, text.len(), &Digest::of(text.as_bytes()));
-    let etcdctl = etcdctl_profile::profile(node);
-    let lines = etcdctl.lines().map(|line| format!("+ {line}")).collect();
-    let mut diffs = vec![
-        text(CA, &node.files.ca),
-        text(CERT, &node.files.cert),
-        summarize(KEY, node.files.key.bytes, &node.files.key.digest),
+    let files = node.files;
+    let mut changes = vec![
+        certificate(node, CA, &files.ca),
+        certificate(node, CERT, &files.cert),
+        key(node, KEY, &files.key),
     ];
-    if let Some(client) = &node.files.client {
-        diffs.extend([
-            text(CLIENT_CA, &client.ca),
-            text(CLIENT_CERT, &client.cert),
-            summarize(CLIENT_KEY, client.key.bytes, &client.key.digest),
+    if let Some(client) = &files.client {
+        changes.extend([
+            certificate(node, CLIENT_CA, &client.ca),
+            certificate(node, CLIENT_CERT, &client.cert),
+            key(node, CLIENT_KEY, &client.key),
         ]);
     }
-    if let Some(root_user) = &node.files.root_user {
-        diffs.extend([
-            text(ROOT_USER_CERT, &root_user.cert),
-            summarize(ROOT_USER_KEY, root_user.key.bytes, &root_user.key.digest),
+    if let Some(root_user) = &files.root_user {
+        changes.extend([
+            certificate(node, ROOT_USER_CERT, &root_user.cert),
+            key(node, ROOT_USER_KEY, &root_user.key),
         ]);
     }
-    diffs.extend([
-        change(layout::ENV_FILE, settings_diff(node)),
-        change(
-            layout::PROFILE,
-            replacement_diff(node.facts, layout::PROFILE, &Digest::of(etcdctl.as_bytes()), lines),
-        ),
-    ]);
-    diffs
+
+    changes.push(file_change(node, layout::ENV_FILE, settings_diff(node)));
+    changes.push(file_change(node, layout::PROFILE, profile_diff(node)));
+    changes
+}
+
+fn certificate(node: &NodeContext<'_>, path: &str, pem: &str) -> FileChange {
+    summary(node, path, pem.len(), &Digest::of(pem.as_bytes()))
+}
+
+fn key(node: &NodeContext<'_>, path: &str, file: &LocalFile) -> FileChange {
+    summary(node, path, file.bytes, &file.digest)
+}
+
+/// The change of a file whose content is not shown.
+fn summary(node: &NodeContext<'_>, path: &str, bytes: usize, digest: &Digest) -> FileChange {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    let line = format!("+ <{name}: {bytes} bytes, sha256 {}…>", digest.short());
+    file_change(node, path, replacement_diff(node.facts, path, digest, vec![line]))
+}
+
+fn file_change(node: &NodeContext<'_>, path: &str, diff: Vec<String>) -> FileChange {
+    FileChange { node: node.member.name.clone(), path: path.to_owned(), diff }
+}
+
+fn profile_diff(node: &NodeContext<'_>) -> Vec<String> {
+    let profile = etcdctl_profile::profile(node);
+    let lines = profile.lines().map(|line| format!("+ {line}")).collect();
+    replacement_diff(node.facts, layout::PROFILE, &Digest::of(profile.as_bytes()), lines)
 }
 
 /// The diff of a file that is replaced as a whole. Empty if the file is already up to date.
@@ -77,9 +90,10 @@ fn settings_diff(node: &NodeContext<'_>) -> Vec<String> {
     let planned = env_file::planned_settings(node.cluster, node.member, node.facts, node.inputs);
     let is_managed = |line: &String| {
         line.split_once('=').is_some_and(|(key, _)| {
-            planned.iter().any(|(known, _)| *known == key) || node.facts.set_by_file.contains(key)
+            planned.iter().any(|(name, _)| *name == key) || node.facts.set_by_file.contains(key)
         })
     };
+
     if !node.facts.settings_lines.iter().any(is_managed) {
         return planned.iter().map(|(key, value)| format!("+ {key}=\"{value}\"")).collect();
     }
@@ -88,13 +102,14 @@ fn settings_diff(node: &NodeContext<'_>) -> Vec<String> {
     {
         return Vec::new();
     }
+
     let is_planned =
         |line: &String| planned.iter().any(|(key, value)| *line == format!("{key}={value}"));
     let lines = node.facts.settings_lines.iter().filter(|line| !is_planned(line));
     let before = lines.map(|line| format!("{} {line}", if is_managed(line) { '-' } else { ' ' }));
     let after = planned.iter().map(|(key, value)| {
-        let known = node.facts.settings_lines.contains(&format!("{key}={value}"));
-        format!("{} {key}=\"{value}\"", if known { ' ' } else { '+' })
+        let is_unchanged = node.facts.settings_lines.contains(&format!("{key}={value}"));
+        format!("{} {key}=\"{value}\"", if is_unchanged { ' ' } else { '+' })
     });
     before.chain(after).collect()
 }
@@ -143,12 +158,11 @@ mod tests {
             PathBuf::from("/lab/kubernetes-key.pem"),
             std::sync::Arc::default(),
         );
-        let (member, files, facts) = (&cluster.members[0], &files, &facts);
         changes(&NodeContext {
             cluster: &cluster,
-            member,
-            files,
-            facts,
+            member: &cluster.members[0],
+            files: &files,
+            facts: &facts,
             inputs: &NodeInputs::default(),
         })
     }
@@ -169,6 +183,7 @@ mod tests {
         });
         assert_eq!(files[3].counts(), (0, 0));
         assert_eq!(files[0].diff[0], "- <sha256 01234567…, moved aside, with the date added>");
+
         let files = first_member_changes(|cluster, f| {
             f.settings_lines = lines(cluster);
             let client = f.settings_lines.iter_mut().find(|l| l.starts_with("ETCD_ADVERTISE"));

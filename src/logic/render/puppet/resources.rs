@@ -34,10 +34,14 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
         resources.extend([file(CLIENT_CA, &client.ca), file(CLIENT_CERT, &client.cert)]);
     }
     resources.extend(node.files.root_user.iter().map(|root| file(ROOT_USER_CERT, &root.cert)));
+
     // The settings come first: the package brings a file of its own, which would never be replaced.
     resources.push(file(layout::ENV_FILE, &env_file::content(node)));
-    resources
-        .extend(node.release().map_or_else(|| package(node), |version| release(node, version)));
+    resources.extend(match node.release() {
+        Some(version) => release(node, version),
+        None => package(node),
+    });
+
     resources.extend(keys(node).map(|(path, _)| {
         let (group, mode) = if path == ROOT_USER_KEY { ("root", "0600") } else { ("etcd", "0640") };
         Resource::new("file", path).with("group", group).with("mode", mode)
@@ -47,6 +51,7 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
         file(layout::PROFILE, &etcdctl_profile::profile(node)),
         file(etcdctl_profile::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
     ]);
+
     resources.extend(firewall::task(node).map(|task| open_firewall(&task, node)));
     resources.extend([service(), mark_joined(node)]);
     resources.extend(schedule::task(node).as_ref().map(schedule_backups));
@@ -100,10 +105,14 @@ fn release(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Resource> {
         file(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)),
         file(tarball::PIN_FILE, tarball::PIN_CONTENT),
     ]);
-    let programs = ["etcd"].into_iter().chain(version.has(Feature::Etcdutl).then_some("etcdutl"));
-    resources.extend(
-        programs.map(|name| link(&format!("/usr/local/bin/{name}"), &format!("{current}/{name}"))),
-    );
+
+    let mut programs = vec!["etcd"];
+    if version.has(Feature::Etcdutl) {
+        programs.push("etcdutl");
+    }
+    for name in programs {
+        resources.push(link(&format!("/usr/local/bin/{name}"), &format!("{current}/{name}")));
+    }
     resources
 }
 

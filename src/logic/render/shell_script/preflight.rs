@@ -26,9 +26,13 @@ pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
 /// Checks that the node has the tools that the script uses. That includes apt-get if the script was
 /// exported for a machine with apt.
 fn check_system(node: &NodeContext<'_>) -> String {
-    let for_release = node.release().map_or(&[][..], |_| tools::FOR_RELEASES);
-    let apt = (!node.facts.obstacles.lacks_apt).then_some("apt-get");
-    let tools = tools::ALWAYS.iter().chain(for_release).copied().chain(apt);
+    let mut tools = tools::ALWAYS.to_vec();
+    if node.release().is_some() {
+        tools.extend(tools::FOR_RELEASES);
+    }
+    if !node.facts.obstacles.lacks_apt {
+        tools.push("apt-get");
+    }
     Script::builder().args(tools).include(include_str!("check_system.sh")).into()
 }
 
@@ -51,6 +55,7 @@ fn check_files(node: &NodeContext<'_>) -> String {
             checks = checks.line(format!("{unless}require_same {path} {digest}"));
         }
     }
+
     if node.inputs.may_move_aside && node.facts.has_settings() {
         return checks.into();
     }

@@ -53,36 +53,47 @@ fn script(cluster: &Cluster, release: Release, key: &Path) -> String {
     as_sh(cluster, &files, &facts, Basis::Assumed(release))
 }
 
+/// A node with foreign data, settings and files, and a broken dpkg, which is to be reset.
+fn busy_node(release: Release) -> SurveyedNode {
+    let mut facts = Facts { has_apt_lists: false, dpkg_broken: true, ..Facts::assumed(release) };
+    facts.data = Some(crate::logic::survey::facts::Data::Unknown);
+    facts.settings_lines = vec!["ETCD_NAME=other".to_owned()];
+    facts.obstacles.unit = Some(crate::logic::survey::obstacles::LocalUnit::Foreign);
+
+    let mut busy = SurveyedNode::from(facts);
+    busy.inputs.request =
+        std::sync::Arc::new(crate::logic::steps::Operation::Reset { remove_packages: true }.into());
+    busy.facts.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
+    busy
+}
+
+/// The tasks of a setup and of a reset.
+fn all_tasks(node: &NodeContext<'_>) -> Vec<Task> {
+    Step::BOOTSTRAP.into_iter().chain([Step::Reset]).flat_map(|step| tasks(step, node)).collect()
+}
+
 #[test]
 fn every_task_script_is_valid_sh() {
     let cluster = lab();
-    let mut scripts = BTreeSet::new();
+    let files = &node_files(Path::new("/k"));
+    let mut tasks = Vec::new();
     for release in Release::ALL {
-        let assumed = Facts::assumed(release);
-        let mut busy = Facts { has_apt_lists: false, dpkg_broken: true, ..assumed.clone() };
-        busy.data = Some(crate::logic::survey::facts::Data::Unknown);
-        busy.settings_lines = vec!["ETCD_NAME=other".to_owned()];
-        busy.obstacles.unit = Some(crate::logic::survey::obstacles::LocalUnit::Foreign);
-        let mut busy = SurveyedNode::from(busy);
-        busy.inputs.request = std::sync::Arc::new(
-            crate::logic::steps::Operation::Reset { remove_packages: true }.into(),
-        );
-        busy.facts.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
-        for surveyed in &[assumed.into(), busy] {
+        for surveyed in &[Facts::assumed(release).into(), busy_node(release)] {
             for member in &cluster.members {
-                for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
-                    let files = &node_files(Path::new("/k"));
-                    for task in tasks(step, &NodeContext::new(&cluster, member, files, surveyed)) {
-                        for text in [Some(&task.probe), Some(&task.change), task.undo.as_ref()] {
-                            let text = text.map_or("", |script| script.text.as_str());
-                            assert!(text.is_empty() || text.ends_with('\n'), "{text}");
-                            scripts.insert(text.to_owned());
-                        }
-                    }
-                }
+                tasks.extend(all_tasks(&NodeContext::new(&cluster, member, files, surveyed)));
             }
         }
     }
+
+    let mut scripts = BTreeSet::new();
+    for task in tasks {
+        for text in [Some(&task.probe), Some(&task.change), task.undo.as_ref()] {
+            let text = text.map_or("", |script| script.text.as_str());
+            assert!(text.is_empty() || text.ends_with('\n'), "{text}");
+            scripts.insert(text.to_owned());
+        }
+    }
+
     assert!(scripts.len() > 50, "{}", scripts.len());
     for text in scripts {
         assert_valid_sh(&format!("run() {{\n{text}:\n}}\n"));
@@ -104,23 +115,22 @@ fn node_scripts_match_the_snapshot() {
             facts,
             inputs: &NodeInputs::default(),
         };
-        for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
-            for task in tasks(step, &node) {
-                let undo = task.undo.map(|undo| format!("# {} undo\n{}", task.id, undo.text));
-                let (probe, change) = (task.probe.text, task.change.text);
-                let all = [
-                    format!("# {} holds\n{probe}", task.id),
-                    format!("# {} change\n{change}", task.id),
-                ];
-                for text in all.into_iter().chain(undo) {
-                    match scripts.iter_mut().find(|(known, _)| *known == text) {
-                        Some((_, releases)) => releases.push(release.code_name()),
-                        None => scripts.push((text, vec![release.code_name()])),
-                    }
+
+        for task in all_tasks(&node) {
+            let undo = task.undo.map(|undo| format!("# {} undo\n{}", task.id, undo.text));
+            let all = [
+                format!("# {} holds\n{}", task.id, task.probe.text),
+                format!("# {} change\n{}", task.id, task.change.text),
+            ];
+            for text in all.into_iter().chain(undo) {
+                match scripts.iter_mut().find(|(script, _)| *script == text) {
+                    Some((_, releases)) => releases.push(release.code_name()),
+                    None => scripts.push((text, vec![release.code_name()])),
                 }
             }
         }
     }
+
     let scripts = scripts
         .into_iter()
         .map(|(text, releases)| format!("# On {}\n{text}\n", releases.join(", ")));
@@ -152,6 +162,7 @@ fn hostile_paths_are_quoted() {
     let key = hostile_dir.join("k=e y.pem");
     // The key must arrive intact even if its file has no final newline.
     std::fs::write(&key, KEY.trim_end()).unwrap();
+
     let mut cluster = lab();
     cluster.login.identity = Some(hostile_dir.join("id"));
     cluster.login.user = Some("o'brien".to_owned());
@@ -160,6 +171,7 @@ fn hostile_paths_are_quoted() {
     }
     let text = script(&cluster, Release::Bookworm, &key);
     assert_valid_sh(&text);
+
     let bin = dir.path().join("bin");
     std::fs::create_dir(&bin).unwrap();
     let out = dir.path().join("out");
@@ -171,6 +183,7 @@ fn hostile_paths_are_quoted() {
     std::fs::write(bin.join("ssh"), ssh).unwrap();
     let chmod = Command::new("chmod").arg("+x").arg(bin.join("ssh")).status().unwrap();
     assert!(chmod.success());
+
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
     let mut sh = Command::new("/bin/sh")
         .env("PATH", path)
@@ -215,8 +228,10 @@ fn a_node_that_cannot_be_reached_ends_the_script_before_any_change() {
     let text = script(&lab(), Release::Bookworm, Path::new("/nowhere"));
     let file = dir.path().join("script");
     std::fs::write(&file, text).unwrap();
+
     let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
     let output = Command::new("/bin/sh").arg(&file).env("PATH", path).output().unwrap();
+
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert_eq!(
         String::from_utf8_lossy(&output.stdout),
@@ -249,10 +264,13 @@ fn own_data_is_never_moved_aside() {
             .unwrap()
             .success()
     };
+
     assert!(probe(cluster_id), "nothing is there");
+
     let wal = c.data_dir.join("member/wal");
     std::fs::create_dir_all(&wal).unwrap();
     assert!(!probe(cluster_id), "a directory without a log is nobody's");
+
     let mark = crate::logic::survey::wal::cluster_id_hex(cluster_id);
     let digits = |index: usize| u8::from_str_radix(&mark[index..index + 2], 16).unwrap();
     let mut log = vec![0; 30];
@@ -265,15 +283,18 @@ fn own_data_is_never_moved_aside() {
 #[test]
 fn a_key_that_has_changed_since_is_not_sent() {
     let dir = tempfile::tempdir().unwrap();
-    let (ssh, key) = (dir.path().join("ssh"), dir.path().join("key.pem"));
+    let ssh = dir.path().join("ssh");
+    let key = dir.path().join("key.pem");
     // Like a node's shell, the mock rejects a truncated script.
     std::fs::write(&ssh, "#!/bin/sh\nexec /bin/sh -n\n").unwrap();
     assert!(Command::new("chmod").arg("+x").arg(&ssh).status().unwrap().success());
     std::fs::write(&key, format!("{KEY}more\n")).unwrap();
     let file = dir.path().join("script");
     std::fs::write(&file, script(&lab(), Release::Bookworm, &key)).unwrap();
+
     let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
     let output = Command::new("/bin/sh").arg(&file).env("PATH", path).output().unwrap();
+
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let stderr = String::from_utf8_lossy(&output.stderr);
     let refusal = format!("{} has changed since this script was created\n", key.display());
@@ -290,9 +311,9 @@ fn the_frame_probes_before_and_after_a_change() {
         );
         let out = Command::new("/bin/sh").args(["-c", &text]).output().unwrap();
         assert!(out.stderr.is_empty(), "{out:?}");
-        let words = String::from_utf8(out.stdout).unwrap();
-        words.split_whitespace().collect::<Vec<_>>().join(" ")
+        String::from_utf8(out.stdout).unwrap().split_whitespace().join(" ")
     };
+
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("f").display().to_string();
     assert_eq!(run(":", "exit 1"), "n a.b unchanged went on");
@@ -305,7 +326,8 @@ fn the_frame_probes_before_and_after_a_change() {
 #[test]
 fn uploads_are_sent_with_the_script() {
     let dir = tempfile::tempdir().unwrap();
-    let (from, to) = (dir.path().join("it's here"), dir.path().join("new/there it is"));
+    let from = dir.path().join("it's here");
+    let to = dir.path().join("new/there it is");
     let bytes: Vec<u8> = (0..=255).cycle().take(9001).collect();
     std::fs::write(&from, &bytes).unwrap();
     let file = LocalFile {
@@ -318,9 +340,11 @@ fn uploads_are_sent_with_the_script() {
     let probe = Script::new(format!("[ -e {} ]\n", quote(&to)));
     let change = Script::new("echo changed\n").with_upload(file, to.clone());
     let task = Task::new(Step::Install, "release", "Install etcd", probe, change);
+
     let commands = super::print_task(&task);
     let text = Command::new("/bin/sh").args(["-c", &commands]).output().unwrap();
     assert!(text.stderr.is_empty(), "{text:?}");
+
     let text = format!("node=n\n{FRAME}{}", String::from_utf8(text.stdout).unwrap());
     let out = Command::new("/bin/sh").args(["-c", &text]).output().unwrap();
     assert!(String::from_utf8_lossy(&out.stdout).ends_with("changed\n"), "{out:?}");

@@ -29,6 +29,7 @@ pub(super) fn checks(cluster: &Cluster) -> Vec<(&'static str, String)> {
         .map(|(m, id)| format!("asked {} {} {} || exit 1\n", m.name, url(m), id.0))
         .collect();
     let mut checks = vec![("verify.agrees", function.include(calls).into())];
+
     if let (Some(first), Some(last)) = (cluster.members.first(), cluster.members.last()) {
         let script = Script::builder()
             .var("writer", first.address.client_url())
