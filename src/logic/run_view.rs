@@ -35,8 +35,8 @@ use self::{
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{
-        Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
-        TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
+        Ended, Finding, Intent, Observation, RunEvent, RunStarted, RunState, Severity, Step,
+        StepOutcome, TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key, Tag, UNKNOWN_CLUSTER, has_tag},
@@ -153,16 +153,7 @@ impl RunView {
         let ms = record.ms;
         let event = &record.event;
         if let RunEvent::RunStarted(started) = event {
-            let legacy = record.detail.is_none().then(legacy::Decoder::default);
-            let earlier = self.last_seen_cluster();
-            *self = Self {
-                state: std::mem::take(&mut self.state),
-                history: std::mem::take(&mut self.history),
-                legacy,
-                earlier,
-                ..Self::default()
-            };
-            self.history.begin_run(started);
+            self.begin_run(started, record.detail.is_none());
         }
 
         let had_verdict = self.ended.is_some();
@@ -175,12 +166,26 @@ impl RunView {
         } else {
             None
         };
+
         self.tracker.apply(ms, &self.state, event);
         self.apply_event(ms, event);
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
         }
         self.extend_history(ms, had_verdict);
+    }
+
+    /// Resets everything that describes only the previous run.
+    fn begin_run(&mut self, started: &RunStarted, is_legacy: bool) {
+        let earlier = self.last_seen_cluster();
+        *self = Self {
+            state: std::mem::take(&mut self.state),
+            history: std::mem::take(&mut self.history),
+            legacy: is_legacy.then(legacy::Decoder::default),
+            earlier,
+            ..Self::default()
+        };
+        self.history.begin_run(started);
     }
 
     fn extend_history(&mut self, ms: u64, had_verdict: bool) {
@@ -210,6 +215,7 @@ impl RunView {
         {
             self.last_tick = Some((ms, *step));
         }
+
         self.activities.apply(event);
         self.predictions.apply(event);
         self.guidance.apply(event);
@@ -224,19 +230,7 @@ impl RunView {
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
                 self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
             }
-            RunEvent::Ready => {
-                let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
-                // The etcd in an unfinished lab is the student's own, from an earlier visit.
-                let continues_lab = self.course.is_some() && self.has_no_cluster();
-                self.was_running =
-                    surveys.any(NodeSeen::runs) && !continues_lab && !self.starts_over();
-                // The plan makes the node join, so a warning that it is not a member is noise.
-                if !self.changes.is_empty() {
-                    self.state
-                        .findings
-                        .retain(|f| f.id != FindingId::NotAMember || f.severity == Severity::Stop);
-                }
-            }
+            RunEvent::Ready => self.end_preflight(),
             RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
                 let flush = Some((*average_us, node.clone()));
                 self.slowest_disk = self.slowest_disk.take().max(flush);
@@ -253,19 +247,30 @@ impl RunView {
         }
     }
 
+    fn end_preflight(&mut self) {
+        let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
+        // The etcd in an unfinished lab is the student's own, from an earlier visit.
+        let continues_lab = self.course.is_some() && self.has_no_cluster();
+        self.was_running = surveys.any(NodeSeen::runs) && !continues_lab && !self.starts_over();
+
+        // The plan makes the node join, so a warning that it is not a member is noise.
+        if !self.changes.is_empty() {
+            self.state
+                .findings
+                .retain(|f| f.id != FindingId::NotAMember || f.severity == Severity::Stop);
+        }
+    }
+
     fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
-        match (detail, event) {
-            (
-                Detail::Operation {
-                    kind,
-                    installs_release,
-                    is_for_kubeadm,
-                    student,
-                    course,
-                    argument,
-                },
-                _,
-            ) => {
+        match detail {
+            Detail::Operation {
+                kind,
+                installs_release,
+                is_for_kubeadm,
+                student,
+                course,
+                argument,
+            } => {
                 self.argument.clone_from(argument);
                 self.is_for_kubeadm = *is_for_kubeadm;
                 self.course.clone_from(course);
@@ -273,6 +278,57 @@ impl RunView {
                 self.operation = Some(*kind);
                 self.installs_release = *installs_release;
             }
+            Detail::Diagnosis(_)
+            | Detail::Mistakes { .. }
+            | Detail::ShellMistake { .. }
+            | Detail::Leadership { .. }
+            | Detail::Upload { .. } => self.apply_paired_detail(event, detail),
+            Detail::Changes { remaining, voters } => {
+                self.changes.update(ms, remaining, voters);
+                self.tracker.set_voters(ms, &self.state, voters);
+            }
+            Detail::Checklist { commands, mode } => {
+                self.guidance.set_commands(event, commands, *mode);
+            }
+            Detail::Tasks { commands, settings } => {
+                self.activities.set_tasks(event, commands, *settings);
+            }
+            Detail::Paused { pause } => {
+                if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {
+                    self.changes.restart_clock(ms);
+                }
+                self.guidance.set_pause(pause.as_ref());
+            }
+            Detail::ShellScreen { node, rows, purpose } => {
+                self.shell_purpose.clone_from(purpose);
+                self.shell_screen = Some((node.clone(), rows.clone()));
+            }
+            Detail::Wizard(answers) => self.wizard = Some(answers.clone()),
+            Detail::Prediction(event) => self.predictions.record(event),
+            Detail::CommandTyped { node, task } => {
+                self.typed_commands.push((node.clone(), task.clone()));
+            }
+            Detail::ChecklistOpened { node, step, hides_commands } => {
+                self.by_hand.open_checklist(node, *step, *hides_commands);
+            }
+            Detail::CommandsChosen { are_hidden } => {
+                self.by_hand.hides_commands = Some(*are_hidden);
+            }
+            Detail::CommandRevealed { node, task } => self.by_hand.reveal(node, task),
+            Detail::MistakeCaught(mistake) => self.by_hand.add_mistake(mistake),
+            Detail::ReleaseNotes { notes } => self.release_notes.clone_from(notes),
+            Detail::NoCluster => self.tracker.set_unformed(),
+            Detail::DataEqual => self.has_proved_data_equal = true,
+            Detail::FinishingFirst => self.is_finishing_first = true,
+            Detail::Unfinished { command } => self.continue_with = Some(command.clone()),
+            Detail::StatusPolled(status) => self.set_status(ms, status.clone()),
+            Detail::Exercise(event) => self.exercise_events.push((ms, event.clone())),
+        }
+    }
+
+    /// Applies a detail that needs data from its event. With any other event, it is ignored.
+    fn apply_paired_detail(&mut self, event: &RunEvent, detail: &Detail) {
+        match (detail, event) {
             (Detail::Upload { sent, bytes }, RunEvent::Progress { node, .. }) => {
                 self.activities.set_upload(node, Some((*sent, *bytes)));
             }
@@ -280,7 +336,7 @@ impl RunView {
                 if diagnosis.is(Key::ALARM_NOSPACE) {
                     self.tracker.set_full();
                 }
-                self.diagnoses.retain(|(known, _)| known != finding);
+                self.diagnoses.retain(|(logged, _)| logged != finding);
                 self.diagnoses.push((finding.clone(), diagnosis.clone()));
             }
             (
@@ -299,56 +355,11 @@ impl RunView {
                 RunEvent::Seen { what: Observation::Node(seen) },
             ) => {
                 self.tracker.set_leader(&seen.node, *id, *leader);
-                self.versions.extend(version.map(|version| (seen.node.to_string(), version)));
-            }
-            (
-                Detail::Diagnosis(_)
-                | Detail::Mistakes { .. }
-                | Detail::ShellMistake { .. }
-                | Detail::Leadership { .. }
-                | Detail::Upload { .. },
-                _,
-            ) => {}
-            (Detail::Changes { remaining, voters }, _) => {
-                self.changes.update(ms, remaining, voters);
-                self.tracker.set_voters(ms, &self.state, voters);
-            }
-            (Detail::Checklist { commands, mode }, _) => {
-                self.guidance.set_commands(event, commands, *mode);
-            }
-            (Detail::Tasks { commands, settings }, _) => {
-                self.activities.set_tasks(event, commands, *settings);
-            }
-            (Detail::Paused { pause }, _) => {
-                if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {
-                    self.changes.restart_clock(ms);
+                if let Some(version) = version {
+                    self.versions.insert(seen.node.to_string(), *version);
                 }
-                self.guidance.set_pause(pause.as_ref());
             }
-            (Detail::ShellScreen { node, rows, purpose }, _) => {
-                self.shell_purpose.clone_from(purpose);
-                self.shell_screen = Some((node.clone(), rows.clone()));
-            }
-            (Detail::Wizard(answers), _) => self.wizard = Some(answers.clone()),
-            (Detail::Prediction(event), _) => self.predictions.record(event),
-            (Detail::CommandTyped { node, task }, _) => {
-                self.typed_commands.push((node.clone(), task.clone()));
-            }
-            (Detail::ChecklistOpened { node, step, hides_commands }, _) => {
-                self.by_hand.open_checklist(node, *step, *hides_commands);
-            }
-            (Detail::CommandsChosen { are_hidden }, _) => {
-                self.by_hand.hides_commands = Some(*are_hidden);
-            }
-            (Detail::CommandRevealed { node, task }, _) => self.by_hand.reveal(node, task),
-            (Detail::MistakeCaught(mistake), _) => self.by_hand.add_mistake(mistake),
-            (Detail::ReleaseNotes { notes }, _) => self.release_notes.clone_from(notes),
-            (Detail::NoCluster, _) => self.tracker.set_unformed(),
-            (Detail::DataEqual, _) => self.has_proved_data_equal = true,
-            (Detail::FinishingFirst, _) => self.is_finishing_first = true,
-            (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
-            (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
-            (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),
+            _ => {}
         }
     }
 
@@ -415,11 +426,10 @@ impl RunView {
 
     /// The typed source of a finding. Decisions read this; the finding is only shown.
     pub fn diagnosis(&self, finding: &Finding) -> Diagnosis {
-        let logged = self.diagnoses.iter().find(|(known, _)| known == finding);
-        logged.map_or_else(
-            || legacy::diagnosis(&self.state, finding),
-            |(_, diagnosis)| diagnosis.clone(),
-        )
+        match self.diagnoses.iter().find(|(logged, _)| logged == finding) {
+            Some((_, diagnosis)) => diagnosis.clone(),
+            None => legacy::diagnosis(&self.state, finding),
+        }
     }
 
     /// Names the cluster in an advised command, quoted for a shell.
@@ -441,7 +451,10 @@ impl RunView {
     /// The current mistakes in the step that the user does by hand on `node`.
     pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
         let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
-        self.mistakes.get(node).filter(|_| is_watched).map_or(&[], Vec::as_slice)
+        match self.mistakes.get(node) {
+            Some(mistakes) if is_watched => mistakes,
+            _ => &[],
+        }
     }
 
     /// A mistake's headline, for a page that already names its node.
@@ -470,22 +483,34 @@ impl RunView {
 
     /// Whether `up` would help. After a run of `up` itself, another would end the same.
     pub fn repair(&self) -> Repair {
+        if !self.has_intent(Intent::Check) {
+            return Repair::Nothing;
+        }
+
         let cleans_apt_cache =
             self.findings.iter().any(|finding| finding.id == FindingId::AptCacheFull);
-        let helps = |cause: &Diagnosis| {
+        let is_repairable = |cause: &Diagnosis| {
             cause.fixes().contains(&Fix::Up)
-                || cause.id() == FindingId::DataDiskFull && cleans_apt_cache
+                || (cause.id() == FindingId::DataDiskFull && cleans_apt_cache)
         };
+        let causes = self.causes();
+        if causes.iter().any(is_repairable) {
+            return if causes.iter().all(is_repairable) {
+                Repair::Complete
+            } else {
+                Repair::Partial
+            };
+        }
+
+        let diagnoses = self.diagnoses();
         let mut outcomes = self.nodes.iter().flat_map(|node| &node.ended);
         let differs = outcomes.any(|(_, outcome, _)| *outcome == StepOutcome::Differs);
-        let (all, causes) = (self.diagnoses(), self.causes());
-        match causes.iter().filter(|cause| helps(cause)).count() {
-            _ if !self.has_intent(Intent::Check) => Repair::Nothing,
-            0 if all.iter().flat_map(Diagnosis::fixes).any(Fix::is_consent) => Repair::NeedsConsent,
-            0 if differs && !all.iter().any(Diagnosis::is_blocker) => Repair::Complete,
-            0 => Repair::Nothing,
-            count if count == causes.len() => Repair::Complete,
-            _ => Repair::Partial,
+        if diagnoses.iter().flat_map(Diagnosis::fixes).any(Fix::is_consent) {
+            Repair::NeedsConsent
+        } else if differs && !diagnoses.iter().any(Diagnosis::is_blocker) {
+            Repair::Complete
+        } else {
+            Repair::Nothing
         }
     }
 

@@ -146,14 +146,24 @@ impl MemberStatus {
 
     /// Whether nothing changed that a page shows as a fault. Times and sizes differ in every poll.
     fn has_same_state(&self, other: &Self) -> bool {
-        let state = |member: &Self| {
-            let seen = member
-                .response
-                .clone()
-                .map(|seen| (seen.reads, seen.leader, seen.errors, seen.knows));
-            (seen, member.cause.as_ref().map(|cause| (cause.message.clone(), cause.can_start)))
+        let has_same_response = match (&self.response, &other.response) {
+            (Ok(ours), Ok(theirs)) => {
+                ours.reads == theirs.reads
+                    && ours.leader == theirs.leader
+                    && ours.errors == theirs.errors
+                    && ours.knows == theirs.knows
+            }
+            (Err(ours), Err(theirs)) => ours == theirs,
+            _ => false,
         };
-        state(self) == state(other)
+        let has_same_cause = match (&self.cause, &other.cause) {
+            (Some(ours), Some(theirs)) => {
+                ours.message == theirs.message && ours.can_start == theirs.can_start
+            }
+            (None, None) => true,
+            _ => false,
+        };
+        has_same_response && has_same_cause
     }
 
     pub fn stall(&self) -> Option<Stall> {
@@ -187,11 +197,12 @@ impl Status {
     /// as the cause.
     pub(crate) fn add_slow_machines(&mut self, findings: &[Diagnosis]) {
         for member in self.members.iter_mut().filter(|m| !m.is_up() && m.cause.is_none()) {
-            let is_own = |found: &&Diagnosis| {
-                found.node.as_ref().is_some_and(|node| node.as_str() == member.name)
-            };
-            let cause = |found: &Diagnosis| DownCause { message: found.short(), ..<_>::default() };
-            member.cause = findings.iter().find(is_own).map(cause);
+            let finding = findings.iter().find(|finding| {
+                finding.node.as_ref().is_some_and(|node| node.as_str() == member.name)
+            });
+            if let Some(finding) = finding {
+                member.cause = Some(DownCause { message: finding.short(), ..DownCause::default() });
+            }
         }
     }
 
@@ -219,7 +230,7 @@ impl Status {
 
     /// The number of voting members. Falls back to the cluster file if no member responded.
     fn voters(&self) -> usize {
-        match self.member_list().iter().filter(|known| !known.learner).count() {
+        match self.member_list().iter().filter(|entry| !entry.learner).count() {
             0 => self.members.len(),
             voters => voters,
         }
@@ -227,8 +238,8 @@ impl Status {
 
     /// Counts the responding voters that match a predicate.
     fn count_voters(&self, predicate: impl Fn(&MemberStatus) -> bool) -> usize {
-        let learners = self.member_list().iter().filter(|known| known.learner);
-        let learners: BTreeSet<MemberId> = learners.map(|known| known.id).collect();
+        let learners = self.member_list().iter().filter(|entry| entry.learner);
+        let learners: BTreeSet<MemberId> = learners.map(|entry| entry.id).collect();
         let is_voter = |seen: &MemberSeen| !learners.contains(&seen.id);
         let voters =
             self.members.iter().filter(|member| member.response.as_ref().is_ok_and(is_voter));
@@ -255,13 +266,14 @@ impl Status {
 
     /// The problems that the members' answers show, and that have a remedy.
     pub fn findings(&self) -> Vec<Diagnosis> {
-        let has_node = |known: &KnownMember| {
-            let mut addresses = known.peer_urls.iter().filter_map(|url| Address::in_url(url));
+        let has_node = |entry: &KnownMember| {
+            let mut addresses = entry.peer_urls.iter().filter_map(|url| Address::in_url(url));
             addresses.any(|address| self.members.iter().any(|member| member.address == address))
         };
         let unstarted = self.member_list().iter();
         let unstarted = unstarted.filter(|m| m.learner && m.name.is_empty() && !has_node(m));
         let learners = unstarted.map(unstarted_learner);
+
         let stall = stall::finding(&self.answers().collect::<Vec<_>>());
         let space = self.nearly_full().map(nearly_full_finding);
         stall.into_iter().chain(space).chain(learners).chain(self.former_cluster()).collect()
@@ -350,15 +362,10 @@ impl Status {
                 let event = format!("Writes through {} time out.", list(&names));
                 [event, "They still work through another member.".to_owned()]
             }
-            Health::Degraded => {
-                let tolerance = match self.spare_voters() {
-                    _ if self.has_unseen_voters() => String::new(),
-                    0 => ", but no other member may fail".to_owned(),
-                    1 => "; you can lose one more member".to_owned(),
-                    spare => format!("; you can lose {} more members", number(spare)),
-                };
-                [self.describe_unavailable(if_isolated), format!("Writes still work{tolerance}.")]
-            }
+            Health::Degraded => [
+                self.describe_unavailable(if_isolated),
+                format!("Writes still work{}.", self.describe_tolerance()),
+            ],
             Health::NoWrites => [self.why_no_writes(), String::new()],
             Health::Unknown => {
                 self.obstacle().unwrap_or(Obstacle::Node).sentences().map(String::from)
@@ -366,40 +373,25 @@ impl Status {
         }
     }
 
+    /// A clause about how many more members can fail; empty if that is unknown.
+    fn describe_tolerance(&self) -> String {
+        if self.has_unseen_voters() {
+            return String::new();
+        }
+        match self.spare_voters() {
+            0 => ", but no other member may fail".to_owned(),
+            1 => "; you can lose one more member".to_owned(),
+            spare => format!("; you can lose {} more members", number(spare)),
+        }
+    }
+
     /// A sentence that names the members that are not up.
     fn describe_unavailable(&self, if_isolated: &str) -> String {
         let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
         let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
-        let down = |member: &&MemberStatus| member.fails_with(NoAnswerKind::NotListening);
-        let isolated = |member: &&MemberStatus| member.response.is_ok();
-        let is_stranger = |member: &&MemberStatus| member.fails_with(NoAnswerKind::Stranger);
-        let is_former = |member: &&MemberStatus| member.fails_with(NoAnswerKind::FormerCluster);
-        let predicate =
-            match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
-                (true, _, 1) => "is down",
-                (true, ..) => "are down",
-                (.., 1) if unavailable.iter().all(is_former) => "still serves old data",
-                _ if unavailable.iter().all(is_former) => "still serve old data",
-                (.., 1) if unavailable.iter().all(is_stranger) => "runs a separate cluster",
-                _ if unavailable.iter().all(is_stranger) => "are not part of this cluster",
-                (.., 1) if unavailable.iter().all(|member| member.is_learner()) => "is a learner",
-                _ if unavailable.iter().any(|member| member.is_learner()) => "do not serve clients",
-                (_, true, 1) if unavailable.iter().all(|m| m.cause.is_some()) => "is too slow",
-                (_, true, _) if unavailable.iter().all(|m| m.cause.is_some()) => "are too slow",
-                (_, true, _) => if_isolated,
-                _ if unavailable.iter().all(|member| member.needs_login()) => {
-                    "cannot be checked without SSH"
-                }
-                _ if unavailable.iter().all(|m| m.fails_with(NoAnswerKind::LocalCertificate)) => {
-                    "cannot be checked with the certificate on this computer"
-                }
-                _ if unavailable.iter().all(|member| member.is_unknown()) => {
-                    "cannot be reached from this computer"
-                }
-                (.., 1) => "does not answer",
-                _ => "do not answer",
-            };
+        let predicate = describe_fault(&unavailable, if_isolated);
         let expired = unavailable.iter().all(|member| member.has_expired());
+
         match names.as_slice() {
             [] => "Not all members could be asked.".to_owned(),
             [one] if expired => format!("{one}'s certificate has expired."),
@@ -412,11 +404,10 @@ impl Status {
     }
 
     fn why_no_writes(&self) -> String {
-        let alarm = |kind| self.members.iter().any(|member| member.has_alarm(kind));
         if self.is_full() {
             return "No writes: the database is full.".to_owned();
         }
-        if alarm("CORRUPT") {
+        if self.members.iter().any(|member| member.has_alarm("CORRUPT")) {
             return "No writes: the members' data differs.".to_owned();
         }
         if stall::blocks_all_writes(self.answers()) {
@@ -431,6 +422,10 @@ impl Status {
         if self.has_expired() {
             return "No client can connect: the members' certificates have expired.".to_owned();
         }
+        self.why_no_quorum()
+    }
+
+    fn why_no_quorum(&self) -> String {
         let voters = self.voters();
         let responding = self.count_voters(|_| true);
         let needed = quorum(voters);
@@ -441,6 +436,7 @@ impl Status {
         if voters == 1 {
             return "No writes: the only member is down.".to_owned();
         }
+
         let (only, are) = match responding {
             0 => ("none".to_owned(), "is"),
             1 => ("only one".to_owned(), "is"),
@@ -451,6 +447,35 @@ impl Status {
             number(voters),
             number(needed)
         )
+    }
+}
+
+/// What the `unavailable` members have in common, as the predicate of a sentence about them.
+fn describe_fault<'a>(unavailable: &[&MemberStatus], if_isolated: &'a str) -> &'a str {
+    let all = |test: fn(&MemberStatus) -> bool| unavailable.iter().all(|member| test(member));
+    let all_fail_with = |kind| unavailable.iter().all(|member| member.fails_with(kind));
+    let by_count = |singular, plural| if unavailable.len() == 1 { singular } else { plural };
+
+    if all_fail_with(NoAnswerKind::NotListening) {
+        by_count("is down", "are down")
+    } else if all_fail_with(NoAnswerKind::FormerCluster) {
+        by_count("still serves old data", "still serve old data")
+    } else if all_fail_with(NoAnswerKind::Stranger) {
+        by_count("runs a separate cluster", "are not part of this cluster")
+    } else if unavailable.iter().any(|member| member.is_learner()) {
+        by_count("is a learner", "do not serve clients")
+    } else if all(|member| member.response.is_ok() && member.cause.is_some()) {
+        by_count("is too slow", "are too slow")
+    } else if all(|member| member.response.is_ok()) {
+        if_isolated
+    } else if all(MemberStatus::needs_login) {
+        "cannot be checked without SSH"
+    } else if all_fail_with(NoAnswerKind::LocalCertificate) {
+        "cannot be checked with the certificate on this computer"
+    } else if all(MemberStatus::is_unknown) {
+        "cannot be reached from this computer"
+    } else {
+        by_count("does not answer", "do not answer")
     }
 }
 
@@ -468,42 +493,42 @@ pub(crate) mod tests {
 
     /// Builds a status with one member per entry: `Ok(true)` is up, `Ok(false)` has no quorum, and
     /// `Err` does not respond.
-    pub(crate) fn status(said: &[Result<bool, NoAnswer>]) -> Status {
-        let known = |n: usize| KnownMember {
+    pub(crate) fn status(responses: &[Result<bool, NoAnswer>]) -> Status {
+        let entry = |n: usize| KnownMember {
             id: MemberId(n as u64),
             name: format!("n{n}"),
             peer_urls: Vec::new(),
             client_urls: Vec::new(),
             learner: false,
         };
-        let list: Vec<_> = (1..=said.len()).map(known).collect();
-        let member_status = |(index, said): (usize, &Result<bool, NoAnswer>)| {
-            let name = format!("n{}", index + 1);
-            let seen = |reads| MemberSeen {
-                node: name.parse().unwrap(),
-                cluster: ClusterId(1),
-                id: MemberId(index as u64 + 1),
-                leader: Some(MemberId(1)),
-                term: 2,
-                version: EtcdVersion::new(3, 6, 17),
-                db_bytes: 0,
-                reads,
-                took_us: 0,
-                knows: list.clone(),
-                errors: Vec::new(),
-            };
-            let address = format!("10.0.0.{}", index + 1).parse().unwrap();
-            MemberStatus {
-                address,
-                response: said.clone().map(seen),
-                name,
-                quota_bytes: None,
-                cause: None,
-                readings: Readings::default(),
-                reach: Reach::Direct,
-            }
-        };
-        Status { members: said.iter().enumerate().map(member_status).collect() }
+        let list: Vec<_> = (1..=responses.len()).map(entry).collect();
+
+        let members = list.iter().zip(responses).map(|(entry, response)| MemberStatus {
+            name: entry.name.clone(),
+            address: format!("10.0.0.{}", entry.id.0).parse().unwrap(),
+            response: response.clone().map(|reads| seen(entry, &list, reads)),
+            quota_bytes: None,
+            cause: None,
+            readings: Readings::default(),
+            reach: Reach::Direct,
+        });
+        Status { members: members.collect() }
+    }
+
+    fn seen(entry: &KnownMember, list: &[KnownMember], reads: bool) -> MemberSeen {
+        MemberSeen {
+            node: entry.name.parse().unwrap(),
+            cluster: ClusterId(1),
+            id: entry.id,
+            leader: Some(MemberId(1)),
+            term: 2,
+            version: EtcdVersion::new(3, 6, 17),
+            db_bytes: 0,
+            reads,
+            took_us: 0,
+            knows: list.to_vec(),
+            errors: Vec::new(),
+        }
     }
 
     #[test]
@@ -513,6 +538,7 @@ pub(crate) mod tests {
         let unavailable = || no_answer(NoAnswerKind::TimedOut);
         let no_login = || no_answer(NoAnswerKind::NeedsLogin);
         let expired = || no_answer(NoAnswerKind::Expired);
+
         let cases = [
             (vec![up(); 5], Health::Healthy, "All five members are up. You can lose two."),
             (vec![up(); 2], Health::Healthy, "Both members are up. None may fail."),
@@ -569,6 +595,7 @@ pub(crate) mod tests {
             ),
             (vec![unavailable(); 3], Health::Unknown, "No member answers."),
         ];
+
         for (responses, health, headline) in cases {
             let status = status(&responses);
             assert_eq!((status.health(), status.headline().as_str()), (health, headline));
@@ -589,18 +616,23 @@ pub(crate) mod tests {
             "n3 runs a separate cluster. Writes still work, but no other member may fail.";
         let expected = (separate.to_owned(), Health::Degraded);
         assert_eq!(with_third(|seen| seen.cluster = ClusterId(2)), expected);
+
         let split_off = |seen: &mut MemberSeen| {
             seen.leader = Some(seen.id);
             seen.knows.drain(..2);
         };
         assert_eq!(with_third(split_off), expected);
+
         let election = with_third(|seen| seen.leader = Some(seen.id));
         assert_eq!(election.1, Health::Healthy);
     }
 
     #[test]
     fn a_learner_is_called_a_learner() {
-        let (headline, _) = with_third(|seen| (seen.reads, seen.knows[2].learner) = (false, true));
+        let (headline, _) = with_third(|seen| {
+            seen.reads = false;
+            seen.knows[2].learner = true;
+        });
         assert!(headline.starts_with("n3 is a learner."), "{headline}");
     }
 
@@ -626,6 +658,7 @@ pub(crate) mod tests {
             let found = status.findings();
             format!("{} {} {}", status.health().id(), found[0].finding().id, status.headline())
         };
+
         assert_eq!(
             with_stall(Stall::LogBehindDatabase, 3),
             "no-writes log-behind-database No writes: the members' Raft log is behind their database."

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 pub use crate::event::changes::{Voter, VoterStatus};
@@ -191,11 +192,13 @@ impl fmt::Display for PlannedChange {
     }
 }
 
-impl fmt::Display for Difference {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Difference {
+    /// Writes what changes, without the nodes and the cost.
+    fn fmt_change(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let unset =
             if matches!(self.subject, Subject::Setting { .. }) { "default" } else { "none" };
         let [old, new] = [&self.old, &self.new].map(|value| value.as_deref().unwrap_or(unset));
+
         match &self.subject {
             Subject::Setting { flag } => write!(f, "{flag} {old} → {new}"),
             Subject::EtcdVersion if self.old.is_none() => write!(f, "installs etcd {new}"),
@@ -233,14 +236,25 @@ impl fmt::Display for Difference {
             Subject::Task { .. } | Subject::Other => {
                 f.write_str(self.old.as_deref().unwrap_or("…"))
             }
-        }?;
-        if !self.only_on.is_empty() {
-            let nodes: Vec<_> = self.only_on.iter().map(MemberName::as_str).collect();
-            write!(f, " ({} only)", nodes.join(", "))?;
         }
-        let Some(Cost::DeletesBackups(nodes)) = &self.cost else { return Ok(()) };
-        let on_node = |(node, &n): (_, &u32)| format!("{} on {node}", count(n as usize, "backup"));
-        write!(f, " (deletes {})", nodes.iter().map(on_node).collect::<Vec<_>>().join(", "))
+    }
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.fmt_change(f)?;
+
+        if !self.only_on.is_empty() {
+            write!(f, " ({} only)", self.only_on.iter().map(MemberName::as_str).join(", "))?;
+        }
+        if let Some(Cost::DeletesBackups(nodes)) = &self.cost {
+            let deleted = nodes
+                .iter()
+                .map(|(node, backups)| format!("{} on {node}", count(*backups as usize, "backup")))
+                .join(", ");
+            write!(f, " (deletes {deleted})")?;
+        }
+        Ok(())
     }
 }
 

@@ -52,7 +52,7 @@ impl Activities {
 
     /// The place of `task` among those that have ended on the node.
     pub fn position(&self, node: &MemberName, task: &TaskId) -> Option<usize> {
-        self.order.get(node)?.iter().position(|known| known == task)
+        self.order.get(node)?.iter().position(|ended| ended == task)
     }
 
     /// How many of etcd's settings the run writes on the node. `None` in older logs.
@@ -68,7 +68,9 @@ impl Activities {
     ) {
         if let RunEvent::Planned { node, step, .. } = event {
             self.commands.insert((node.clone(), *step), commands.clone());
-            self.settings.extend(settings.map(|count| (node.clone(), count)));
+            if let Some(count) = settings {
+                self.settings.insert(node.clone(), count);
+            }
         }
     }
 

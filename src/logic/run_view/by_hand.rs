@@ -34,7 +34,7 @@ pub enum CommandsSeen {
 impl WorkByHand {
     /// `None` if the step's checklist was never open on this node, and in older logs.
     pub fn commands_seen(&self, node: &MemberName, step: Step) -> Option<CommandsSeen> {
-        let asked = self.revealed.iter().filter(|(other, task)| other == node && task.step == step);
+        let asked = self.revealed.iter().filter(|(name, task)| name == node && task.step == step);
         Some(match (self.was_hidden.get(&(node.clone(), step))?, asked.count()) {
             (false, _) => CommandsSeen::All,
             (true, 0) => CommandsSeen::None,
@@ -75,13 +75,16 @@ mod tests {
         let step = Step::Install;
         let mut work = WorkByHand::default();
         assert_eq!(work.commands_seen(&node, step), None);
+
         work.open_checklist(&node, step, true);
         work.reveal(&node, &TaskId::new(Step::Start, "enabled"));
         assert_eq!(work.commands_seen(&node, step), Some(CommandsSeen::None));
+
         for _ in 0..2 {
             work.reveal(&node, &TaskId::new(step, "packages"));
         }
         assert_eq!(work.commands_seen(&node, step), Some(CommandsSeen::OnRequest(1)));
+
         for hides_commands in [false, true] {
             work.open_checklist(&node, step, hides_commands);
             assert_eq!(work.commands_seen(&node, step), Some(CommandsSeen::All));

@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, RunState, Step, StepOutcome, TaskId, changes::voting, state::NodeState},
+    event::{RunEvent, RunState, Step, StepOutcome, TaskId, changes::voting},
     logic::{
         record::change::{PlannedChange, Voter},
         script::task_name,
@@ -136,6 +136,7 @@ impl Changes {
         self.voters = voters.to_vec();
         let running = self.current().map(|(_, row)| (row.change.serial, row.status));
         let has_begun = self.phase != Phase::Review;
+
         let is_open =
             |row: &ChangeRow| remaining.iter().any(|open| open.serial == row.change.serial);
         self.rows.retain(|row| has_begun && !is_open(row));
@@ -148,6 +149,7 @@ impl Changes {
                 finished => finished,
             };
         }
+
         for (index, change) in remaining.iter().enumerate() {
             let status = match running {
                 _ if index > 0 || !has_begun => ChangeStatus::Pending,
@@ -156,6 +158,7 @@ impl Changes {
             };
             self.rows.push(ChangeRow { change: change.clone(), status });
         }
+
         if has_begun {
             self.phase = if remaining.is_empty() { Phase::Verifying } else { Phase::Changing };
         }
@@ -175,23 +178,31 @@ impl Changes {
         // The `APPLIED` task records the cluster file on every node, so it does not show which node
         // the change is about.
         if task.name != task_name::APPLIED {
-            let verb = task_name::verb(&task.name);
-            let target = run.nodes.iter().map(|other| &other.plan).find(|plan| {
-                [task_name::with_target(verb, &plan.name), task_name::with_target(verb, plan.id)]
-                    .contains(&task.name)
-            });
-            // A removal names the old member ID. A node that has lost its data no longer has that
-            // ID, so it is matched by its name among the voters.
-            let has_old_entry = |other: &&NodeState| {
-                verb == task_name::REMOVE
-                    && other.is_outside()
-                    && self.voters.iter().any(|voter| voter.name == other.plan.name)
-            };
-            let target =
-                target.or_else(|| run.nodes.iter().find(has_old_entry).map(|other| &other.plan));
-            self.subject = Some(target.map_or(node, |plan| &plan.name).clone());
+            self.subject = Some(self.target_of(run, task).unwrap_or(node).clone());
             self.busy_node = Some(node.clone());
         }
         voting::start_task(&mut self.voters, node, task);
+    }
+
+    /// The node that a task adds, promotes or removes.
+    fn target_of<'a>(&self, run: &'a RunState, task: &TaskId) -> Option<&'a MemberName> {
+        let verb = task_name::verb(&task.name);
+        let named = run.nodes.iter().map(|node| &node.plan).find(|plan| {
+            [task_name::with_target(verb, &plan.name), task_name::with_target(verb, plan.id)]
+                .contains(&task.name)
+        });
+        if let Some(plan) = named {
+            return Some(&plan.name);
+        }
+        if verb != task_name::REMOVE {
+            return None;
+        }
+
+        // A removal names the old member ID. A node that has lost its data no longer has that ID,
+        // so it is matched by its name among the voters.
+        let outside = run.nodes.iter().filter(|node| node.is_outside());
+        outside
+            .map(|node| &node.plan.name)
+            .find(|name| self.voters.iter().any(|voter| voter.name == **name))
     }
 }

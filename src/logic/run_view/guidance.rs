@@ -77,6 +77,7 @@ impl Guidance {
     pub(super) fn apply(&mut self, event: &RunEvent) {
         let is_end = matches!(event, RunEvent::StepEnded { .. });
         let has_just_ended = std::mem::replace(&mut self.has_just_ended, is_end);
+
         match event {
             // A `Watching` event right after `StepEnded` only continues the same watch, so the
             // results of the probes are still current.
@@ -95,8 +96,9 @@ impl Guidance {
                 self.checklists.insert((node.clone(), *step), checklist);
             }
             RunEvent::StepEnded { by: By::Person, .. } => {
-                let change = self.last_pause.as_ref().and_then(Pause::change);
-                self.offered.extend(change.map(|change| (change.serial, true)));
+                if let Some(change) = self.last_pause.as_ref().and_then(Pause::change) {
+                    self.offered.insert(change.serial, true);
+                }
             }
             _ => {}
         }

@@ -43,6 +43,20 @@ pub enum Transition<'a> {
     Health(ClusterHealth),
 }
 
+impl Moment {
+    /// Whether the cluster has changed. A new term alone does not count.
+    fn differs_from(&self, earlier: &Self) -> bool {
+        self.members != earlier.members
+            || self.leader != earlier.leader
+            || self.health != earlier.health
+    }
+
+    fn has_any_member_run(&self) -> bool {
+        let mut states = self.members.iter().map(|(_, state)| state);
+        states.any(|state| !matches!(state, MemberState::Unknown | MemberState::NotStarted))
+    }
+}
+
 impl History {
     /// Continues the history in the next run. A reset begins a new one, and so does the run after it.
     pub(super) fn begin_run(&mut self, started: &RunStarted) {
@@ -94,29 +108,24 @@ impl History {
             return;
         }
 
-        let ms = self.next_ms(run_ms);
         let leader = cluster.leader().and_then(|index| cluster.members.get(index));
-        let leader = leader.map(|member| member.name.clone());
-        let members: Vec<_> = cluster.members.into_iter().map(|m| (m.name, m.state)).collect();
+        let moment = Moment {
+            ms: self.next_ms(run_ms),
+            leader: leader.map(|member| member.name.clone()),
+            members: cluster.members.into_iter().map(|m| (m.name, m.state)).collect(),
+            term: cluster.term,
+            health: cluster.health,
+        };
+
         let is_new = match self.moments.back() {
-            Some(last) => {
-                (&last.members, &last.leader, last.health) != (&members, &leader, cluster.health)
-            }
-            None => members
-                .iter()
-                .any(|(_, state)| !matches!(state, MemberState::Unknown | MemberState::NotStarted)),
+            Some(last) => moment.differs_from(last),
+            None => moment.has_any_member_run(),
         };
         if is_new {
             if self.moments.len() == MAX_MOMENTS {
                 self.moments.pop_front();
             }
-            self.moments.push_back(Moment {
-                ms,
-                members,
-                leader,
-                term: cluster.term,
-                health: cluster.health,
-            });
+            self.moments.push_back(moment);
         }
     }
 
@@ -130,6 +139,7 @@ impl History {
         let mut leader = None;
         let mut health = None;
         let mut transitions = Vec::new();
+
         for moment in &self.moments {
             let mut add = |transition| transitions.push((moment.ms, transition));
             for (name, seen) in &moment.members {
@@ -148,11 +158,13 @@ impl History {
                     leader.take_if(|leader| *leader == name && state != MemberState::Up);
                 }
             }
+
             if let Some(name) = &moment.leader
                 && leader.replace(name) != Some(name)
             {
                 add(Transition::Leader(name));
             }
+
             let is_known = moment.health != ClusterHealth::Unknown;
             if is_known && health.replace(moment.health) != Some(moment.health) {
                 add(Transition::Health(moment.health));

@@ -123,51 +123,17 @@ impl LabWork {
         if run.began_on_fresh_nodes() {
             self = Self::default();
         }
-        for (node, undone) in &run.credits.undone {
-            for steps in [&mut self.steps, &mut self.finished] {
-                steps.retain(|(other, step)| other != node || step < undone);
-            }
-        }
-        let in_setup = run.credits.steps.iter().filter(|credited| credited.change.is_none());
-        self.steps.extend(in_setup.clone().map(|credited| (credited.node.clone(), credited.step)));
-        let unlogged = in_setup
-            .filter(|credited| run.by_hand.commands_seen(&credited.node, credited.step).is_none());
-        self.commands_shown.extend(unlogged.map(|credited| (credited.node.clone(), credited.step)));
-        for node in run.nodes.iter().map(|node| &node.plan.name) {
-            let is_shown = |step: &Step| {
-                run.changes.is_empty()
-                    && run.by_hand.commands_seen(node, *step) == Some(CommandsSeen::All)
-            };
-            let shown = SETUP_STEPS.into_iter().filter(is_shown);
-            self.commands_shown.extend(shown.map(|step| (node.clone(), step)));
-            let is_opened = |step: &Step| {
-                run.changes.is_empty() && run.by_hand.commands_seen(node, *step).is_some()
-            };
-            self.begun
-                .extend(SETUP_STEPS.into_iter().filter(is_opened).map(|step| (node.clone(), step)));
-        }
-        for node in &run.nodes {
-            let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
-            self.finished.extend(finished.map(|step| (node.plan.name.clone(), step)));
-        }
+
+        self.add_setup_steps(run);
+        self.add_checklists(run);
+        self.add_predictions(run);
+
         let actions = run.exercise_events.iter().map(|(_, event)| &event.action);
         let in_exercises = actions.filter(|action| matches!(action, ExerciseAction::Helped { .. }));
         self.help_uses += run.help_uses().len() + in_exercises.count();
-        let answered = run
-            .predictions
-            .all()
-            .iter()
-            .filter(|prediction| prediction.has_begun && prediction.predicted.is_some());
-        self.predictions.extend(
-            answered.map(|prediction| (prediction.question.step, prediction.question.text.clone())),
-        );
-        for Prediction { question, predicted, .. } in run.predictions.all() {
-            if let Some(answer) = predicted.clone().filter(|_| question.step != Step::Drill) {
-                self.first_answers.entry((question.step, question.text.clone())).or_insert(answer);
-            }
-        }
         self.has_drilled |= run.drill_began_ms.is_some();
         self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
+
         if run.went && !run.changes.is_empty() {
             self.add_changes(run);
         }
@@ -177,10 +143,63 @@ impl LabWork {
         self
     }
 
+    /// Updates the steps of the setup that are done, by the user or by quorate.
+    fn add_setup_steps(&mut self, run: &RunView) {
+        for (undone_node, undone_step) in &run.credits.undone {
+            for steps in [&mut self.steps, &mut self.finished] {
+                steps.retain(|(node, step)| node != undone_node || step < undone_step);
+            }
+        }
+
+        for credited in run.credits.steps.iter().filter(|credited| credited.change.is_none()) {
+            self.steps.insert((credited.node.clone(), credited.step));
+            // Older logs do not record whether the commands were hidden.
+            if run.by_hand.commands_seen(&credited.node, credited.step).is_none() {
+                self.commands_shown.insert((credited.node.clone(), credited.step));
+            }
+        }
+
+        for node in &run.nodes {
+            let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
+            self.finished.extend(finished.map(|step| (node.plan.name.clone(), step)));
+        }
+    }
+
+    /// Records the checklists of a setup that the user has opened.
+    fn add_checklists(&mut self, run: &RunView) {
+        if !run.changes.is_empty() {
+            return;
+        }
+
+        for node in run.nodes.iter().map(|node| &node.plan.name) {
+            for step in SETUP_STEPS {
+                let Some(seen) = run.by_hand.commands_seen(node, step) else { continue };
+                self.begun.insert((node.clone(), step));
+                if seen == CommandsSeen::All {
+                    self.commands_shown.insert((node.clone(), step));
+                }
+            }
+        }
+    }
+
+    fn add_predictions(&mut self, run: &RunView) {
+        for Prediction { question, predicted, has_begun, .. } in run.predictions.all() {
+            let Some(answer) = predicted else { continue };
+            let key = (question.step, question.text.clone());
+            if *has_begun {
+                self.predictions.insert(key.clone());
+            }
+            if question.step != Step::Drill {
+                self.first_answers.entry(key).or_insert_with(|| answer.clone());
+            }
+        }
+    }
+
     fn add_changes(&mut self, run: &RunView) {
         let procedure = self.procedure_of(run);
         let in_changes = run.credits.steps.iter().filter(|credited| credited.change.is_some());
         let steps = in_changes.map(|credited| (credited.node.clone(), credited.step)).collect();
+
         // An unfinished run has offered its last change, but nobody has done it. So only the
         // completed changes are considered.
         let is_all_by_hand = if is_finished(run) {
@@ -191,6 +210,7 @@ impl LabWork {
         };
         let mut manual =
             ManualProcedure { procedure, steps, is_all_by_hand, is_finished: is_finished(run) };
+
         // A procedure that an earlier run left unfinished is merged with this one. After its
         // removal, the rest of a rejoin looks like a join.
         let is_continued = |last: &mut ManualProcedure| {
@@ -203,6 +223,7 @@ impl LabWork {
             manual.steps.extend(begun.steps);
             manual.is_all_by_hand &= begun.is_all_by_hand;
         }
+
         if !manual.steps.is_empty() {
             self.procedures.push(manual);
         }
@@ -249,6 +270,7 @@ impl LabWork {
             .iter()
             .map(|manual| (manual.procedure.noun(), manual.is_complete()))
             .collect();
+
         let mut phrases = Vec::new();
         for kind @ (noun, is_complete) in &kinds {
             let phrase = match (kinds.iter().filter(|other| *other == kind).count(), is_complete) {
@@ -268,11 +290,12 @@ impl LabWork {
     pub fn summary(&self) -> Option<String> {
         let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
         let on_node = |node: &MemberName| {
-            let done = self.steps.iter().filter(|(other, _)| other == node).count();
+            let done = self.steps.iter().filter(|(name, _)| name == node).count();
             format!("{done} of {} steps on {node}", SETUP_STEPS.len())
         };
         let parts: Vec<_> =
             nodes.into_iter().map(on_node).chain(self.describe_procedures()).collect();
+
         let help = match self.help_uses {
             0 => "without help".to_owned(),
             1 => "with help once".to_owned(),
@@ -285,7 +308,7 @@ impl LabWork {
 fn is_finished(run: &RunView) -> bool {
     let rows = run.changes.rows();
     matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
-        || !rows.is_empty() && rows.iter().all(super::changes::ChangeRow::is_finished)
+        || (!rows.is_empty() && rows.iter().all(super::changes::ChangeRow::is_finished))
 }
 
 #[cfg(test)]
@@ -320,8 +343,10 @@ mod tests {
         let first = view(SETUP, []);
         let start = SETUP.lines().next().unwrap();
         let summary = |next: RunView| LabWork::of([&first, &next]).summary().unwrap();
+
         let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
         assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with help two times");
+
         let undone = RunEvent::StepUndone { node: node(), step: Step::Configure };
         assert_eq!(
             summary(view(start, [undone])),

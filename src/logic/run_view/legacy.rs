@@ -4,6 +4,8 @@
 //! sentences matched here are part of that stored format, so they must not change when the findings
 //! catalog is reworded.
 
+use itertools::Itertools;
+
 use super::changes::{ChangeStatus, Changes};
 use crate::{
     cluster::MemberName,
@@ -53,13 +55,7 @@ impl Decoder {
                 })
             }
             RunEvent::Seen { what: Observation::Quorum { node, answers, decided } } => {
-                let status = match (answers, decided) {
-                    (true, true) => VoterStatus::Serving,
-                    (true, false) => VoterStatus::Waiting,
-                    (false, _) => VoterStatus::Down,
-                };
-                self.reported.retain(|voter| voter.name != *node);
-                self.reported.push(Voter { name: node.clone(), status });
+                self.report_voter(node, *answers, *decided);
                 None
             }
             RunEvent::Seen { what: Observation::Changes { changes: sentences } } => {
@@ -93,17 +89,30 @@ impl Decoder {
         }
     }
 
+    fn report_voter(&mut self, node: &MemberName, answers: bool, has_quorum: bool) {
+        let status = match (answers, has_quorum) {
+            (true, true) => VoterStatus::Serving,
+            (true, false) => VoterStatus::Waiting,
+            (false, _) => VoterStatus::Down,
+        };
+        self.reported.retain(|voter| voter.name != *node);
+        self.reported.push(Voter { name: node.clone(), status });
+    }
+
     /// Matches each logged sentence to an unfinished change, or else creates a change for it. The
     /// search runs backward: if only one of two equal changes remains, it is the later one.
     fn match_changes(&mut self, changes: &Changes, sentences: &[String]) -> Vec<PlannedChange> {
         let open = changes.rows.iter().filter(|row| !row.is_finished());
         let mut open: Vec<_> = open.map(|row| &row.change).collect();
+
         let mut remaining = Vec::new();
         for sentence in sentences.iter().rev() {
-            let known = open.iter().rposition(|change| change.to_string() == *sentence);
             self.last_serial += 1;
-            let new = || planned_change(self.last_serial, sentence);
-            remaining.push(known.map_or_else(new, |index| open.remove(index).clone()));
+            let change = match open.iter().rposition(|change| change.to_string() == *sentence) {
+                Some(index) => open.remove(index).clone(),
+                None => planned_change(self.last_serial, sentence),
+            };
+            remaining.push(change);
         }
         remaining.reverse();
         remaining
@@ -119,19 +128,18 @@ fn surveyed_voters(run: &RunState) -> impl Iterator<Item = Voter> {
 }
 
 fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
-    let (title, details) = sentence.split_once(": ").unzip();
-    let difference = |text: &str| Difference {
-        subject: Subject::Other,
-        old: Some(text.to_owned()),
-        new: None,
-        cost: None,
-        only_on: Vec::new(),
-        expiries: None,
-    };
+    let mut title = sentence;
+    let mut differences = Vec::new();
+    if let Some((head, details)) = sentence.split_once(": ") {
+        title = head;
+        let difference = Difference::new(Subject::Other, Some(details.to_owned()), None);
+        differences.push(Difference { cost: None, ..difference });
+    }
+
     PlannedChange {
         serial,
-        title: title.unwrap_or(sentence).to_owned(),
-        differences: details.map(difference).into_iter().collect(),
+        title: title.to_owned(),
+        differences,
         removes: sentence.strip_prefix("Remove ").map(str::to_owned),
     }
 }
@@ -139,30 +147,42 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
 /// Reconstructs the parts of a finding's diagnosis that decisions need. Most placeholder values are
 /// lost, so the result must not be turned into text again.
 pub(super) fn diagnosis(run: &RunState, finding: &Finding) -> Diagnosis {
-    let Finding { id, node, severity, says, evidence, remedy, .. } = finding;
+    let Finding { id, node, severity, says, .. } = finding;
     let key = if *id == FindingId::NoAnswer && says.contains("is for other addresses") {
         <Key>::NO_ANSWER_OTHER_ADDRESS.as_str()
     } else {
         id.as_str()
     };
+
+    let diagnosis = Diagnosis::new(key, node.as_ref(), logged_values(finding), Wording::Report);
+    with_logged_fix(Diagnosis { severity: *severity, ..diagnosis }, run, finding)
+}
+
+/// The placeholder values that a finding's evidence still shows.
+fn logged_values(Finding { id, evidence, .. }: &Finding) -> Vec<(String, String)> {
     let value = |name: &str, text: String| (name.to_owned(), text);
-    let values = match FindingId::parse(id) {
+    match FindingId::parse(id) {
         Some(FindingId::StartWaits) => {
             let duration = evidence.iter().filter_map(|line| line.strip_prefix("starts since "));
             duration.map(|text| value("duration", text.to_owned())).collect()
         }
         Some(FindingId::Unfinished) => {
             let done = evidence.iter().filter(|line| line.starts_with("done: ")).count();
-            let members = evidence.iter().filter(|line| !line.contains("done: "));
-            let members = members.map(String::as_str).collect::<Vec<_>>().join("; ");
+            let members = evidence.iter().filter(|line| !line.contains("done: ")).join("; ");
             vec![value("done", done.to_string()), value("members", members)]
         }
         _ => Vec::new(),
-    };
-    let diagnosis = Diagnosis::new(key, node.as_ref(), values, Wording::Report);
-    let diagnosis = Diagnosis { severity: *severity, ..diagnosis };
+    }
+}
+
+/// Replaces the catalog's fix with the one that the finding's remedy has offered.
+fn with_logged_fix(diagnosis: Diagnosis, run: &RunState, finding: &Finding) -> Diagnosis {
+    let Finding { node, remedy, .. } = finding;
+    if remedy.starts_with("Run `quorate up`") {
+        return diagnosis.with_fix(Fix::Up);
+    }
+
     match diagnosis.fixes().first() {
-        _ if remedy.starts_with("Run `quorate up`") => diagnosis.with_fix(Fix::Up),
         Some(Fix::TakeOver { .. }) => {
             let members = run.nodes.iter().filter(|node| !node.is_outside());
             let nodes = members.map(|node| node.plan.name.clone()).collect();
@@ -189,22 +209,12 @@ fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
             let (error, cause) = polled_error(problem);
             (Err(error), cause)
         }
-        problem => {
-            // A member that was down during verification has no report, so the report of any other
-            // member serves as a template.
-            let any = || run.nodes.iter().find_map(|other| other.member.as_ref());
-            let seen = node.member.as_ref().or_else(any)?.clone();
-            let id = node.member.as_ref().map_or(node.plan.id, |member| member.id);
-            let node = node.plan.name.clone();
-            let reads = problem.is_none();
-            (Ok(MemberSeen { node, id, reads, ..seen }), None)
-        }
+        problem => (Ok(polled_report(run, node, problem.is_none())?), None),
     };
-    let name = node.plan.name.to_string();
-    let address = node.plan.address;
+
     Some(MemberStatus {
-        name,
-        address,
+        name: node.plan.name.to_string(),
+        address: node.plan.address,
         response,
         quota_bytes: None,
         cause,
@@ -213,10 +223,22 @@ fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
     })
 }
 
+fn polled_report(run: &RunState, node: &NodeState, reads: bool) -> Option<MemberSeen> {
+    if let Some(seen) = &node.member {
+        return Some(MemberSeen { node: node.plan.name.clone(), reads, ..seen.clone() });
+    }
+
+    // A member that was down during verification has no report, so the report of any other member
+    // serves as a template.
+    let template = run.nodes.iter().find_map(|peer| peer.member.clone())?;
+    Some(MemberSeen { node: node.plan.name.clone(), id: node.plan.id, reads, ..template })
+}
+
 fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {
     if problem.says.ends_with("'s certificate has expired.") {
         return (NoAnswer::new(NoAnswerKind::Expired, "its certificate has expired"), None);
     }
+
     let reason =
         problem.says.split_once(": ").map_or("", |(_, reason)| reason.trim_end_matches('.'));
     let kind = match reason {
@@ -231,34 +253,34 @@ fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {
     (NoAnswer::new(kind, reason), cause)
 }
 
-/// A fault was known only by the name of a drill task: `fault-ID` or `surprise-ID`.
 fn exercise_event(event: &RunEvent) -> Option<ExerciseEvent> {
-    let to_event = |node: &MemberName, task: &TaskId, action| {
-        if task.step != Step::Drill {
-            return None;
-        }
-        let (kind, fault) = task.name.split_once('-')?;
-        let exercise = ExerciseId {
-            name: fault.to_owned(),
-            is_surprise: kind == "surprise",
-            is_tutorial: false,
-        };
-        let is_fault = exercise.is_surprise || kind == "fault";
-        is_fault.then(|| ExerciseEvent { exercise, node: node.clone(), action })
-    };
     match event {
         RunEvent::Planned { node, tasks, .. } => {
             let task = tasks.first()?;
-            to_event(node, &task.id, ExerciseAction::SettingUp { title: task.title.clone() })
+            fault_event(node, &task.id, ExerciseAction::SettingUp { title: task.title.clone() })
         }
         RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
-            to_event(node, task, ExerciseAction::SetupFailed)
+            fault_event(node, task, ExerciseAction::SetupFailed)
         }
-        RunEvent::TaskEnded { node, task, .. } => to_event(node, task, ExerciseAction::SetUp),
+        RunEvent::TaskEnded { node, task, .. } => fault_event(node, task, ExerciseAction::SetUp),
         RunEvent::Hinted { node, task, hint } => {
-            to_event(node, task, ExerciseAction::Helped { hint: *hint, step: None })
+            fault_event(node, task, ExerciseAction::Helped { hint: *hint, step: None })
         }
-        RunEvent::TaskUndone { node, task, .. } => to_event(node, task, ExerciseAction::DoneByHand),
+        RunEvent::TaskUndone { node, task, .. } => {
+            fault_event(node, task, ExerciseAction::DoneByHand)
+        }
         _ => None,
     }
+}
+
+/// A fault was known only by the name of a drill task: `fault-ID` or `surprise-ID`.
+fn fault_event(node: &MemberName, task: &TaskId, action: ExerciseAction) -> Option<ExerciseEvent> {
+    let (kind, fault) = task.name.split_once('-')?;
+    if task.step != Step::Drill || !matches!(kind, "fault" | "surprise") {
+        return None;
+    }
+
+    let exercise =
+        ExerciseId { name: fault.to_owned(), is_surprise: kind == "surprise", is_tutorial: false };
+    Some(ExerciseEvent { exercise, node: node.clone(), action })
 }

@@ -11,14 +11,14 @@ use crate::{
         Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome, TaskOutcome,
         drill::Drilled,
         observation::{KnownMember, MemberSeen, NodeSeen},
-        state::Link,
+        state::{Link, NodeState},
     },
     logic::{
         findings::{Tag, has_tag},
         record::change::{Voter, VoterStatus},
         script::task_name,
         status::{
-            Health, NoAnswerKind, Status,
+            Health, MemberStatus, NoAnswerKind, Status,
             monitoring::UNKNOWN_TERM,
             verdict::{self, Tally},
         },
@@ -66,6 +66,9 @@ struct MemberObservation {
     /// The leader that the member has named, and its term. Surveys report no term.
     leader: Option<(MemberId, Option<u64>)>,
 }
+
+/// By member name.
+type FreshObservations<'a> = BTreeMap<&'a str, &'a MemberObservation>;
 
 /// The best source for who belongs to the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -122,15 +125,7 @@ impl MemberTracker {
                 }
                 self.apply_survey(ms, seen);
             }
-            Observation::Member(seen) => {
-                self.apply_report(ms, seen.node.as_str(), seen);
-                let answers: Vec<_> = run.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
-                self.refuses_writes = verdict::refuses_writes(&answers);
-                let is_first = !matches!(self.membership, Membership::Listed(_));
-                if !seen.knows.is_empty() && (seen.reads || is_first) {
-                    self.membership = Membership::Listed(seen.knows.clone());
-                }
-            }
+            Observation::Member(seen) => self.observe_member(ms, run, seen),
             Observation::Quorum { node, answers, decided } => {
                 let state = match (answers, decided, self.state(node.as_str())) {
                     (true, true, _) => MemberState::Up,
@@ -142,11 +137,25 @@ impl MemberTracker {
             }
             Observation::Path(path) => {
                 let ends = (path.from.clone(), path.to.clone());
-                self.broken_paths.retain(|known| *known != ends);
-                self.broken_paths.extend(path.fault.is_some().then_some(ends));
+                self.broken_paths.retain(|broken| *broken != ends);
+                if path.fault.is_some() {
+                    self.broken_paths.push(ends);
+                }
             }
             Observation::Existing { .. } => self.age = Age::Established,
             _ => {}
+        }
+    }
+
+    fn observe_member(&mut self, ms: u64, run: &RunState, seen: &MemberSeen) {
+        self.apply_report(ms, seen.node.as_str(), seen);
+
+        let answers: Vec<_> = run.nodes.iter().filter_map(|node| node.member.as_ref()).collect();
+        self.refuses_writes = verdict::refuses_writes(&answers);
+
+        let is_first = !matches!(self.membership, Membership::Listed(_));
+        if !seen.knows.is_empty() && (seen.reads || is_first) {
+            self.membership = Membership::Listed(seen.knows.clone());
         }
     }
 
@@ -253,6 +262,7 @@ impl MemberTracker {
             return;
         }
         self.age = Age::Established;
+
         for node in &run.nodes {
             if voters.iter().all(|voter| voter.name != node.plan.name) {
                 let runs = node.seen.as_ref().is_some_and(NodeSeen::runs);
@@ -260,6 +270,7 @@ impl MemberTracker {
                 self.set(ms, node.plan.name.as_str(), state);
             }
         }
+
         for Voter { name, status } in voters {
             let survey = run.node(name).and_then(|node| node.seen.as_ref());
             let state = match status {
@@ -271,6 +282,7 @@ impl MemberTracker {
             };
             self.set(ms, name.as_str(), state);
         }
+
         self.membership = Membership::Voters(voters.iter().map(|v| v.name.to_string()).collect());
     }
 
@@ -278,22 +290,14 @@ impl MemberTracker {
         let health = status.health();
         let was_healthy = self.all_are(MemberState::Up);
         for member in &status.members {
-            let state = match &member.response {
-                Ok(seen) => {
-                    self.apply_report(ms, &member.name, seen);
-                    continue;
+            match &member.response {
+                Ok(seen) => self.apply_report(ms, &member.name, seen),
+                Err(error) => {
+                    self.set(ms, &member.name, state_without_answer(member, error.kind, health));
                 }
-                Err(error) => match error.kind {
-                    NoAnswerKind::NotListening => MemberState::Down,
-                    NoAnswerKind::Stranger | NoAnswerKind::FormerCluster => MemberState::Outside,
-                    _ if member.is_unknown() => MemberState::Unknown,
-                    // If no member answers, the fault may be on this computer.
-                    _ if health == Health::Unknown => MemberState::Unknown,
-                    _ => MemberState::NoAnswer,
-                },
-            };
-            self.set(ms, &member.name, state);
+            }
         }
+
         if !status.member_list().is_empty() {
             self.membership = Membership::Listed(status.member_list().to_vec());
         }
@@ -301,6 +305,7 @@ impl MemberTracker {
         if health == Health::Healthy && !was_healthy {
             self.broken_paths.clear();
         }
+
         self.age = Age::Established;
         self.refuses_writes = status.has_alarm();
         self.polled = Some(status.verdict());
@@ -312,6 +317,7 @@ impl MemberTracker {
             (_, true) => MemberState::Up,
             (_, false) => MemberState::Waiting,
         };
+
         self.set(ms, name, state);
         let last_seen = self.last_seen_mut(name);
         last_seen.id = Some(seen.id);
@@ -339,8 +345,8 @@ impl MemberTracker {
             && let Some((leader, term)) = last_seen.leader.take()
             && last_seen.id == Some(leader)
         {
-            for other in self.by_name.values_mut() {
-                other.leader.take_if(|named| *named == (leader, term));
+            for observation in self.by_name.values_mut() {
+                observation.leader.take_if(|named| *named == (leader, term));
             }
         }
     }
@@ -365,118 +371,146 @@ impl MemberTracker {
 
     /// The state at `now_ms`. Without a time, nothing expires.
     pub(super) fn state_at(&self, run: &RunState, now_ms: Option<u64>) -> ClusterState {
-        let is_changing = run.went && run.ended.is_none();
-        let is_watched = run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.over;
-        let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
-        let is_fresh = |last_seen: &&MemberObservation| {
-            // A member of a new cluster that is not up yet stays so until the run reports
-            // otherwise: the run has locked the nodes, and reports every start.
-            let is_settled =
-                !run.over && !self.has_existed() && !matches!(last_seen.state, MemberState::Up);
-            is_watched || is_settled || now_ms.is_none_or(|now| now <= last_seen.ms + limit_ms)
-        };
-        let fresh = |name: &str| self.by_name.get(name).filter(is_fresh);
-        // A member that a drill stops does not count as up from the stop request until the drill
-        // has seen it return.
-        let drill = run.drill.as_ref().filter(|drill| is_watched && drill.trouble.is_none());
-        let stopped = |name: &str| {
-            let seen = drill?.stopped().find(|seen| seen.node.as_str() == name)?;
-            Some(if seen.starting { MemberState::Starting } else { MemberState::Down })
-        };
+        let fresh = self.fresh_observations(run, now_ms);
+
         let mut members = self.members(run);
         for member in members.iter_mut().filter(|member| member.state != MemberState::Outside) {
-            member.state = match fresh(&member.name).map(|last_seen| last_seen.state) {
-                Some(MemberState::Up) if !member.is_voter => MemberState::Learner,
-                Some(MemberState::Up) => stopped(&member.name).unwrap_or(MemberState::Up),
-                Some(MemberState::Waiting) => stopped(&member.name).unwrap_or(MemberState::Waiting),
-                Some(MemberState::NotStarted) if member.is_voter && self.has_existed() => {
-                    MemberState::Down
-                }
-                state => state.unwrap_or_default(),
-            };
-        }
-        if is_watched {
-            mark_election(&mut members);
-        }
-        let serves =
-            |member: &Member| matches!(member.state, MemberState::Up | MemberState::Learner);
-        let leader_of = |member: &Member| fresh(&member.name).filter(|_| serves(member))?.leader;
-        let newest = members.iter().filter_map(leader_of).max_by_key(|(_, term)| *term);
-        let leads = |member: &Member| serves(member) && member.id == newest.map(|(id, _)| id);
-        let leader = newest.filter(|_| members.iter().any(leads));
-        if leader.is_some() {
-            for member in &mut members {
-                let follows = (leader_of(member) == leader).then_some(Role::Follower);
-                member.role = if leads(member) { Some(Role::Leader) } else { follows };
+            if let Some(last_seen) = fresh.get(member.name.as_str()) {
+                member.state = self.current_state(run, member, last_seen.state);
             }
         }
-        let index = |name: &MemberName| {
-            let is_known = |member: &Member| member.state != MemberState::Unknown;
-            members.iter().position(|member| member.name == name.as_str() && is_known(member))
-        };
-        let paths = self.broken_paths.iter().filter_map(|(from, to)| index(from).zip(index(to)));
+        if is_watched_by_drill(run) {
+            mark_election(&mut members);
+        }
+        let term = assign_roles(&mut members, &fresh);
+
         let mut state = ClusterState {
-            broken_paths: paths.collect(),
-            term: leader.and_then(|(_, term)| term),
+            broken_paths: self.broken_paths_between(&members),
+            term,
             seen_ms: self.by_name.values().map(|last_seen| last_seen.ms).max(),
             health: ClusterHealth::Unknown,
             members,
         };
-        let polled = self.polled.filter(|_| self.by_name.values().any(|seen| is_fresh(&seen)));
-        state.health = polled.unwrap_or_else(|| self.health(run, &state));
+        state.health = match self.polled {
+            Some(polled) if !fresh.is_empty() => polled,
+            _ => self.health(run, &state),
+        };
         state
+    }
+
+    /// The observations that have not expired at `now_ms`.
+    fn fresh_observations(&self, run: &RunState, now_ms: Option<u64>) -> FreshObservations<'_> {
+        let is_changing = run.went && run.ended.is_none();
+        let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
+        let is_watched = is_watched_by_drill(run);
+
+        let fresh = self.by_name.iter().filter(|(_, last_seen)| {
+            // A member of a new cluster that is not up yet stays so until the run reports
+            // otherwise: the run has locked the nodes, and reports every start.
+            let is_settled = !run.over && !self.has_existed() && last_seen.state != MemberState::Up;
+            is_watched || is_settled || now_ms.is_none_or(|now| now <= last_seen.ms + limit_ms)
+        });
+        fresh.map(|(name, last_seen)| (name.as_str(), last_seen)).collect()
+    }
+
+    /// The state to show for a member that was last seen in the state `seen`.
+    fn current_state(&self, run: &RunState, member: &Member, seen: MemberState) -> MemberState {
+        match seen {
+            MemberState::Up if !member.is_voter => MemberState::Learner,
+            MemberState::Up | MemberState::Waiting => {
+                stopped_by_drill(run, &member.name).unwrap_or(seen)
+            }
+            MemberState::NotStarted if member.is_voter && self.has_existed() => MemberState::Down,
+            _ => seen,
+        }
+    }
+
+    /// The broken paths as indices into `members`, without those of members in an unknown state.
+    fn broken_paths_between(&self, members: &[Member]) -> Vec<(usize, usize)> {
+        let index = |name: &MemberName| {
+            let is_known = |member: &Member| member.state != MemberState::Unknown;
+            members.iter().position(|member| member.name == name.as_str() && is_known(member))
+        };
+        self.broken_paths.iter().filter_map(|(from, to)| Some((index(from)?, index(to)?))).collect()
     }
 
     /// The nodes and members, each with its place in the cluster but no state yet.
     fn members(&self, run: &RunState) -> Vec<Member> {
-        let new = |name: String, id, is_voter, entry| Member {
-            name,
-            state: MemberState::Unknown,
-            is_voter,
-            role: None,
-            id,
-            entry,
-        };
-        let mut unmatched: Vec<_> = match &self.membership {
-            Membership::Listed(list) => list.iter().collect(),
-            Membership::File | Membership::Voters(_) => Vec::new(),
-        };
+        match &self.membership {
+            Membership::File => self.members_in_file(run),
+            Membership::Voters(voters) => self.surveyed_members(run, voters),
+            Membership::Listed(list) => self.listed_members(run, list),
+        }
+    }
+
+    fn members_in_file(&self, run: &RunState) -> Vec<Member> {
+        let members = run.nodes.iter().map(|node| {
+            if node.is_outside() {
+                outside(node)
+            } else {
+                voter(node.plan.name.to_string(), self.id_of(node))
+            }
+        });
+        members.collect()
+    }
+
+    fn surveyed_members(&self, run: &RunState, voters: &[String]) -> Vec<Member> {
         let mut members = Vec::new();
         for node in &run.nodes {
             let name = node.plan.name.to_string();
-            let planned = (!node.is_outside()).then_some(node.plan.id);
-            let id = self.by_name.get(&name).and_then(|last_seen| last_seen.id).or(planned);
-            let member = match &self.membership {
-                Membership::File => planned.map(|_| new(name.clone(), id, true, None)),
-                Membership::Voters(voters) if voters.contains(&name) => {
-                    Some(new(name.clone(), planned.or(id), true, None))
-                }
-                Membership::Voters(_) => planned.map(|_| new(name.clone(), planned, false, None)),
-                Membership::Listed(_) => {
-                    let is_there = |url: &String| Address::in_url(url) == Some(node.plan.address);
-                    let by_id = unmatched.iter().position(|entry| Some(entry.id) == id);
-                    let index = by_id.or_else(|| {
-                        let mut entries = unmatched.iter();
-                        entries.position(|e| e.name == name || e.peer_urls.iter().any(is_there))
-                    });
-                    let entry = index.map(|index| unmatched.remove(index));
-                    entry.map(|e| new(name.clone(), Some(e.id), !e.learner, Some(e.clone())))
-                }
+            let member = match (voters.contains(&name), node.is_outside()) {
+                (true, true) => voter(name, self.id_of(node)),
+                (false, true) => outside(node),
+                (is_voter, false) => Member { is_voter, ..voter(name, Some(node.plan.id)) },
             };
-            let outside = || Member { state: MemberState::Outside, ..new(name, None, false, None) };
-            members.push(member.unwrap_or_else(outside));
+            members.push(member);
         }
-        if let Membership::Voters(voters) = &self.membership {
-            let is_node = |name: &&String| run.nodes.iter().any(|n| n.plan.name.as_str() == *name);
-            let others = voters.iter().filter(|name| !is_node(name));
-            members.extend(others.map(|name| new(name.clone(), name.parse().ok(), true, None)));
+
+        for name in voters {
+            if run.nodes.iter().all(|node| node.plan.name.as_str() != name) {
+                members.push(voter(name.clone(), name.parse().ok()));
+            }
         }
-        members.extend(unmatched.into_iter().map(|entry| {
+        members
+    }
+
+    fn listed_members(&self, run: &RunState, list: &[KnownMember]) -> Vec<Member> {
+        let mut unmatched: Vec<_> = list.iter().collect();
+        let mut members = Vec::new();
+        for node in &run.nodes {
+            let member = match self.position_of(node, &unmatched) {
+                Some(index) => listed(node.plan.name.to_string(), unmatched.remove(index)),
+                None => outside(node),
+            };
+            members.push(member);
+        }
+
+        for entry in unmatched {
             let name =
                 if entry.name.is_empty() { entry.id.to_string() } else { entry.name.clone() };
-            new(name, Some(entry.id), !entry.learner, Some(entry.clone()))
-        }));
+            members.push(listed(name, entry));
+        }
         members
+    }
+
+    /// Finds a node among `entries` by its member ID, or else by its name or address.
+    fn position_of(&self, node: &NodeState, entries: &[&KnownMember]) -> Option<usize> {
+        let id = self.id_of(node);
+        let is_at_node = |url: &String| Address::in_url(url) == Some(node.plan.address);
+
+        let by_id = entries.iter().position(|entry| Some(entry.id) == id);
+        by_id.or_else(|| {
+            entries.iter().position(|entry| {
+                entry.name == node.plan.name.as_str() || entry.peer_urls.iter().any(is_at_node)
+            })
+        })
+    }
+
+    /// The member ID that a node has reported, or else its planned one.
+    fn id_of(&self, node: &NodeState) -> Option<MemberId> {
+        let reported = self.by_name.get(node.plan.name.as_str()).and_then(|last_seen| last_seen.id);
+        let planned = (!node.is_outside()).then_some(node.plan.id);
+        reported.or(planned)
     }
 
     fn health(&self, run: &RunState, state: &ClusterState) -> ClusterHealth {
@@ -518,6 +552,70 @@ impl MemberTracker {
         };
         tally.health()
     }
+}
+
+fn voter(name: String, id: Option<MemberId>) -> Member {
+    Member { name, state: MemberState::Unknown, is_voter: true, role: None, id, entry: None }
+}
+
+fn listed(name: String, entry: &KnownMember) -> Member {
+    Member { is_voter: !entry.learner, entry: Some(entry.clone()), ..voter(name, Some(entry.id)) }
+}
+
+fn outside(node: &NodeState) -> Member {
+    let name = node.plan.name.to_string();
+    Member { state: MemberState::Outside, is_voter: false, ..voter(name, None) }
+}
+
+/// The state of a member that has failed to answer a poll, which found the cluster's `health`.
+fn state_without_answer(member: &MemberStatus, kind: NoAnswerKind, health: Health) -> MemberState {
+    match kind {
+        NoAnswerKind::NotListening => MemberState::Down,
+        NoAnswerKind::Stranger | NoAnswerKind::FormerCluster => MemberState::Outside,
+        _ if member.is_unknown() => MemberState::Unknown,
+        // If no member answers, the fault may be on this computer.
+        _ if health == Health::Unknown => MemberState::Unknown,
+        _ => MemberState::NoAnswer,
+    }
+}
+
+fn is_watched_by_drill(run: &RunState) -> bool {
+    run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.over
+}
+
+/// A member that a drill stops does not count as up from the stop request until the drill has seen
+/// it return.
+fn stopped_by_drill(run: &RunState, name: &str) -> Option<MemberState> {
+    let drill = run.drill.as_ref()?;
+    if !is_watched_by_drill(run) || drill.trouble.is_some() {
+        return None;
+    }
+
+    let seen = drill.stopped().find(|seen| seen.node.as_str() == name)?;
+    Some(if seen.starting { MemberState::Starting } else { MemberState::Down })
+}
+
+/// Marks the leader of the newest term and its followers, if that leader serves. Returns its term.
+fn assign_roles(members: &mut [Member], fresh: &FreshObservations<'_>) -> Option<u64> {
+    let serves = |member: &Member| matches!(member.state, MemberState::Up | MemberState::Learner);
+    let leader_of = |member: &Member| {
+        if serves(member) { fresh.get(member.name.as_str())?.leader } else { None }
+    };
+
+    let (leader, term) = members.iter().filter_map(leader_of).max_by_key(|(_, term)| *term)?;
+    let leads = |member: &Member| serves(member) && member.id == Some(leader);
+    if !members.iter().any(leads) {
+        return None;
+    }
+
+    for member in members {
+        if leads(member) {
+            member.role = Some(Role::Leader);
+        } else if leader_of(member) == Some((leader, term)) {
+            member.role = Some(Role::Follower);
+        }
+    }
+    term
 }
 
 pub(super) fn has_local_fault(run: &RunState) -> bool {

@@ -73,10 +73,13 @@ impl RunView {
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.
     pub fn restore_result(&self) -> String {
+        if self.ended != Some(Ended::Well) {
+            return String::new();
+        }
+
         let cost =
             self.diagnoses.iter().find(|(finding, _)| finding.id == FindingId::RestoreLosesWrites);
         let revision = cost.and_then(|(_, diagnosis)| diagnosis.value(placeholder::revision));
-        let revision = revision.filter(|_| self.ended == Some(Ended::Well));
         revision.map(|revision| format!("Restored revision {revision}. ")).unwrap_or_default()
     }
 }

@@ -51,6 +51,7 @@ fn older_logs_show_the_changes_that_version_0_2_showed() {
         for record in records(log) {
             view.apply(&record);
             old_progress.apply(record.ms, &record.event);
+
             let now =
                 view.changes.rows().iter().map(|row| format!("{} {:?}", row.change, row.status));
             let old = old_progress
@@ -70,6 +71,7 @@ fn older_logs_show_the_changes_that_version_0_2_showed() {
                 "at {}",
                 record.ms
             );
+
             compared +=
                 usize::from(old_progress.current().is_some() || old_progress.is_verifying());
         }
@@ -92,16 +94,19 @@ fn changes_with_the_same_title_are_told_apart() {
         let detail = Detail::Changes { remaining: serials.iter().map(change).collect(), voters };
         view.apply(&Record::new(ms, Entry::new(RunEvent::Unknown, detail)));
     };
+
     report(&mut view, 0, &[0, 1, 2]);
     view.apply(&Record::new(1, RunEvent::Went));
     report(&mut view, 10, &[2, 0, 1]);
     report(&mut view, 15, &[2, 0, 1]);
     report(&mut view, 30, &[1]);
+
     let rows: Vec<_> =
         view.changes.rows().iter().map(|row| (row.change.serial, row.status)).collect();
     let done = ChangeStatus::Done { took_ms: Some(20) };
     let running = ChangeStatus::Running { since_ms: 30 };
     assert_eq!(rows, [(2, done), (0, ChangeStatus::NotNeeded), (1, running)]);
+
     let node = view.nodes[0].plan.name.clone();
     let task = TaskId::new(Step::Start, "started");
     view.apply(&Record::new(31, RunEvent::TaskStarted { node, task }));
@@ -115,6 +120,7 @@ fn up_is_offered_only_for_problems_that_it_fixes() {
     let repairable = down.clone().with_remedy_of(Key::NO_ANSWER_REPAIRABLE);
     let consequence = found(Key::NO_READ, Some(&node), values!());
     let takeover = found(Key::TAKEOVER, None, values!(nodes = node));
+
     for (problems, expected) in [
         (vec![], Repair::Complete),
         (vec![takeover], Repair::NeedsConsent),
@@ -148,6 +154,7 @@ fn a_new_log_is_not_decoded_as_an_old_one() {
         },
     ));
     assert!(!view.is_restore());
+
     let mut old = RunView::default();
     records(include_str!("../../../tests/fixtures/0.3-dev/restore.ndjson"))
         .for_each(|record| old.apply(&record));

@@ -30,7 +30,9 @@ pub fn observation(
     health: &str,
 ) -> Option<MemberSeen> {
     let id = MemberId(u64::from_str_radix(label(metrics, "etcd_server_id{server_id=")?, 16).ok()?);
-    listed.iter().find(|known| known.id == id)?;
+    if listed.iter().all(|entry| entry.id != id) {
+        return None;
+    }
 
     let HealthResponse { health, reason } = serde_json::from_str(health).ok()?;
     let alarm = ["NOSPACE", "CORRUPT"]

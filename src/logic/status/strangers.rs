@@ -14,33 +14,24 @@ impl Status {
     /// Turns the responses of members of another cluster into errors. The cluster is the `locked` one
     /// if that serves, and otherwise the majority's.
     pub(crate) fn exclude_strangers(&mut self, locked: Option<ClusterId>) {
-        let all = || self.members.iter().filter_map(|member| member.response.as_ref().ok());
-        let support = |seen: &&MemberSeen| {
-            let same = all().filter(|other| other.cluster == seen.cluster);
-            let followers = same.clone().filter(|other| other.reads && other.leader == seen.leader);
-            let is_locked = seen.reads && Some(seen.cluster) == locked;
-            (is_locked, same.count(), seen.reads, followers.count(), seen.knows.len())
-        };
-        let Some(ours) = all().max_by_key(support).cloned() else { return };
+        let Some(ours) = self.representative(locked).cloned() else { return };
         for member in &mut self.members {
-            let Ok(seen) = &member.response else { continue };
-            // During an election the leaders differ too, but all members know each other.
-            let knows_leader = seen.knows.iter().any(|known| Some(known.id) == ours.leader);
-            let shares_member =
-                |known: &KnownMember| ours.knows.iter().any(|our| our.peer_urls == known.peer_urls);
-            let is_former =
-                seen.reads && Some(ours.cluster) == locked && seen.knows.iter().any(shares_member);
-            if seen.cluster != ours.cluster && is_former {
-                let message = format!("it still serves the former cluster, {}", seen.cluster);
-                member.response = Err(NoAnswer::new(NoAnswerKind::FormerCluster, message));
-            } else if seen.cluster != ours.cluster {
-                let message = format!("it belongs to another cluster, {}", seen.cluster);
-                member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
-            } else if seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader {
-                let message = "it has split off, and has its own leader";
-                member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
+            if let Ok(seen) = &member.response
+                && let Some(error) = stranger_error(seen, &ours, locked)
+            {
+                member.response = Err(error);
             }
         }
+    }
+
+    /// The answer that stands for the cluster, with which all others are compared.
+    fn representative(&self, locked: Option<ClusterId>) -> Option<&MemberSeen> {
+        self.answers().max_by_key(|seen| {
+            let peers = || self.answers().filter(|peer| peer.cluster == seen.cluster);
+            let followers = peers().filter(|peer| peer.reads && peer.leader == seen.leader);
+            let is_locked = seen.reads && Some(seen.cluster) == locked;
+            (is_locked, peers().count(), seen.reads, followers.count(), seen.knows.len())
+        })
     }
 
     /// Reports the members that still serve the cluster that a recovery has replaced.
@@ -49,5 +40,30 @@ impl Status {
         let nodes: Vec<_> = former.filter_map(|member| member.name.parse().ok()).collect();
         let finding = found(Key::MISSED_RESTORE_SERVING, None, values!(nodes = list(&nodes)));
         (!nodes.is_empty()).then(|| finding.with_fix(Fix::MoveAside { nodes }))
+    }
+}
+
+/// Why the member that answered `seen` is not part of the cluster of `ours`; `None` if it is.
+fn stranger_error(
+    seen: &MemberSeen,
+    ours: &MemberSeen,
+    locked: Option<ClusterId>,
+) -> Option<NoAnswer> {
+    if seen.cluster == ours.cluster {
+        // During an election the leaders differ too, but all members know each other.
+        let knows_leader = seen.knows.iter().any(|entry| Some(entry.id) == ours.leader);
+        let has_split = seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader;
+        let message = "it has split off, and has its own leader";
+        return has_split.then(|| NoAnswer::new(NoAnswerKind::Stranger, message));
+    }
+
+    let is_shared =
+        |entry: &KnownMember| ours.knows.iter().any(|our| our.peer_urls == entry.peer_urls);
+    if seen.reads && Some(ours.cluster) == locked && seen.knows.iter().any(is_shared) {
+        let message = format!("it still serves the former cluster, {}", seen.cluster);
+        Some(NoAnswer::new(NoAnswerKind::FormerCluster, message))
+    } else {
+        let message = format!("it belongs to another cluster, {}", seen.cluster);
+        Some(NoAnswer::new(NoAnswerKind::Stranger, message))
     }
 }
