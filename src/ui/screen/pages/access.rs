@@ -9,16 +9,12 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::{
-    event::words::number,
     runtime::ssh::prompt::{PresentedHostKey, Prompt},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
-        answers::{
-            access::{
-                Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
-                retry_failed, rows, secrets, unconfirmed_count,
-            },
-            nodes::{self, LoginResult},
+        answers::access::{
+            Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
+            retry_failed, rows, secrets,
         },
         input::{
             form::{Form, LetterKeys},
@@ -35,37 +31,25 @@ pub struct Access;
 
 impl Page for Access {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let navigation = [
-            KeyHint::new(&[Command::Up, Command::Down], "row"),
-            KeyHint::new(&[Command::Next, Command::Previous], ""),
-        ];
         if cx.answers.access.form.editing() {
-            let mut key_hints = vec![KeyHint::new(&[Command::Enter], "keep")];
-            key_hints.extend(navigation);
-            key_hints.push(KeyHint::new(&[Command::Back], "undo"));
-            return key_hints;
+            return typing_hints("keep", "undo");
         }
         if is_typing_secret(cx) {
-            let secret = cx.answers.access.secrets.front();
-            let typed = secret.is_some_and(|s| !s.input.0.value().is_empty());
-            let passphrase = secret.is_some_and(|s| matches!(s.prompt, Prompt::Passphrase { .. }));
-            // A passphrase can be skipped, but a password is required.
-            let label = if typed { "continue" } else { "skip" };
-            let enter = (typed || passphrase).then(|| KeyHint::new(&[Command::Enter], label));
-            let mut key_hints = vec![enter.unwrap_or_else(|| KeyHint::new(&[Command::Enter], ""))];
-            key_hints.extend(navigation);
-            key_hints.push(KeyHint::new(&[Command::Back], if typed { "undo" } else { "back" }));
-            return key_hints;
+            return secret_hints(cx);
         }
-        let label = match &cx.answers.access.focus {
+
+        let enter = match &cx.answers.access.focus {
             Focus::Continue => Some("continue"),
             Focus::Login => Some("edit"),
-            Focus::Secret => None,
-            Focus::Row(name) => key_to_compare(cx, name).map(|_| "compare"),
+            Focus::Row(name) if key_to_compare(cx, name).is_some() => Some("compare"),
+            Focus::Row(_) | Focus::Secret => None,
         };
-        let enter = label.map(|label| KeyHint::new(&[Command::Enter], label));
-        let mut key_hints: Vec<_> = enter.into_iter().collect();
-        key_hints.extend(navigation);
+
+        let mut key_hints = Vec::new();
+        if let Some(label) = enter {
+            key_hints.push(KeyHint::new(&[Command::Enter], label));
+        }
+        key_hints.extend(navigation_hints());
         key_hints.extend([
             KeyHint::new(&[Command::Retry], "again"),
             KeyHint::new(&[Command::Why], "why"),
@@ -85,37 +69,11 @@ impl Page for Access {
                 _ => "Kept in memory only: never written to disk, logged or recorded.".to_owned(),
             },
             Focus::Login => status::login_status(cx),
-            Focus::Row(_) => status::selected_row(cx)
-                .map_or_else(String::new, |row| status::row_status(&row, cx)),
-            Focus::Continue => {
-                let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
-                let count_logins = |predicate: fn(&LoginResult) -> bool| {
-                    members
-                        .iter()
-                        .filter(|(_, a)| cx.answers.nodes.logins.get(a).is_some_and(predicate))
-                        .count()
-                };
-                let logged_in = count_logins(|login| matches!(login, LoginResult::LoggedIn { .. }));
-                let pending = count_logins(|login| *login == LoginResult::Pending);
-                match unconfirmed_count(cx) {
-                    0 if logged_in == members.len() => {
-                        format!(
-                            "Logged in to all {}, with root access. Nothing was changed.",
-                            number(logged_in)
-                        )
-                    }
-                    0 if pending > 0 => {
-                        format!(
-                            "Logged in to {logged_in} of {}. Trying {pending} more.",
-                            members.len()
-                        )
-                    }
-                    _ => format!(
-                        "Logged in to {logged_in} of {}. You will be asked about the rest before the run.",
-                        members.len()
-                    ),
-                }
-            }
+            Focus::Row(_) => match status::selected_row(cx) {
+                Some(row) => status::row_status(&row, cx),
+                None => String::new(),
+            },
+            Focus::Continue => status::login_summary(cx),
         }
     }
 
@@ -208,6 +166,32 @@ impl Page for Access {
     }
 }
 
+fn navigation_hints() -> [KeyHint; 2] {
+    [
+        KeyHint::new(&[Command::Up, Command::Down], "row"),
+        KeyHint::new(&[Command::Next, Command::Previous], ""),
+    ]
+}
+
+/// The key hints while letters are typed into a field.
+fn typing_hints(enter_label: &'static str, back_label: &'static str) -> Vec<KeyHint> {
+    let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter_label)];
+    key_hints.extend(navigation_hints());
+    key_hints.push(KeyHint::new(&[Command::Back], back_label));
+    key_hints
+}
+
+fn secret_hints(cx: &Context) -> Vec<KeyHint> {
+    match cx.answers.access.secrets.front() {
+        Some(secret) if !secret.input.0.value().is_empty() => typing_hints("continue", "undo"),
+        // A passphrase can be skipped, but a password is required.
+        Some(secret) if matches!(secret.prompt, Prompt::Passphrase { .. }) => {
+            typing_hints("skip", "back")
+        }
+        _ => typing_hints("", "back"),
+    }
+}
+
 fn on_enter(cx: &mut Context) -> Vec<Effect> {
     let name = match &cx.answers.access.focus {
         Focus::Continue => {
@@ -222,6 +206,7 @@ fn on_enter(cx: &mut Context) -> Vec<Effect> {
         }
         Focus::Row(name) => name.clone(),
     };
+
     if let Some(presented) = key_to_compare(cx, &name).cloned() {
         cx.dialogs.push_front(Dialog::host_key(presented));
     }

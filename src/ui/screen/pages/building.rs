@@ -44,7 +44,9 @@ impl Default for Building {
 
 /// Explains whether the demo's members have a quorum.
 pub fn describe_quorum(members: &[bool]) -> String {
-    let (up, total) = (members.iter().filter(|up| **up).count(), members.len());
+    let up = members.iter().filter(|up| **up).count();
+    let total = members.len();
+
     let margin = match up.checked_sub(quorum(total)) {
         None if up == 0 => {
             return "All down: no reads, no writes. Your data is safe on their disks.".to_owned();
@@ -64,7 +66,8 @@ impl Building {
     /// Updates the progress. The percentage never goes down.
     pub(crate) fn set_progress(&mut self, cx: &Context, percent: u8, task: String) {
         self.started_at.get_or_insert(cx.now);
-        (self.percent, self.task) = (percent.max(self.percent), task);
+        self.percent = percent.max(self.percent);
+        self.task = task;
     }
 
     pub(crate) fn on_finished(&mut self, result: Result<(), JobError>) {
@@ -78,8 +81,9 @@ impl Building {
     pub fn time_left(&self, cx: &Context) -> Option<Duration> {
         let elapsed = cx.now.checked_sub(self.started_at?)?;
         let percent = u32::from(self.percent);
-        (self.ended.is_none() && (5..100).contains(&percent) && elapsed.as_secs() >= 3)
-            .then(|| elapsed * (100 - percent) / percent)
+        let can_estimate =
+            self.ended.is_none() && (5..100).contains(&percent) && elapsed.as_secs() >= 3;
+        can_estimate.then(|| elapsed * (100 - percent) / percent)
     }
 }
 
@@ -93,6 +97,7 @@ impl Page for Building {
             Command::Member(5),
         ];
         let members = members.get(..self.members_up.len()).unwrap_or(members);
+
         let mut key_hints = vec![KeyHint::new(members, "switch members")];
         match &self.ended {
             Some(Ok(())) => key_hints.insert(0, KeyHint::new(&[Command::Enter], "continue")),
@@ -104,6 +109,7 @@ impl Page for Building {
             }
             None => {}
         }
+
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints

@@ -7,6 +7,7 @@ pub(crate) mod view;
 use ratatui::buffer::Buffer;
 
 use crate::{
+    app::certificates::sorting::FolderContents,
     event::words::number,
     ui::screen::{
         Context, Effect, Exit, KeyHint, Page,
@@ -31,6 +32,53 @@ fn shows_nodes(cx: &Context) -> bool {
     cx.answers.certificates.on_nodes.is_shown()
 }
 
+fn enter_label(focus: Focus) -> &'static str {
+    match focus {
+        Focus::Folder => "edit",
+        Focus::Row(_) => "ask for new ones",
+        Focus::Choice(Choice::Request) => "write request",
+        Focus::Choice(Choice::Reload) => "read again",
+        Focus::Choice(Choice::OtherFolder) => "name it",
+        Focus::Choice(Choice::Generate) => "create them",
+        Focus::Button => "continue",
+    }
+}
+
+fn status_without_folder(focus: Focus) -> &'static str {
+    match focus {
+        Focus::Folder => "Press Enter to name the folder with the files from your CA.",
+        Focus::Choice(_) => {
+            "A key and a signing request for each member, and an email to the CA team."
+        }
+        _ => "No folder named: quorate creates a CA, and one certificate for all.",
+    }
+}
+
+/// How many checks have passed, and how many other problems the folder has.
+fn summarize_checks(contents: &FolderContents) -> String {
+    let cells = contents.columns.len() * CHECKS.len();
+    let message = match count_problems(contents) {
+        (0, 0) => format!("All {cells} checks passed."),
+        (0, warnings) => format!("All {cells} checks passed, {warnings} with a warning."),
+        (failures, 0) => format!("{failures} of {cells} checks failed."),
+        (failures, warnings) => {
+            format!("{failures} of {cells} checks failed, {warnings} gave a warning.")
+        }
+    };
+
+    let more = match contents.problems.len() {
+        0 => String::new(),
+        1 => " w lists one other problem.".to_owned(),
+        more => format!(" w lists {} other problems.", number(more)),
+    };
+    message + &more
+}
+
+/// Gives the form the focus only on the folder field, so that letter keys type text only there.
+fn update_form_focus(cx: &mut Context) {
+    cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+}
+
 impl Page for Certificates {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         if shows_nodes(cx) {
@@ -43,18 +91,11 @@ impl Page for Certificates {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let label = match current_focus(cx) {
-            Focus::Folder => "edit",
-            Focus::Row(_) => "ask for new ones",
-            Focus::Choice(Choice::Request) => "write request",
-            Focus::Choice(Choice::Reload) => "read again",
-            Focus::Choice(Choice::OtherFolder) => "name it",
-            Focus::Choice(Choice::Generate) => "create them",
-            Focus::Button => "continue",
-        };
+
+        let focus = current_focus(cx);
         let cells: &[Command] = &[Command::Up, Command::Down, Command::Left, Command::Right];
-        let mut key_hints = vec![KeyHint::new(&[Command::Enter], label)];
-        match current_focus(cx) {
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter_label(focus))];
+        match focus {
             Focus::Row(_) => key_hints.push(KeyHint::new(cells, "cell")),
             _ => key_hints.extend([
                 KeyHint::new(&[Command::Up, Command::Down], "choose"),
@@ -64,6 +105,7 @@ impl Page for Certificates {
         if cx.answers.certificates.folder != Folder::Unset {
             key_hints.push(KeyHint::new(&[Command::Retry], "again"));
         }
+
         key_hints.extend([
             KeyHint::new(&[Command::Next, Command::Previous], ""),
             KeyHint::new(&[Command::Why], "why"),
@@ -80,43 +122,15 @@ impl Page for Certificates {
         if cx.answers.certificates.form.editing() {
             return "The folder with the files from your CA. Tab completes the name.".to_owned();
         }
+
         match &cx.answers.certificates.folder {
-            Folder::Unset => match current_focus(cx) {
-                Focus::Folder => {
-                    "Press Enter to name the folder with the files from your CA.".to_owned()
-                }
-                Focus::Choice(_) => {
-                    "A key and a signing request for each member, and an email to the CA team."
-                        .to_owned()
-                }
-                _ => {
-                    "No folder named: quorate creates a CA, and one certificate for all.".to_owned()
-                }
-            },
+            Folder::Unset => status_without_folder(current_focus(cx)).to_owned(),
             Folder::Reading(_) => "Reading every file. Nothing is changed.".to_owned(),
             Folder::Failed(..) if current_focus(cx) == Focus::Folder => {
                 "Press Enter to correct the name. Tab completes it.".to_owned()
             }
             Folder::Failed(_, error) => error.to_string(),
-            Folder::Read(_, contents) => {
-                let cells = contents.columns.len() * CHECKS.len();
-                let message = match count_problems(contents) {
-                    (0, 0) => format!("All {cells} checks passed."),
-                    (0, warnings) => {
-                        format!("All {cells} checks passed, {warnings} with a warning.")
-                    }
-                    (failures, 0) => format!("{failures} of {cells} checks failed."),
-                    (failures, warnings) => {
-                        format!("{failures} of {cells} checks failed, {warnings} gave a warning.")
-                    }
-                };
-                let more = match contents.problems.len() {
-                    0 => String::new(),
-                    1 => " w lists one other problem.".to_owned(),
-                    more => format!(" w lists {} other problems.", number(more)),
-                };
-                message + &more
-            }
+            Folder::Read(_, contents) => summarize_checks(contents),
         }
     }
 
@@ -124,10 +138,12 @@ impl Page for Certificates {
         if shows_nodes(cx) {
             return found::handle_command(cx, command);
         }
+
         let items = focus_order(cx);
         let columns = folder_contents(cx).map_or(0, |contents| contents.columns.len());
         let focused = current_focus(cx);
         let state = &mut cx.answers.certificates;
+
         match command {
             Command::Back => return actions::back(cx),
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -147,8 +163,8 @@ impl Page for Certificates {
             Command::Enter => return actions::enter(cx, focused),
             _ => {}
         }
-        // Letter keys type text only in the folder field.
-        cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+
+        update_form_focus(cx);
         Vec::new()
     }
 
@@ -158,7 +174,7 @@ impl Page for Certificates {
         }
         let index = index.min(focus_order(cx).len().saturating_sub(1));
         let was_selected = mouse::select(&mut cx.answers.certificates.focus_index, index);
-        cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+        update_form_focus(cx);
         was_selected
     }
 

@@ -2,6 +2,7 @@
 
 mod view;
 
+use itertools::Itertools;
 use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
@@ -46,6 +47,7 @@ impl Page for Clients {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
+
         let label = if is_editable(form) { "edit" } else { "next" };
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], if form.on_button() { "continue" } else { label }),
@@ -139,11 +141,13 @@ impl Page for Clients {
     }
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        let form = Some(&mut cx.answers.clients.form).filter(|form| !form.editing())?;
-        let items: Vec<_> =
-            list_items(form.text(ADDRESSES_FIELD)).chain(list_items(text)).collect();
-        let list = items.join(", ").replace(char::is_control, "");
-        form.set(ADDRESSES_FIELD, &list);
+        let form = &mut cx.answers.clients.form;
+        if form.editing() {
+            return None;
+        }
+
+        let list = list_items(form.text(ADDRESSES_FIELD)).chain(list_items(text)).join(", ");
+        form.set(ADDRESSES_FIELD, &list.replace(char::is_control, ""));
         Some(self.on_edit(cx, ADDRESSES_FIELD, ""))
     }
 

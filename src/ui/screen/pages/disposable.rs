@@ -36,7 +36,7 @@ impl Page for Disposable {
     fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
         let is_confirmed =
             kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
-        Vec::from_iter(is_confirmed.then_some(Effect::Exit(Exit::Rerun)))
+        if is_confirmed { vec![Effect::Exit(Exit::Rerun)] } else { Vec::new() }
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -50,16 +50,20 @@ impl Page for Disposable {
         );
         writer.message(theme.warning(), &warning);
         writer.blank();
+
         let members = &spec.cluster.members;
         let column =
             members.iter().map(|member| member.name.as_str().len()).max().unwrap_or_default();
         for member in members {
-            let route = member.ssh_host.as_ref().map(|host| format!(", as {host}"));
-            let route =
-                route.or_else(|| spec.jump.as_ref().map(|jump| format!(", through {jump}")));
+            let route = match (&member.ssh_host, &spec.jump) {
+                (Some(host), _) => format!(", as {host}"),
+                (None, Some(jump)) => format!(", through {jump}"),
+                (None, None) => String::new(),
+            };
             let name = text::pad_to_width(member.name.as_str(), column);
-            writer.paragraph(&format!("  {name}  {}{}", member.address, route.unwrap_or_default()));
+            writer.paragraph(&format!("  {name}  {}{route}", member.address));
         }
+
         writer.blank();
         writer
             .paragraph("If anything on them matters, quit, and remove `disposable` from the file.");

@@ -32,35 +32,44 @@ const KEY_CHOICES: [(&str, &str); 2] = [
 ];
 /// The cluster file is shown below the form only if this many rows remain.
 const MIN_SPARE_ROWS: usize = 8;
-/// Each step's title, summary and reason.
-const STEPS: [(&str, &str, &str); 5] = [
-    (
-        "Find",
-        "reads the running etcd on one machine",
-        "Its settings name its data, its URLs and its certificates. That works whatever has installed it.",
-    ),
-    (
-        "Members",
-        "logs in to the other members",
-        "etcd's member list has their addresses. A member that is down is noted, and still listed.",
-    ),
-    (
-        "Keys",
-        "asks before it copies a private key",
-        "The cluster page needs a key. Backups work without one. To add the keys later, repeat the \
-         import.",
-    ),
-    (
-        "Save",
-        "writes cluster.toml and the certificates",
-        "The folder also gets cluster.lock, with the cluster's ID. No machine is changed.",
-    ),
-    (
-        "Open",
-        "shows the cluster page",
-        "From there, you can watch the members and back them up. Changes need a takeover. It \
-         restarts one member at a time, after you have seen its plan.",
-    ),
+
+/// A step of the import, as the overlay explains it.
+struct ImportStep {
+    title: &'static str,
+    summary: &'static str,
+    reason: &'static str,
+}
+
+const STEPS: [ImportStep; 5] = [
+    ImportStep {
+        title: "Find",
+        summary: "reads the running etcd on one machine",
+        reason: "Its settings name its data, its URLs and its certificates. That works whatever has \
+                 installed it.",
+    },
+    ImportStep {
+        title: "Members",
+        summary: "logs in to the other members",
+        reason: "etcd's member list has their addresses. A member that is down is noted, and still \
+                 listed.",
+    },
+    ImportStep {
+        title: "Keys",
+        summary: "asks before it copies a private key",
+        reason: "The cluster page needs a key. Backups work without one. To add the keys later, \
+                 repeat the import.",
+    },
+    ImportStep {
+        title: "Save",
+        summary: "writes cluster.toml and the certificates",
+        reason: "The folder also gets cluster.lock, with the cluster's ID. No machine is changed.",
+    },
+    ImportStep {
+        title: "Open",
+        summary: "shows the cluster page",
+        reason: "From there, you can watch the members and back them up. Changes need a takeover. \
+                 It restarts one member at a time, after you have seen its plan.",
+    },
 ];
 
 /// Each kind of cluster, and what quorate can do with it.
@@ -107,7 +116,9 @@ impl Stage {
 
 impl Import {
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: ImportReport) -> Vec<Effect> {
-        (self.is_busy, cx.notice) = (false, None);
+        self.is_busy = false;
+        cx.notice = None;
+
         match report {
             ImportReport::Found(cluster) => {
                 self.stage = Stage::Found { cluster, copy_keys: false };
@@ -122,7 +133,8 @@ impl Import {
     }
 
     fn start(&mut self, job: ImportJob) -> Vec<Effect> {
-        (self.is_busy, self.error) = (true, None);
+        self.is_busy = true;
+        self.error = None;
         vec![Effect::AcceptPrompts(true), Effect::Job(Job::Import(job))]
     }
 
@@ -162,17 +174,7 @@ impl Import {
                     writer.blank();
                     writer.paragraph(question);
                     writer.blank();
-                    for (copies, (title, text)) in [false, true].into_iter().zip(KEY_CHOICES) {
-                        cx.add_target(writer.next_row(), Target::Entry(copies.into()));
-
-                        choice(
-                            writer,
-                            theme,
-                            copies == *copy_keys,
-                            (title.into(), text.into()),
-                            26,
-                        );
-                    }
+                    draw_key_choices(cx, *copy_keys, theme, writer);
                 }
             }
             Stage::Saved { cluster: saved, .. } => {
@@ -182,6 +184,13 @@ impl Import {
                 writer.paragraph(&saved.verdict);
             }
         }
+    }
+}
+
+fn draw_key_choices(cx: &Context, copy_keys: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
+    for (copies, (title, text)) in [false, true].into_iter().zip(KEY_CHOICES) {
+        cx.add_target(writer.next_row(), Target::Entry(copies.into()));
+        choice(writer, theme, copies == copy_keys, (title.into(), text.into()), 26);
     }
 }
 
@@ -222,7 +231,10 @@ impl Page for Import {
             (Stage::Asking, Command::Back) => {
                 return vec![Effect::Open(Destination::Page(PageId::Welcome))];
             }
-            (_, Command::Back) => (self.stage, self.error) = (Stage::Asking, None),
+            (_, Command::Back) => {
+                self.stage = Stage::Asking;
+                self.error = None;
+            }
             (Stage::Asking, Command::Enter) if self.questions.enter_submits() => {
                 return self.discover();
             }
@@ -272,8 +284,8 @@ impl Page for Import {
         let panel = Panel::new("Open an existing cluster").active(true);
         let write = |writer: &mut RowWriter<'_>| self.draw_form(cx, theme, writer);
         let rows = Panel::measure(&mut writer, write);
-
         write(&mut panel.around(theme, &mut writer, rows));
+
         if writer.rows_left() < MIN_SPARE_ROWS {
             return;
         }
@@ -301,11 +313,13 @@ impl Page for Import {
         if cx.overlay != Some(Overlay::Why) {
             return;
         }
-        for (title, summary, reason) in STEPS {
+
+        for ImportStep { title, summary, reason } in STEPS {
             writer.blank();
             writer.wrapped("", "", &format!("{title}: {summary}"), theme.strong);
             writer.paragraph(reason);
         }
+
         writer.blank();
         writer.wrapped("", "", "What works afterwards", theme.strong);
         for (kind, works) in SUPPORT {

@@ -45,23 +45,24 @@ impl Page for Nodes {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
+
         let label = match member(form, form.row()) {
             _ if form.on_button() => "continue",
             Err(RowError::Typo(..)) => "correct",
             _ => "edit",
         };
-        let next = next_missing(form);
+        let tab_label = if form.on_button() {
+            ""
+        } else if next_missing(form) == form.fields.len() {
+            "continue"
+        } else {
+            "next gap"
+        };
+
         vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down], "row"),
-            KeyHint::new(
-                &[Command::Next],
-                match next {
-                    _ if form.on_button() => "",
-                    next if next == form.fields.len() => "continue",
-                    _ => "next gap",
-                },
-            ),
+            KeyHint::new(&[Command::Next], tab_label),
             KeyHint::new(&[Command::Previous, Command::Left, Command::Right, Command::Last], ""),
             KeyHint::new(&[Command::Add], "add"),
             KeyHint::new(&[Command::Remove], "remove"),
@@ -80,6 +81,7 @@ impl Page for Nodes {
         if let Some(problem) = problem(cx) {
             return in_status_line(cx, problem);
         }
+
         match member(form, form.row()) {
             _ if form.on_button() => {
                 let total = rows(&used_rows(form));
@@ -114,9 +116,7 @@ impl Page for Nodes {
             }
             return Vec::new();
         }
-        if command == Command::Enter && form.on_button() {
-            remove_untouched(form);
-        }
+
         match command {
             Command::Back => return vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -132,26 +132,8 @@ impl Page for Nodes {
                 form.focus = form.focus.min(form.fields.len());
             }
             Command::Retry => return retry_logins(cx),
-            Command::Enter if form.on_button() => match members(form) {
-                Ok(_) => return vec![Effect::Open(Destination::Next)],
-                Err(message) => {
-                    // Go to the first row with a mistake.
-                    let invalid = (0..rows(form)).find(|row| member(form, *row).is_err());
-                    form.focus = invalid.map_or(form.focus, |row| row * COLUMNS + 1);
-                    cx.notice = Some(in_status_line(cx, message));
-                }
-            },
-            Command::Enter => {
-                let row = form.row();
-                let Err(RowError::Typo(corrected, _)) = member(form, row) else {
-                    form.begin();
-                    return Vec::new();
-                };
-                if let Some(field) = form.fields.get_mut(row * COLUMNS + 1) {
-                    *field = Field::new("address", &corrected.to_string());
-                }
-                return start_logins(cx);
-            }
+            Command::Enter if form.on_button() => return submit(cx),
+            Command::Enter => return edit_or_correct(cx),
             _ => {}
         }
         Vec::new()
@@ -190,12 +172,14 @@ impl Page for Nodes {
             let address = if address.is_empty() { before } else { address };
             return set_target(cx, field, address, arguments, before);
         }
+
         if !is_list(field, &text) {
             if !field.is_multiple_of(COLUMNS) && before.is_empty() {
                 move_misplaced_name(&mut cx.answers.nodes.form, field);
             }
             return on_row_edited(cx, field);
         }
+
         cx.answers.nodes.form.set(field, before);
         apply_list(cx, field, &text)
     }
@@ -204,15 +188,21 @@ impl Page for Nodes {
         let form = &mut cx.answers.nodes.form;
         if SshTarget::split_field(text).is_some() && !form.on_button() && !form.editing() {
             form.focus = form.row() * COLUMNS + 1;
-            let (field, before) = (form.focus, form.text(form.focus).to_owned());
+            let field = form.focus;
+            let before = form.text(field).to_owned();
             form.set(field, text.trim());
             return Some(self.on_edit(cx, field, &before));
         }
+
         if !form.editing() {
             return Some(paste(cx, text));
         }
+
         // A single address belongs at the cursor.
-        let field = Some(form.focus).filter(|field| is_list(*field, text))?;
+        let field = form.focus;
+        if !is_list(field, text) {
+            return None;
+        }
         form.undo();
         Some(apply_list(cx, field, text))
     }
@@ -223,6 +213,33 @@ impl Page for Nodes {
         };
         lists.into_iter().nth(index).map_or_else(Vec::new, |(_, list)| replace_rows(cx, list))
     }
+}
+
+/// Drops the untouched rows and opens the next page, or else selects the first row with a mistake.
+fn submit(cx: &mut Context) -> Vec<Effect> {
+    let form = &mut cx.answers.nodes.form;
+    remove_untouched(form);
+    let Err(message) = members(form) else { return vec![Effect::Open(Destination::Next)] };
+
+    let invalid = (0..rows(form)).find(|row| member(form, *row).is_err());
+    form.focus = invalid.map_or(form.focus, |row| row * COLUMNS + 1);
+    cx.notice = Some(in_status_line(cx, message));
+    Vec::new()
+}
+
+/// Corrects the typo in the selected row, if it has one. Otherwise, starts editing the field.
+fn edit_or_correct(cx: &mut Context) -> Vec<Effect> {
+    let form = &mut cx.answers.nodes.form;
+    let row = form.row();
+    let Err(RowError::Typo(corrected, _)) = member(form, row) else {
+        form.begin();
+        return Vec::new();
+    };
+
+    if let Some(field) = form.fields.get_mut(row * COLUMNS + 1) {
+        *field = Field::new("address", &corrected.to_string());
+    }
+    start_logins(cx)
 }
 
 /// The rows that Continue would keep.
@@ -295,7 +312,8 @@ fn apply_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
     let Some(list) = address_list(text) else { return paste(cx, text) };
     let form = &mut cx.answers.nodes.form;
     if let Err(message) = fill_rows(form, field / COLUMNS, &list) {
-        (form.focus, cx.notice) = (field, Some(message));
+        form.focus = field;
+        cx.notice = Some(message);
         return Vec::new();
     }
 
@@ -310,10 +328,9 @@ fn apply_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
 
 /// Where Tab goes: to the next incomplete row, or to Continue if there is none.
 fn next_missing(form: &Form) -> usize {
-    let missing = |row: &usize| member(form, *row).is_err();
-    let current = form.focus.is_multiple_of(COLUMNS).then(|| form.row());
-    let from = current.unwrap_or(form.row() + 1);
-    let row = (from..rows(form)).find(missing);
+    let is_on_name = form.focus.is_multiple_of(COLUMNS);
+    let from = if is_on_name { form.row() } else { form.row() + 1 };
+    let row = (from..rows(form)).find(|row| member(form, *row).is_err());
     row.map_or(form.fields.len(), |row| row * COLUMNS + 1)
 }
 
@@ -355,11 +372,13 @@ fn set_target(
     let target = match SshTarget::parse(arguments) {
         Ok(target) => target,
         Err(message) => {
-            (nodes.form.focus, nodes.form.original) = (field, Some(before.to_owned()));
+            nodes.form.focus = field;
+            nodes.form.original = Some(before.to_owned());
             cx.notice = Some(message);
             return Vec::new();
         }
     };
+
     let name = nodes.form.text(field - 1).to_owned();
     nodes.form.set(field, address);
     nodes.routes.retain(|member, _| member.as_str() != name);
@@ -402,24 +421,20 @@ fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
 }
 
 fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
-    let PastedMembers { rows, aliases, targets, users, summary: message, notes } = pasted;
+    let PastedMembers { rows, aliases, targets, users, summary, notes } = pasted;
     if rows.is_empty() {
-        if status_line::fits(cx, &message) {
-            cx.notice = Some(message);
-        } else {
-            cx.notice = Some("Nothing pasted. The reason is below the table.".to_owned());
-            cx.answers.nodes.paste_summary = None;
-            cx.answers.nodes.paste_notes = vec![message];
-        }
+        reject_paste(cx, summary);
         return Vec::new();
     }
+
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));
     cx.answers.nodes.form = Form::new(COLUMNS, fields.collect());
     follow_own_names(cx);
-    cx.answers.nodes.paste_summary = Some(message);
+    cx.answers.nodes.paste_summary = Some(summary);
     cx.answers.nodes.paste_notes = notes;
     cx.answers.nodes.aliases = aliases.into_iter().collect();
     cx.answers.nodes.routes.clear();
+
     let targets =
         targets.into_iter().filter_map(|(row, target)| Some((rows.get(row)?.0.clone(), target)));
     let targets: BTreeMap<_, _> = targets.collect();
@@ -429,10 +444,27 @@ fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
     let needs_address =
         rows.iter().position(|(name, address)| address.is_empty() && targets.contains_key(name));
     cx.answers.nodes.targets = targets;
+
     // Select the first row with a mistake, so that Enter can correct it.
-    let form = &cx.answers.nodes.form;
-    let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty));
-    let typo = (0..self::rows(form)).find(invalid).or(needs_address);
-    cx.answers.nodes.form.focus = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
+    let form = &mut cx.answers.nodes.form;
+    let row = first_invalid_row(form).or(needs_address);
+    form.focus = row.map_or(form.fields.len(), |row| row * COLUMNS + 1);
+
     access::adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
+}
+
+/// Shows why the pasted text has no machines: in the status line, or else below the table.
+fn reject_paste(cx: &mut Context, reason: String) {
+    if status_line::fits(cx, &reason) {
+        cx.notice = Some(reason);
+    } else {
+        cx.notice = Some("Nothing pasted. The reason is below the table.".to_owned());
+        cx.answers.nodes.paste_summary = None;
+        cx.answers.nodes.paste_notes = vec![reason];
+    }
+}
+
+/// The first row with a mistake. A row that only lacks its address does not count.
+fn first_invalid_row(form: &Form) -> Option<usize> {
+    (0..rows(form)).find(|row| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty)))
 }

@@ -40,15 +40,18 @@ pub struct Welcome {
 impl Welcome {
     /// The available choices, in display order.
     pub fn choices(&self, cx: &Context) -> Vec<MenuItem> {
-        let Self { unfinished, known, .. } = self;
-        let known = known.iter().map(|k| MenuItem::KnownCluster(k.name.clone(), k.unfinished));
-        [MenuItem::Practice, MenuItem::OwnServers]
-            .into_iter()
-            .chain(cx.capabilities.import.then_some(MenuItem::Import))
-            .chain(cx.capabilities.watch.then_some(MenuItem::Watch))
-            .chain(unfinished.as_ref().map(|_| MenuItem::ResumeDraft))
-            .chain(known)
-            .collect()
+        let mut choices = vec![MenuItem::Practice, MenuItem::OwnServers];
+        if cx.capabilities.import {
+            choices.push(MenuItem::Import);
+        }
+        if cx.capabilities.watch {
+            choices.push(MenuItem::Watch);
+        }
+        if self.unfinished.is_some() {
+            choices.push(MenuItem::ResumeDraft);
+        }
+        choices.extend(self.known.iter().map(menu_item));
+        choices
     }
 
     pub fn selected(&self, cx: &Context) -> Option<MenuItem> {
@@ -66,19 +69,16 @@ impl Welcome {
     /// problems, an unfinished wizard, or any other cluster. Practice comes first only if there is
     /// none of these.
     pub fn select_most_urgent(&mut self, cx: &Context) {
-        let Self { unfinished, known, has_user_selection, .. } = self;
-        if *has_user_selection {
+        if self.has_user_selection {
             return;
         }
-        let cluster =
-            |known: &ClusterSummary| MenuItem::KnownCluster(known.name.clone(), known.unfinished);
-        let worst = known.first();
-        let item = worst
-            .filter(|known| known.verdict != Verdict::Ok)
-            .map(cluster)
-            .or(unfinished.as_ref().map(|_| MenuItem::ResumeDraft))
-            .or(worst.map(cluster))
-            .unwrap_or(MenuItem::Practice);
+
+        let item = match self.known.first() {
+            Some(worst) if worst.verdict != Verdict::Ok => menu_item(worst),
+            _ if self.unfinished.is_some() => MenuItem::ResumeDraft,
+            Some(healthy) => menu_item(healthy),
+            None => MenuItem::Practice,
+        };
         self.select(cx, &item);
     }
 
@@ -90,12 +90,13 @@ impl Welcome {
     /// Adds or updates a cluster: the worst first, then the newest. Keeps the user's selection.
     pub fn add_known_cluster(&mut self, cx: &Context, cluster: ClusterSummary) {
         let before = self.selected(cx);
-        let list = &mut self.known;
-        list.retain(|known| known.name != cluster.name);
-        list.push(cluster);
-        list.sort_by_key(|known| {
-            Reverse((known.verdict, known.unfinished, known.timestamp.clone()))
+
+        self.known.retain(|listed| listed.name != cluster.name);
+        self.known.push(cluster);
+        self.known.sort_by_key(|cluster| {
+            Reverse((cluster.verdict, cluster.unfinished, cluster.timestamp.clone()))
         });
+
         match before {
             Some(before) if self.has_user_selection => self.select(cx, &before),
             _ => self.select_most_urgent(cx),
@@ -131,6 +132,7 @@ impl Welcome {
             cx.notice = Some(format!("Not yet: {}. The remedy is shown above.", check.message));
             return Vec::new();
         }
+
         let checks = &self.checks;
         let missing: Vec<_> = checks.iter().flat_map(|check| &check.to_install).copied().collect();
         if missing.is_empty() && self.has_machines() {
@@ -140,6 +142,26 @@ impl Welcome {
         cx.dialogs.push_back(install);
         Vec::new()
     }
+
+    /// Carries out the choice that Enter was pressed on.
+    fn open_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
+        match self.selected(cx) {
+            Some(MenuItem::OwnServers) => vec![Effect::Open(Destination::Next)],
+            Some(MenuItem::Import) => vec![Effect::Open(Destination::Page(PageId::Import))],
+            Some(MenuItem::Practice) => self.request_practice(cx),
+            Some(MenuItem::ResumeDraft) => {
+                self.unfinished.take().map(|draft| draft.restore(cx)).unwrap_or_default()
+            }
+            item => {
+                cx.menu_choice = item;
+                vec![Effect::Exit(Exit::MenuChoice)]
+            }
+        }
+    }
+}
+
+fn menu_item(cluster: &ClusterSummary) -> MenuItem {
+    MenuItem::KnownCluster(cluster.name.clone(), cluster.unfinished)
 }
 
 impl Page for Welcome {
@@ -167,32 +189,20 @@ impl Page for Welcome {
         let index = self.choice;
         self.practice_pending = false;
         self.has_user_selection |= matches!(command, Command::Up | Command::Down | Command::Enter);
+
         match command {
             Command::Up => self.choice = index.saturating_sub(1),
             Command::Down => self.choice = (index + 1).min(last),
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            Command::Enter => match self.selected(cx) {
-                Some(MenuItem::OwnServers) => return vec![Effect::Open(Destination::Next)],
-                Some(MenuItem::Import) => {
-                    return vec![Effect::Open(Destination::Page(PageId::Import))];
-                }
-                Some(MenuItem::Practice) => return self.request_practice(cx),
-                Some(MenuItem::ResumeDraft) => {
-                    let draft = self.unfinished.take();
-                    return draft.map(|draft| draft.restore(cx)).unwrap_or_default();
-                }
-                item => {
-                    cx.menu_choice = item;
-                    return vec![Effect::Exit(Exit::MenuChoice)];
-                }
-            },
+            Command::Enter => return self.open_selected(cx),
             _ => {}
         }
         Vec::new()
     }
 
     fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        (self.has_user_selection, self.practice_pending) = (true, false);
+        self.has_user_selection = true;
+        self.practice_pending = false;
         mouse::select(&mut self.choice, index)
     }
 

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use crate::{
     base::units,
+    event::words::number,
     runtime::ssh::prompt::HostKeyStatus,
     ui::screen::{
         Context, Overlay,
         answers::{
-            access::{Focus, Row, is_refused, rows},
-            nodes::LoginResult,
+            access::{Focus, Row, is_refused, rows, unconfirmed_count},
+            nodes::{self, LoginResult},
         },
     },
 };
@@ -27,6 +28,7 @@ pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
     if is_covered {
         return None;
     }
+
     let age = key_age(&selected_row(cx)?, cx)?;
     let (unit, _) = units::ago_unit(age.as_secs());
     let into_unit = Duration::new(age.as_secs() % unit, age.subsec_nanos());
@@ -61,6 +63,26 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
         }
         Some(_) => format!("You accepted the key of {name}. You will not be asked again."),
         None => format!("{name} has not shown its key yet."),
+    }
+}
+
+/// The status line for the Continue button: how many logins have succeeded.
+pub(super) fn login_summary(cx: &Context) -> String {
+    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
+    let total = members.len();
+    let logins = members.iter().filter_map(|(_, address)| cx.answers.nodes.logins.get(address));
+    let logged_in =
+        logins.clone().filter(|login| matches!(login, LoginResult::LoggedIn { .. })).count();
+    let pending = logins.filter(|login| **login == LoginResult::Pending).count();
+
+    match unconfirmed_count(cx) {
+        0 if logged_in == total => {
+            format!("Logged in to all {}, with root access. Nothing was changed.", number(total))
+        }
+        0 if pending > 0 => format!("Logged in to {logged_in} of {total}. Trying {pending} more."),
+        _ => format!(
+            "Logged in to {logged_in} of {total}. You will be asked about the rest before the run."
+        ),
     }
 }
 

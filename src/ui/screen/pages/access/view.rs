@@ -38,33 +38,48 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let machines = rows(cx);
     let unconfirmed = unconfirmed_count(cx);
     let duplicates = duplicate_keys(&machines);
-    let text = intro(&machines, unconfirmed, duplicates.as_ref());
-    if duplicates.is_some() {
-        writer.put(1, theme.warning());
-    }
-    let indent = if duplicates.is_some() { "   " } else { " " };
-    for (text, style) in text.iter().zip([theme.strong, theme.plain]).filter(|(t, _)| !t.is_empty())
-    {
-        writer.wrapped(indent, indent, text, style);
-    }
-    let panel = Panel::new("Host keys").active(matches!(cx.answers.access.focus, Focus::Row(_)));
+    let intro = intro(&machines, unconfirmed, duplicates.as_ref());
+    draw_intro(&intro, duplicates.is_some(), theme, &mut writer);
+
+    let focus = &cx.answers.access.focus;
+    let panel = Panel::new("Host keys").active(matches!(focus, Focus::Row(_)));
     let below = ROWS_BELOW.min(writer.rows_left() / 2);
-    draw_keys(
-        cx,
-        &machines,
-        duplicates.as_ref(),
-        theme,
-        &mut panel.fill(theme, &mut writer, below),
-    );
-    let panel =
-        Panel::new("Login").active(matches!(cx.answers.access.focus, Focus::Login | Focus::Secret));
+    let mut table = panel.fill(theme, &mut writer, below);
+    draw_keys(cx, &machines, duplicates.as_ref(), theme, &mut table);
+
+    let panel = Panel::new("Login").active(matches!(focus, Focus::Login | Focus::Secret));
     login::draw(cx, &machines, theme, &mut panel.fill(theme, &mut writer, 1));
+
     let label = match unconfirmed {
         0 => "Continue".to_owned(),
         1 => "Continue (1 key left)".to_owned(),
         n => format!("Continue ({n} keys left)"),
     };
-    buttons(cx, &mut writer, theme, cx.answers.access.focus == Focus::Continue, &label);
+    buttons(cx, &mut writer, theme, *focus == Focus::Continue, &label);
+}
+
+fn draw_intro(intro: &[String; 2], is_warning: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
+    if is_warning {
+        writer.put(1, theme.warning());
+    }
+
+    let indent = if is_warning { "   " } else { " " };
+    for (sentence, style) in intro.iter().zip([theme.strong, theme.plain]) {
+        if !sentence.is_empty() {
+            writer.wrapped(indent, indent, sentence, style);
+        }
+    }
+}
+
+/// A visible row of the table of host keys.
+struct KeyRow<'a> {
+    /// The position among all machines.
+    index: usize,
+    machine: &'a Row<'a>,
+    is_selected: bool,
+    status: RowStatus,
+    /// The status text, wrapped to its column.
+    status_lines: Vec<String>,
 }
 
 fn draw_keys(
@@ -75,50 +90,73 @@ fn draw_keys(
     writer: &mut RowWriter<'_>,
 ) {
     let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
+    let status_width = writer.width().saturating_sub(2 + name_width + KEY_WIDTH);
     let header = format!("  {:<name_width$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
     writer.line(theme.muted(header));
-    let current =
+
+    let selected =
         machines.iter().position(|row| cx.answers.access.focus == Focus::Row(row.name.clone()));
-    let visible = writer.visible(machines.len(), current.unwrap_or(0), 0);
-    let shown: Vec<_> =
-        machines.iter().enumerate().skip(visible.start).take(visible.len()).collect();
-    let cells = writer.width().saturating_sub(2 + name_width + KEY_WIDTH);
-    let mut status: Vec<(bool, Vec<String>, RowStatus)> = shown
-        .iter()
-        .map(|(index, row)| (current == Some(*index), row_status(cx, row, duplicates, theme)))
-        .map(|(selected, status)| (selected, status.lines(cells), status))
-        .collect();
-    // Text too long for its row wraps into the spare rows, the selected row's first.
-    let mut spare = writer.rows_left().saturating_sub(shown.len());
-    for selected in [true, false] {
-        for (_, lines, status) in
-            status.iter_mut().filter(|(is_selected, ..)| *is_selected == selected)
-        {
-            let extra = lines.len().saturating_sub(1).min(spare);
-            spare -= extra;
-            text::truncate_lines(lines, extra + 1, cells.saturating_sub(status.symbol_width()));
-        }
+    let visible = writer.visible(machines.len(), selected.unwrap_or(0), 0);
+
+    let mut rows = Vec::new();
+    for (index, machine) in machines.iter().enumerate().skip(visible.start).take(visible.len()) {
+        let is_selected = selected == Some(index);
+        let status = row_status(cx, machine, duplicates, theme);
+        let status_lines = status.lines(status_width);
+        rows.push(KeyRow { index, machine, is_selected, status, status_lines });
     }
-    for ((index, row), (selected, lines, status)) in shown.into_iter().zip(status) {
-        let (pointer, style) = theme.pointer(selected);
-        let mut line = Line::from(pointer);
-        let name =
-            names::fit(&row.name, machines.iter().map(|row| row.name.as_str()), name_width - 1);
-        let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
-        line.extend([Span::styled(name, style), pad.into()]);
-        let kind =
-            row.key.map_or("", |key| parse_key_type(&key.presented.key_type).unwrap_or("other"));
-        line.push_span(theme.muted(text::pad_to_width(kind, KEY_WIDTH)));
-        let column = line.width();
-        line.extend(status.symbol.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
-        for (nth, text) in lines.into_iter().enumerate() {
-            if nth > 0 {
-                line = " ".repeat(column + status.symbol_width()).into();
-            }
-            line.push_span(Span::styled(text, status.style));
-            cx.add_target(writer.next_row(), Target::Entry(index));
-            writer.line(std::mem::take(&mut line));
+
+    let spare_rows = writer.rows_left().saturating_sub(rows.len());
+    share_spare_rows(&mut rows, spare_rows, status_width);
+
+    for row in rows {
+        draw_key_row(cx, row, machines, name_width, theme, writer);
+    }
+}
+
+/// Lets long statuses wrap into the spare rows, the selected row's first, and truncates the rest.
+fn share_spare_rows(rows: &mut [KeyRow<'_>], mut spare_rows: usize, status_width: usize) {
+    let (selected, others): (Vec<_>, Vec<_>) = rows.iter_mut().partition(|row| row.is_selected);
+    for row in selected.into_iter().chain(others) {
+        let extra = row.status_lines.len().saturating_sub(1).min(spare_rows);
+        spare_rows -= extra;
+
+        let width = status_width.saturating_sub(row.status.symbol_width());
+        text::truncate_lines(&mut row.status_lines, extra + 1, width);
+    }
+}
+
+fn draw_key_row(
+    cx: &Context,
+    row: KeyRow<'_>,
+    machines: &[Row<'_>],
+    name_width: usize,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let KeyRow { index, machine, is_selected, status, status_lines } = row;
+    let (pointer, style) = theme.pointer(is_selected);
+    let all_names = machines.iter().map(|machine| machine.name.as_str());
+    let name = names::fit(&machine.name, all_names, name_width - 1);
+    let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
+    let key_type =
+        machine.key.map_or("", |key| parse_key_type(&key.presented.key_type).unwrap_or("other"));
+
+    let mut line = Line::from(pointer);
+    line.extend([Span::styled(name, style), pad.into()]);
+    line.push_span(theme.muted(text::pad_to_width(key_type, KEY_WIDTH)));
+    let status_column = line.width() + status.symbol_width();
+    if let Some(symbol) = status.symbol {
+        line.extend([symbol, " ".into()]);
+    }
+
+    for (nth, text) in status_lines.into_iter().enumerate() {
+        if nth > 0 {
+            line = " ".repeat(status_column).into();
         }
+        line.push_span(Span::styled(text, status.style));
+        cx.add_target(writer.next_row(), Target::Entry(index));
+        writer.line(std::mem::take(&mut line));
     }
 }
 
@@ -128,37 +166,38 @@ fn intro(
     unconfirmed: usize,
     duplicates: Option<&(String, String)>,
 ) -> [String; 2] {
-    let changed = rows.iter().filter(|row| {
-        row.key.is_some_and(|key| matches!(key.presented.status, HostKeyStatus::Changed { .. }))
-    });
-    let changed = changed.count();
     if let Some((one, other)) = duplicates {
         return [
             format!("{one} and {other} have the same key: one machine twice, or a clone."),
             format!("On a clone, as root: {NEW_HOST_KEYS}"),
         ];
     }
-    match (unconfirmed, changed) {
-        (0, 0) => ["You answer each question once, for all machines.", ""],
-        (0, _) => [
-            "A machine's host key has changed. Nothing is sent to it.",
-            "It was reinstalled, or someone is intercepting the connection.",
-        ],
-        (1, _) => [
+    if unconfirmed > 1 {
+        let machines = text::capitalize(&number(unconfirmed));
+        return [
+            format!("{machines} machines are new to this computer. Compare their keys first:"),
+            "an impostor would receive the cluster's private keys.".to_owned(),
+        ];
+    }
+
+    let has_changed_key = rows
+        .iter()
+        .filter_map(|row| row.key)
+        .any(|key| matches!(key.presented.status, HostKeyStatus::Changed { .. }));
+    let lines = if unconfirmed == 1 {
+        [
             "A machine is new to this computer. Compare its key before you accept it:",
             "a machine posing as it would receive the cluster's private keys.",
-        ],
-        _ => {
-            return [
-                format!(
-                    "{} machines are new to this computer. Compare their keys first:",
-                    text::capitalize(&number(unconfirmed))
-                ),
-                "an impostor would receive the cluster's private keys.".to_owned(),
-            ];
-        }
-    }
-    .map(str::to_owned)
+        ]
+    } else if has_changed_key {
+        [
+            "A machine's host key has changed. Nothing is sent to it.",
+            "It was reinstalled, or someone is intercepting the connection.",
+        ]
+    } else {
+        ["You answer each question once, for all machines.", ""]
+    };
+    lines.map(str::to_owned)
 }
 
 /// A machine's status: a symbol and an explanation.
@@ -190,18 +229,11 @@ fn row_status(
     theme: &Theme,
 ) -> RowStatus {
     let plain = Style::new();
-    let Some(key) = row.key else {
-        return match row.login {
-            Some(LoginResult::Failed { reason, .. }) => {
-                RowStatus::new(theme.error(), reason, theme.bad)
-            }
-            Some(LoginResult::LoggedIn { .. }) => RowStatus::new(theme.ok(), "logged in", plain),
-            _ => RowStatus::new(theme.running(), "connecting", plain),
-        };
-    };
+    let Some(key) = row.key else { return status_without_key(row.login, theme) };
     if key.is_unconfirmed() {
         return unconfirmed_status(key, theme);
     }
+
     match (&key.presented.status, row.login) {
         (HostKeyStatus::Changed { .. }, _) => RowStatus::new(
             theme.error(),
@@ -235,6 +267,18 @@ fn row_status(
     }
 }
 
+/// The status of a machine that has not shown its host key.
+fn status_without_key(login: Option<&LoginResult>, theme: &Theme) -> RowStatus {
+    let plain = Style::new();
+    match login {
+        Some(LoginResult::Failed { reason, .. }) => {
+            RowStatus::new(theme.error(), reason, theme.bad)
+        }
+        Some(LoginResult::LoggedIn { .. }) => RowStatus::new(theme.ok(), "logged in", plain),
+        _ => RowStatus::new(theme.running(), "connecting", plain),
+    }
+}
+
 fn unconfirmed_status(key: &HostKeyState, theme: &Theme) -> RowStatus {
     if key.differs() {
         return RowStatus::new(theme.error(), "not what you pasted", theme.bad);
@@ -250,11 +294,13 @@ pub(super) fn key_help(cx: &Context) -> Vec<String> {
     if commands.is_empty() {
         commands.insert(fingerprint_command("ssh-ed25519"));
     }
+
     // On one line, a command is wider than the sidebar.
     let commands: Vec<_> = commands
         .iter()
         .map(|command| format!("  {}", command.replace(" /", " \\\n   /")))
         .collect();
+
     let intro = ["Run this on the machine's own console, or ask the person who set it up:", ""];
     let rest = [
         "",

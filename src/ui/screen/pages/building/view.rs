@@ -28,13 +28,22 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     if let Some(Err(error)) = &page.ended {
         let panel = Panel::new("The machines could not be built").symbol(theme.error());
         let mut writer = panel.emphasis(Emphasis::Failed).fill(theme, &mut writer, 0);
-        return error.as_str().lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
+        for line in error.as_str().lines() {
+            writer.wrapped("", "  ", line, theme.plain);
+        }
+        return;
     }
-    let title =
-        format!("{} the machines", if page.machines_exist { "Starting" } else { "Building" });
-    let panel = Panel::new(title)
-        .summary(page.time_left(cx).map(|left| estimate(left.as_secs())).unwrap_or_default());
-    let mut progress = panel.active(page.ended.is_none()).around(theme, &mut writer, 2);
+
+    draw_progress(page, cx, theme, &mut writer);
+    draw_demo(page, cx, theme, &mut writer);
+}
+
+fn draw_progress(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let verb = if page.machines_exist { "Starting" } else { "Building" };
+    let time_left = page.time_left(cx).map(|left| estimate(left.as_secs())).unwrap_or_default();
+    let panel = Panel::new(format!("{verb} the machines")).summary(time_left);
+    let mut progress = panel.active(page.ended.is_none()).around(theme, writer, 2);
+
     let role = if page.ended.is_some() { theme.good } else { theme.busy };
     let [done, rest] =
         theme.bar(page.percent.into(), 100, progress.width().saturating_sub(6), role);
@@ -43,11 +52,16 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
         Some(_) => Line::from(vec![theme.ok(), " the machines are up".into()]),
         None => theme.muted(text::fit(&page.task, progress.width())).into(),
     });
+}
+
+/// Draws the quorum demo, with the picture of its cluster beside it, or else below it.
+fn draw_demo(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (area, buf) = writer.take(GAME_ROWS);
     let picture_width = area.width.saturating_sub(GAME_WIDTH).min(area.width * 2 / 5);
     let (game, picture) = split_right(area, if picture_width < 30 { 0 } else { picture_width });
     draw_game(page, cx, theme, &mut Panel::new("While you wait").draw(theme, game, buf));
     sketch::draw_example(cx, theme, &page.members_up, picture, buf);
+
     if picture.is_empty() && writer.rows_left() >= GAME_ROWS {
         let (below, buf) = writer.take(GAME_ROWS);
         sketch::draw_example(cx, theme, &page.members_up, below, buf);
@@ -62,6 +76,7 @@ fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWrite
         "Press 1 to {last} to switch members off and on. When do writes still succeed?"
     ));
     writer.take(gap);
+
     let (mut rest, buf) = writer.take(BOX_SIZE.1);
     let width = rest.width / 5;
     for (number, is_up) in (1..).zip(page.members_up.iter().copied()) {
@@ -76,6 +91,7 @@ fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWrite
         cx.add_target(area, Target::Key(Command::Member(number)));
         Panel::new(format!("{number}")).emphasis(emphasis).draw(theme, area, buf).line(state);
     }
+
     writer.take(gap);
     writer.wrapped("", "", &describe_quorum(&page.members_up), theme.strong);
 }

@@ -43,7 +43,8 @@ pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
         Focus::Choice(Choice::Request) => return request(cx),
         Focus::Choice(Choice::Reload) => return read(cx),
         Focus::Choice(Choice::OtherFolder) => {
-            (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) = (0, 0);
+            cx.answers.certificates.focus_index = 0;
+            cx.answers.certificates.form.focus = 0;
             cx.answers.certificates.form.begin();
         }
         Focus::Choice(Choice::Generate) => {
@@ -65,11 +66,13 @@ fn request(cx: &mut Context) -> Vec<Effect> {
         folder_contents(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
     let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
     let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
-    let problems = lacking.iter().flat_map(|column| {
-        let failures = column.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
-        failures.map(|row| row.says.clone())
-    });
-    let problems = problems.collect();
+    let problems = lacking
+        .iter()
+        .flat_map(|column| &column.rows)
+        .filter(|row| row.verdict == Verdict::Wrong)
+        .map(|row| row.says.clone())
+        .collect();
+
     match etcd::cluster(cx) {
         Ok(cluster) => {
             let folder = cx.answers.etcd.folder().to_owned();

@@ -128,7 +128,8 @@ fn carry_out(cx: &mut Context, choice: Choice) -> Vec<Effect> {
             clear_folder(cx);
             let state = &mut cx.answers.certificates;
             state.on_nodes.turn_off();
-            (state.focus_index, state.form.focus) = (0, 0);
+            state.focus_index = 0;
+            state.form.focus = 0;
             Vec::new()
         }
         Choice::NewCa => {
@@ -169,8 +170,8 @@ pub(super) fn draw(cx: &Context, theme: &Theme, body: Rect, buf: &mut Buffer) {
     writer.take(gap);
     offer::draw(shown, theme, &mut writer);
 
-    for other in state.offers().iter().filter(|other| other.folder != shown.folder) {
-        let message = format!("{} has other certificates. ↓ shows them.", other.folder);
+    for hidden in state.offers().iter().filter(|offer| offer.folder != shown.folder) {
+        let message = format!("{} has other certificates. ↓ shows them.", hidden.folder);
         writer.message(theme.warning(), &message);
     }
 }

@@ -1,5 +1,6 @@
 //! Draws the certificates in a table: a column for each member, a row for each check.
 
+use itertools::Itertools;
 use ratatui::text::{Line, Span};
 
 use crate::{
@@ -49,36 +50,47 @@ const NEW_FILES: [(&str, &str); 4] = [
 const NEW_FILES_WIDTH: usize = 68;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let has = |choice| focus_order(cx).contains(&Focus::Choice(choice));
-    let rows = 1 + usize::from(has(Choice::Request)) + usize::from(has(Choice::OtherFolder));
+    let has_request = is_offered(cx, Choice::Request);
+    let has_choices = is_offered(cx, Choice::OtherFolder);
+    let rows_below = 1 + usize::from(has_request) + usize::from(has_choices);
+
     let has_focus = matches!(current_focus(cx), Focus::Folder | Focus::Row(_));
-    draw_folder(
-        cx,
-        theme,
-        &mut Panel::new("Certificates").active(has_focus).fill(theme, &mut writer, rows),
-    );
-    if has(Choice::Request) {
-        let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(Choice::Request));
-        let text = Span::styled("Write a request for the CA team", style);
-        writer.put(2, Line::from(vec![pointer, text]));
-        cx.add_target(writer.next_row(), Target::Entry(entry(cx, Focus::Choice(Choice::Request))));
-        writer.put(38, theme.muted("keys, CSRs and the text of the email"));
-        writer.blank();
+    let panel = Panel::new("Certificates").active(has_focus);
+    draw_folder(cx, theme, &mut panel.fill(theme, &mut writer, rows_below));
+
+    if has_request {
+        draw_request_choice(cx, theme, &mut writer);
     }
+    if has_choices {
+        draw_choices(cx, theme, &mut writer);
+    }
+    draw_button(cx, theme, &mut writer);
+}
+
+fn is_offered(cx: &Context, choice: Choice) -> bool {
+    focus_order(cx).contains(&Focus::Choice(choice))
+}
+
+fn draw_request_choice(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(Choice::Request));
+    let text = Span::styled("Write a request for the CA team", style);
+    writer.put(2, Line::from(vec![pointer, text]));
+    cx.add_target(writer.next_row(), Target::Entry(entry(cx, Focus::Choice(Choice::Request))));
+    writer.put(38, theme.muted("keys, CSRs and the text of the email"));
+    writer.blank();
+}
+
+fn draw_choices(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut line = Line::default();
-    for (choice, text) in CHOICES.into_iter().filter(|(choice, _)| has(*choice)) {
+    for (choice, text) in CHOICES.into_iter().filter(|(choice, _)| is_offered(cx, *choice)) {
+        let area = writer.next_cells(2 + line.width(), 2 + text.len());
+        cx.add_target(area, Target::Entry(entry(cx, Focus::Choice(choice))));
+
         let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(choice));
-        if has(Choice::OtherFolder) {
-            let area = writer.next_cells(2 + line.width(), 2 + text.len());
-            cx.add_target(area, Target::Entry(entry(cx, Focus::Choice(choice))));
-        }
         line.extend([pointer, Span::styled(text, style), " ".into()]);
     }
-    if has(Choice::OtherFolder) {
-        writer.put(2, line);
-        writer.blank();
-    }
-    button(cx, theme, &mut writer);
+    writer.put(2, line);
+    writer.blank();
 }
 
 /// The position of `focus` in the focus order, which a click passes to `Page::select`.
@@ -87,10 +99,11 @@ fn entry(cx: &Context, focus: Focus) -> usize {
 }
 
 fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    folder(cx, theme, writer);
+    draw_folder_field(cx, theme, writer);
     if folder_contents(cx).is_none() || writer.rows_left() > CHECKS.len() + 5 {
         writer.blank();
     }
+
     match &cx.answers.certificates.folder {
         Folder::Unset => {
             draw_empty_search(cx, theme, writer);
@@ -102,7 +115,7 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             draw_empty_search(cx, theme, writer);
         }
         Folder::Read(_, contents) => {
-            table(cx, contents, theme, writer);
+            draw_table(cx, contents, theme, writer);
             writer.blank();
             draw_explanation(cx, contents, writer);
             writer.overflow_hint(theme.more("w"));
@@ -120,6 +133,7 @@ fn draw_new_files(theme: &Theme, writer: &mut RowWriter<'_>) {
     let [new_ca_help, company_ca_help] = NO_FOLDER_HELP;
     writer.paragraph(new_ca_help);
     writer.blank();
+
     let needed = NEW_FILES.len() + 1 + text::wrap(company_ca_help, writer.width(), "", "").len();
     if needed <= writer.rows_left() && writer.width() >= NEW_FILES_WIDTH {
         for (name, purpose) in NEW_FILES {
@@ -131,7 +145,7 @@ fn draw_new_files(theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.paragraph(company_ca_help);
 }
 
-fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let word = match folder_contents(cx).map(count_problems) {
         Some((failures, _)) if failures > 0 => format!("Continue ({failures} ✗ to fix)"),
         _ => "Continue".to_owned(),
@@ -139,21 +153,24 @@ fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     buttons(cx, writer, theme, current_focus(cx) == Focus::Button, &word);
 }
 
-fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_folder_field(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     cx.add_target(writer.next_row(), Target::Entry(entry(cx, Focus::Folder)));
     let form = &cx.answers.certificates.form;
     let (pointer, _) = theme.pointer(current_focus(cx) == Focus::Folder);
     let mut line = Line::from(vec![pointer, theme.muted(text::pad_to_width("Folder", 8))]);
+
     if form.editing() {
         // The counts belong to the previous folder, so leave them out.
         line.extend(field::spans(form, 0, writer.width().saturating_sub(10), theme));
         writer.line(line);
         return;
     }
+
     let available = (text::width(form.text(0)) + 2)
         .max(FIELD_WIDTH)
         .min(writer.width().saturating_sub(line.width()));
     line.extend(field::spans(form, 0, available, theme));
+
     let message = match (&cx.answers.certificates.folder, folder_contents(cx)) {
         (_, Some(contents)) => describe_counts(contents),
         (Folder::Unset, _) => "for your own; if empty, quorate creates them".to_owned(),
@@ -167,41 +184,39 @@ fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 
 fn describe_counts(contents: &FolderContents) -> String {
     let counts = &contents.counts;
-    let kinds = [
-        (counts.roots, "root", "roots"),
-        (counts.between, "intermediate", "intermediates"),
-        (counts.leaves, "certificate", "certificates"),
-        (counts.keys, "key", "keys"),
-    ];
-    let present = kinds.iter().filter(|(n, ..)| *n > 0);
-    let text: Vec<_> =
-        present.map(|(n, one, many)| format!("{n} {}", if *n == 1 { one } else { many })).collect();
-    if text.is_empty() { "no certificates or keys in it".to_owned() } else { text.join(", ") }
+    let mut parts = Vec::new();
+    for (total, noun) in [
+        (counts.roots, "root"),
+        (counts.between, "intermediate"),
+        (counts.leaves, "certificate"),
+        (counts.keys, "key"),
+    ] {
+        match total {
+            0 => {}
+            1 => parts.push(format!("1 {noun}")),
+            _ => parts.push(format!("{total} {noun}s")),
+        }
+    }
+    if parts.is_empty() { "no certificates or keys in it".to_owned() } else { parts.join(", ") }
 }
 
 /// Lists the keys that were found outside the folder, next to the signing requests.
 fn csr_keys_note(contents: &FolderContents) -> Option<String> {
-    let mut folders: Vec<_> = contents.csr_keys.iter().filter_map(|file| file.parent()).collect();
-    folders.dedup();
-    let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
     let keys = match contents.csr_keys.as_slice() {
         [] => return None,
         [one] => one.file_name().unwrap_or_default().to_string_lossy().into_owned(),
         many => format!("{} keys", many.len()),
     };
-    Some(format!("Found in {}, with the requests: {keys}.", folders.join(" and ")))
+    let folders = contents.csr_keys.iter().filter_map(|file| file.parent()).dedup();
+    let folders = folders.map(|folder| folder.display()).join(" and ");
+    Some(format!("Found in {folders}, with the requests: {keys}."))
 }
 
-fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut RowWriter<'_>) {
     let column_width =
         (writer.width().saturating_sub(TABLE_COLUMN) / contents.columns.len().max(1)).clamp(4, 14);
-    let mut head = Line::from(" ".repeat(TABLE_COLUMN));
-    for column in &contents.columns {
-        let all = contents.columns.iter().map(|column| column.member.as_str());
-        let name = &names::fit(column.member.as_str(), all, column_width.saturating_sub(2));
-        head.push_span(Span::styled(text::pad_to_width(name, column_width), theme.dim));
-    }
-    writer.line(head);
+    writer.line(table_header(contents, column_width, theme));
+
     for (row, check) in CHECKS.into_iter().enumerate() {
         let selected = current_focus(cx) == Focus::Row(row);
         let (pointer, _) = theme.pointer(selected);
@@ -210,8 +225,9 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         cx.add_target(writer.next_row(), Target::Entry(entry));
         writer.put(0, pointer);
         writer.put(2, check.title());
+
         for (index, column) in contents.columns.iter().enumerate() {
-            let focused = selected && index == cx.answers.certificates.column;
+            let focused = selected && index == current;
             let x = cells(TABLE_COLUMN + index * column_width);
             cx.add_target(
                 writer.next_cells(x.into(), column_width),
@@ -221,6 +237,16 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         }
         writer.blank();
     }
+}
+
+fn table_header(contents: &FolderContents, column_width: usize, theme: &Theme) -> Line<'static> {
+    let mut header = Line::from(" ".repeat(TABLE_COLUMN));
+    for column in &contents.columns {
+        let all = contents.columns.iter().map(|column| column.member.as_str());
+        let name = names::fit(column.member.as_str(), all, column_width.saturating_sub(2));
+        header.push_span(Span::styled(text::pad_to_width(&name, column_width), theme.dim));
+    }
+    header
 }
 
 fn cell(
@@ -262,6 +288,7 @@ fn draw_explanation(cx: &Context, contents: &FolderContents, writer: &mut RowWri
         }
         Some(_) | None => {}
     }
+
     let problems = contents.problems.iter().map(|(file, message)| format!("{file} {message}."));
     // If a check failed, the other problems may explain it, so they come first.
     if count_problems(contents).0 > 0 {
@@ -269,6 +296,7 @@ fn draw_explanation(cx: &Context, contents: &FolderContents, writer: &mut RowWri
     } else {
         lines.extend(csr_keys_note(contents).into_iter().chain(problems));
     }
+
     for line in lines {
         writer.paragraph(&line);
     }
@@ -301,25 +329,11 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
             explanation.to_owned(),
         ];
     };
-    let facts = &column.facts;
-    let mut lines = vec!["This certificate:".to_owned()];
-    if column.rows.is_empty() {
-        lines.push("  there is none".to_owned());
-    } else {
-        lines.push("  X509v3 Subject Alternative Name:".to_owned());
-        lines.extend(facts.names.iter().map(|name| format!("    {name}")));
-        lines.push("  X509v3 Extended Key Usage:".to_owned());
-        lines.extend(facts.usage.iter().map(|usage| format!("    {usage}")));
-        lines.push(format!("  expires {}", facts.to));
-        lines.extend(facts.files.iter().map(|file| format!("  in {file}")));
-    }
-    let need = match &cx.answers.certificates.folder {
-        Folder::Read(request, _) => request.needs.iter().map(|(need, _)| need),
-        _ => return lines,
-    }
-    .clone()
-    .find(|need| need.name == column.member);
-    if let Some(need) = need {
+
+    let mut lines = describe_certificate(column);
+    let Folder::Read(request, contents) = &cx.answers.certificates.folder else { return lines };
+
+    if let Some((need, _)) = request.needs.iter().find(|(need, _)| need.name == column.member) {
         lines.extend([
             String::new(),
             "What etcd needs:".to_owned(),
@@ -328,13 +342,33 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
             "  Server AND Client Authentication".to_owned(),
         ]);
     }
-    if let Some(contents) = folder_contents(cx).filter(|contents| !contents.problems.is_empty()) {
+
+    if !contents.problems.is_empty() {
         lines.extend([String::new(), "Other problems in this folder:".to_owned()]);
         lines.extend(contents.problems.iter().map(|(file, message)| format!("{file} {message}.")));
     }
     lines.extend([String::new(), explanation.to_owned()]);
     lines
 }
+
+/// The names, usage, expiry and files of a member's certificate.
+fn describe_certificate(column: &Column) -> Vec<String> {
+    let mut lines = vec!["This certificate:".to_owned()];
+    if column.rows.is_empty() {
+        lines.push("  there is none".to_owned());
+        return lines;
+    }
+
+    let facts = &column.facts;
+    lines.push("  X509v3 Subject Alternative Name:".to_owned());
+    lines.extend(facts.names.iter().map(|name| format!("    {name}")));
+    lines.push("  X509v3 Extended Key Usage:".to_owned());
+    lines.extend(facts.usage.iter().map(|usage| format!("    {usage}")));
+    lines.push(format!("  expires {}", facts.to));
+    lines.extend(facts.files.iter().map(|file| format!("  in {file}")));
+    lines
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

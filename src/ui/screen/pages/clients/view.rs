@@ -7,7 +7,7 @@ use crate::{
     ui::screen::{
         Context,
         answers::clients::{self, ADDRESSES_FIELD, THIS_COMPUTER_FIELD},
-        input::{addresses, mouse::Target},
+        input::{addresses, form::Form, mouse::Target},
         widgets::{
             buttons::{append_values, buttons, inline_choice},
             field,
@@ -33,19 +33,33 @@ pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 
 fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.answers.clients.form;
-    let labeled = |index: usize| {
-        let label = form.fields.get(index).map(|field| field.label).unwrap_or_default();
-        let (pointer, _) = theme.pointer(form.focus == index);
-        Line::from(vec![pointer, text::pad_to_width(label, LABEL_WIDTH).into()])
-    };
-    let mut line = labeled(ADDRESSES_FIELD);
+    let mut line = field_label(form, ADDRESSES_FIELD, theme);
     let cells = writer.width().saturating_sub(line.width());
     line.extend(field::spans(form, ADDRESSES_FIELD, cells, theme));
     cx.add_target(writer.next_row(), Target::Entry(ADDRESSES_FIELD));
     writer.line(line);
-    cx.add_target(writer.next_row(), Target::Entry(THIS_COMPUTER_FIELD));
 
-    let mut line = labeled(THIS_COMPUTER_FIELD);
+    draw_this_computer(cx, theme, writer);
+
+    if !form.editing()
+        && let Err(error) = clients::policy(cx)
+    {
+        writer.message(theme.error(), &error);
+    }
+}
+
+fn field_label(form: &Form, index: usize, theme: &Theme) -> Line<'static> {
+    let label = form.fields.get(index).map(|field| field.label).unwrap_or_default();
+    let (pointer, _) = theme.pointer(form.focus == index);
+    Line::from(vec![pointer, text::pad_to_width(label, LABEL_WIDTH).into()])
+}
+
+/// Draws the row that asks whether the firewalls admit this computer.
+fn draw_this_computer(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.answers.clients.form;
+    cx.add_target(writer.next_row(), Target::Entry(THIS_COMPUTER_FIELD));
+    let mut line = field_label(form, THIS_COMPUTER_FIELD, theme);
+
     let own_addresses = clients::own_addresses(cx);
     if own_addresses.is_empty() {
         line.push_span(theme.muted("its address is not known; type it above"));
@@ -61,11 +75,6 @@ fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         );
     }
     writer.line(line);
-    if !form.editing()
-        && let Err(error) = clients::policy(cx)
-    {
-        writer.message(theme.error(), &error);
-    }
 }
 
 fn draw_rules(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -83,6 +92,7 @@ fn draw_rules(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         }
     }
     writer.blank();
+
     let nodes = clients::firewalled_nodes(cx);
     let width = nodes.iter().map(|node| text::width(node.name.as_str())).max().unwrap_or_default();
     for node in nodes {

@@ -34,6 +34,8 @@ use crate::{
 const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
 /// The panel with the details of the selected choice, in rows.
 const DETAIL_ROWS: usize = 7;
+/// Where the message of a check begins, in cells.
+const CHECK_INDENT: usize = 15;
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let choices = page.choices(cx);
@@ -41,22 +43,24 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     if writer.rows_left() >= logo::ROWS + fixed_items + DETAIL_ROWS + 4 {
         draw_banner(cx, theme, &mut writer, choices.len() == fixed_items);
     }
+
     let panel = Panel::new("Start").active(page.choice < fixed_items);
     let mut menu = panel.around(theme, &mut writer, fixed_items);
     for (index, choice) in choices.iter().take(fixed_items).enumerate() {
         cx.add_target(menu.next_row(), Target::Entry(index));
         menu.line(menu_line(page, cx, choice, index == page.choice, menu.width(), theme));
     }
+
     // Failed checks and their remedies get all the rows that are left.
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
         draw_clusters(page, cx, theme, &mut writer, &choices, fixed_items);
     }
+
     // The height does not depend on the choice, so that the frame stays in place.
     let check_rows = Panel::measure(&mut writer, |writer| draw_checks(page, cx, theme, writer));
     // The measurement leaves out the checks that passed and the row about undoing, so add their
     // rows.
     let detail_rows = check_rows + ALWAYS_SHOWN.len() + 1 + usize::from(FRAME_ROWS);
-
     let (area, buf) = writer.take(detail_rows.max(DETAIL_ROWS + 1));
     draw_details(page, cx, theme, RowWriter::new(area, buf));
 }
@@ -92,9 +96,11 @@ fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room
     let (_, area) = split_left(area, 2);
     let (left, right) = split_left(area, if has_logo { cells(logo::WIDTH) + 4 } else { 0 });
     logo::draw(theme, RowWriter::new(left, buf));
+
     let mut tagline = RowWriter::new(right, buf);
     let count = cx.machine_count();
-    let (machines, losses) = (capitalize(&number(count)), number(fault_tolerance(count)));
+    let machines = capitalize(&number(count));
+    let losses = number(fault_tolerance(count));
     let text = format!(
         "etcd is a small database that keeps the same data on several machines. {machines} of them \
          survive the loss of any {losses}."
@@ -120,6 +126,7 @@ fn draw_clusters(
     if rest == 0 {
         return;
     }
+
     let selected = page.choice;
     let below = DETAIL_ROWS + usize::from(FRAME_ROWS);
     let visible = writer.visible(rest, selected.saturating_sub(fixed_items), below);
@@ -129,6 +136,7 @@ fn draw_clusters(
         (above, 0) => format!("{above} more above"),
         (above, more) => format!("{above} more above and {more} below"),
     };
+
     let panel = Panel::new("Your clusters").summary(more).active(selected >= fixed_items);
     let mut writer = panel.around(theme, writer, visible.len());
     for (index, choice) in
@@ -149,6 +157,7 @@ fn menu_line(
 ) -> Line<'static> {
     let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
+
     let machines = format!("{} disposable Debian machines", number(cx.machine_count()));
     let (title, text, duration) = match choice {
         MenuItem::Practice if page.has_machines() => {
@@ -167,23 +176,19 @@ fn menu_line(
             return line;
         }
         MenuItem::KnownCluster(name, _) => {
-            let known = page.known.iter().find(|known| known.name == *name);
-            line.extend(
-                known
-                    .map(|known| cluster_spans(page, known, style, width, theme))
-                    .unwrap_or_default(),
-            );
+            if let Some(cluster) = page.known.iter().find(|cluster| cluster.name == *name) {
+                line.extend(cluster_spans(page, cluster, style, width, theme));
+            }
             return line;
         }
         MenuItem::NewCluster(_) | MenuItem::Imported(_) => return line,
     };
+
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
     if line.width() + text::width(text) + duration.len() < width {
-        line.push_span(Span::styled(
-            text.to_owned(),
-            if selected { theme.plain } else { theme.dim },
-        ));
+        let style = if selected { theme.plain } else { theme.dim };
+        line.push_span(Span::styled(text.to_owned(), style));
     }
     line.push_span(theme.muted(text::align_right(duration, width.saturating_sub(line.width()))));
     line
@@ -202,7 +207,7 @@ fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>
 
 /// The widths of a known cluster's name and summary, in a row of `width` cells.
 fn cluster_columns(page: &Welcome, width: usize) -> (usize, usize) {
-    let longest = page.known.iter().map(|known| text::width(known.name.as_str())).max();
+    let longest = page.known.iter().map(|cluster| text::width(cluster.name.as_str())).max();
     let name_width = (longest.unwrap_or_default() + 1).min(width / 2).max(13);
     (name_width, width.saturating_sub(name_width + 14))
 }
@@ -242,61 +247,68 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
         writer.line(Line::from(vec![theme.running(), " checking this computer".into()]));
         return;
     }
-    let failed = |check: &&Check| check.verdict == Verdict::Wrong;
-    let is_listed = |check: &&Check| {
-        !failed(check)
-            && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label.as_str()))
-    };
-    let all = &page.checks;
-    let lead = " ".repeat(15);
-    let row = |writer: &mut RowWriter<'_>, symbol, label: &str, message: &str| {
-        writer.put(0, Line::from(vec![symbol, theme.muted(format!(" {label}"))]));
-        writer.wrapped(&lead, &lead, message, theme.plain);
-    };
-    for check in all.iter().filter(failed) {
-        row(writer, theme.verdict(check.verdict), &check.label, &check.message);
-        writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
+
+    let indent = " ".repeat(CHECK_INDENT);
+    for check in page.checks.iter().filter(|check| check.verdict == Verdict::Wrong) {
+        draw_check(theme.verdict(check.verdict), &check.label, &check.message, theme, writer);
+        writer.wrapped(&indent, &indent, &check.remedy, theme.strong);
     }
     if page.blocking_check().is_some() && cx.capabilities.watch {
-        row(
-            writer,
-            theme.ok(),
-            "meanwhile",
-            "choose \"Watch a recorded run\", which needs no machines",
-        );
+        let advice = "choose \"Watch a recorded run\", which needs no machines";
+        draw_check(theme.ok(), "meanwhile", advice, theme, writer);
     }
+
     // Checks that passed are shown only as far as there is room.
-    for check in all.iter().filter(is_listed) {
+    for check in page.checks.iter().filter(|check| is_listed_after_failures(check)) {
         if writer.rows_left() > 0 || check.verdict != Verdict::Ok {
-            row(writer, theme.verdict(check.verdict), &check.label, &check.message);
+            draw_check(theme.verdict(check.verdict), &check.label, &check.message, theme, writer);
         }
     }
     if writer.rows_left() > 0 {
-        row(writer, theme.ok(), "to undo", "quorate practice delete");
+        draw_check(theme.ok(), "to undo", "quorate practice delete", theme, writer);
     }
+}
+
+fn is_listed_after_failures(check: &Check) -> bool {
+    check.verdict != Verdict::Wrong
+        && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label.as_str()))
+}
+
+fn draw_check(
+    symbol: Span<'static>,
+    label: &str,
+    message: &str,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let indent = " ".repeat(CHECK_INDENT);
+    writer.put(0, Line::from(vec![symbol, theme.muted(format!(" {label}"))]));
+    writer.wrapped(&indent, &indent, message, theme.plain);
 }
 
 fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(MenuItem::KnownCluster(name, unfinished)) = page.selected(cx) else { return };
-    let Some(known) = page.known.iter().find(|known| known.name == name) else { return };
+    let Some(known) = page.known.iter().find(|cluster| cluster.name == name) else { return };
     let mut writer = Panel::new(format!("Open {name}")).fill(theme, writer, 0);
     if text::width(&known.summary) > cluster_columns(page, writer.width()).1 {
         writer.message(theme.verdict(known.verdict), &known.summary);
     }
-    let indent = " ".repeat(10);
-    let action = if unfinished {
-        ["every machine, then asks before it changes anything", "quorate up"]
+
+    let (checks, command) = if unfinished {
+        ("every machine, then asks before it changes anything", "quorate up")
     } else {
-        ["every node and member; changes nothing", "quorate check"]
+        ("every node and member; changes nothing", "quorate check")
     };
     // A practice cluster outside the default folder is opened by its path, not by its name.
     let default_dir = practice::Options::default().dir;
     let custom_dir =
         Path::new(&known.file).parent().filter(|dir| known.practice && *dir != default_dir);
     let cluster_arg = custom_dir.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
+
+    let indent = " ".repeat(10);
     for (label, message) in [
-        ("Checks", action[0].to_owned()),
-        ("Same as", format!("{} {cluster_arg}", action[1])),
+        ("Checks", checks.to_owned()),
+        ("Same as", format!("{command} {cluster_arg}")),
         ("File", known.file.clone()),
     ] {
         writer.put(0, theme.muted(label));

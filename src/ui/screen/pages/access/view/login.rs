@@ -27,42 +27,56 @@ const LABEL_WIDTH: usize = 14;
 const FIELD_WIDTH: usize = 20;
 
 pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut RowWriter<'_>) {
-    let members = || rows.iter().filter(|row| row.is_member);
-    let users = members().filter_map(|row| row.key?.presented.user.as_ref());
+    let members = rows.iter().filter(|row| row.is_member);
+    let users = members.clone().filter_map(|row| row.key?.presented.user.as_ref());
     cx.add_target(writer.next_row(), Target::Entry(rows.len()));
     writer.line(user_line(cx, most_common(users), theme));
-    let logged_in = || {
-        members().filter_map(|row| match row.login {
-            Some(LoginResult::LoggedIn { auth_method: method, root, .. }) => Some((method, root)),
-            _ => None,
-        })
+
+    let logins = members.filter_map(|row| match row.login {
+        Some(LoginResult::LoggedIn { auth_method, root, .. }) => Some((auth_method, root)),
+        _ => None,
+    });
+    if let Some((method, share)) = most_common(logins.clone().map(|(method, _)| method)) {
+        writer.line(auth_line(cx, method, &share, theme));
+    }
+    if let Some((root, share)) = most_common(logins.map(|(_, root)| root)) {
+        writer.line(root_access_line(*root, &share, theme));
+    }
+
+    draw_prompts(cx, rows, theme, writer);
+}
+
+/// How the logins were authenticated. `share` is the suffix from [`most_common`].
+fn auth_line(cx: &Context, method: &AuthMethod, share: &str, theme: &Theme) -> Line<'static> {
+    let (value, text) = describe_auth(cx, method);
+    let symbol = if *method == AuthMethod::NotRequired { theme.warning() } else { theme.ok() };
+    labeled_line(theme, "With", &value, symbol, &format!("{text}{share}"))
+}
+
+/// How the logins become root. `share` is the suffix from [`most_common`].
+fn root_access_line(root: RootAccess, share: &str, theme: &Theme) -> Line<'static> {
+    let text = match root {
+        RootAccess::Login => "logged in as root",
+        RootAccess::Sudo => "no password needed",
+        RootAccess::SudoPassword if share.is_empty() => "asked once, kept in memory only",
+        RootAccess::SudoPassword => "asked once, kept in memory",
     };
-    if let Some((method, others)) = most_common(logged_in().map(|(method, _)| method)) {
-        let (value, text) = describe_auth(cx, method);
-        let symbol = if *method == AuthMethod::NotRequired { theme.warning() } else { theme.ok() };
-        writer.line(labeled_line(theme, "With", &value, symbol, &format!("{text}{others}")));
-    }
-    if let Some((root, others)) = most_common(logged_in().map(|(_, root)| root)) {
-        let text = match root {
-            RootAccess::Login => "logged in as root",
-            RootAccess::Sudo => "no password needed",
-            RootAccess::SudoPassword if others.is_empty() => "asked once, kept in memory only",
-            RootAccess::SudoPassword => "asked once, kept in memory",
-        };
-        let value = format!("{root:width$} ", width = FIELD_WIDTH - 1);
-        writer.line(theme.labeled(
-            "  Root access",
-            LABEL_WIDTH + 2,
-            format!("{value}{text}{others}"),
-        ));
-    }
+    let value = format!("{root:width$} ", width = FIELD_WIDTH - 1);
+    theme.labeled("  Root access", LABEL_WIDTH + 2, format!("{value}{text}{share}"))
+}
+
+/// Draws the prompts that were answered, and below them the one that waits for an answer.
+fn draw_prompts(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut RowWriter<'_>) {
     let pending = cx.answers.access.secrets.front();
+
+    // Leave room for the prompt: it matters more than earlier answers.
+    let reserved_rows = if pending.is_some() { 2 } else { 0 };
     for answered in answered_prompts(cx, pending) {
-        // Leave room for the prompt: it matters more than earlier answers.
-        if writer.rows_left() > pending.map_or(0, |_| 2) {
+        if writer.rows_left() > reserved_rows {
             writer.line(answer_status(cx, answered, rows, theme));
         }
     }
+
     if let Some(pending) = pending {
         cx.add_target(writer.next_row(), Target::Entry(rows.len() + 1));
         draw_prompt(cx, pending, theme, writer);
@@ -79,24 +93,27 @@ fn user_line(
     let (pointer, style) = theme.pointer(cx.answers.access.focus == Focus::Login);
     let mut line =
         Line::from(vec![pointer, theme.muted(text::pad_to_width("Log in as", LABEL_WIDTH))]);
+
     if form.editing() {
         line.extend(field::spans(form, 0, FIELD_WIDTH, theme));
         line.push_span("for all machines");
         return line;
     }
+
     let typed = "as you typed".to_owned();
     let (value, text) = match (cx.answers.access.user(), common_user) {
         ("", None) => ("…", "as ssh does".to_owned()),
-        ("", Some(((user, origin), others))) => {
+        ("", Some(((user, origin), share))) => {
             let text = match origin {
                 UserSource::Config(file) => format!("from {}", cx.path(file)),
                 UserSource::Cluster => typed,
                 UserSource::LocalUser => "your name on this computer".to_owned(),
             };
-            (user.as_str(), text + &others)
+            (user.as_str(), text + &share)
         }
         (user, _) => (user, typed),
     };
+
     let value = text::fit_end(value, FIELD_WIDTH - 1);
     let pad = " ".repeat(FIELD_WIDTH.saturating_sub(text::width(&value)));
     let symbol = if is_refused(cx) { theme.warning() } else { theme.ok() };
@@ -147,10 +164,9 @@ fn labeled_line(
 fn answered_prompts<'a>(cx: &'a Context, pending: Option<&PendingPrompt>) -> Vec<&'a Prompt> {
     let mut answered: Vec<&Prompt> = Vec::new();
     for prompt in cx.answers.access.answered.iter().rev() {
-        let same = |other: &Prompt| label(other) == label(prompt);
-        if !answered.iter().any(|other| same(other))
-            && !pending.is_some_and(|pending| same(&pending.prompt))
-        {
+        let is_listed = answered.iter().any(|listed| label(listed) == label(prompt));
+        let is_pending = pending.is_some_and(|pending| label(&pending.prompt) == label(prompt));
+        if !is_listed && !is_pending {
             answered.insert(0, prompt);
         }
     }
@@ -172,38 +188,27 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
         }
         Prompt::EtcdLogin { .. } => (String::new(), ""),
     };
+
     // A prompt for the sudo password means that the login password worked.
-    let pending = cx.answers.access.secrets.front().map(|pending| &pending.prompt);
-    let is_sudo_prompt = |prompt: &Prompt| match prompt {
-        Prompt::SudoPassword { host: sudo_host, .. } => display_name(cx, sudo_host) == host,
-        _ => false,
+    let has_reached_sudo = matches!(prompt, Prompt::Password { .. }) && has_sudo_prompt(cx, &host);
+    let login = rows.iter().find(|row| row.name == host).and_then(|row| row.login);
+    let is_accepted = has_reached_sudo || matches!(login, Some(LoginResult::LoggedIn { .. }));
+
+    let (symbol, text) = match login {
+        _ if is_accepted => (theme.ok(), format!("works on {host}{suffix}")),
+        Some(LoginResult::Failed { .. }) => (theme.warning(), format!("{host} rejected it")),
+        _ => (theme.running(), format!("trying it on {host} only")),
     };
-    let logged_in = matches!(prompt, Prompt::Password { .. })
-        && cx.answers.access.answered.iter().chain(pending).any(is_sudo_prompt);
-    let row = rows.iter().find(|row| row.name == host).and_then(|row| row.login);
-    match row {
-        login if logged_in || matches!(login, Some(LoginResult::LoggedIn { .. })) => labeled_line(
-            theme,
-            label(prompt),
-            SECRET_MASK,
-            theme.ok(),
-            &format!("works on {host}{suffix}"),
-        ),
-        Some(LoginResult::Failed { .. }) => labeled_line(
-            theme,
-            label(prompt),
-            SECRET_MASK,
-            theme.warning(),
-            &format!("{host} rejected it"),
-        ),
-        _ => labeled_line(
-            theme,
-            label(prompt),
-            SECRET_MASK,
-            theme.running(),
-            &format!("trying it on {host} only"),
-        ),
-    }
+    labeled_line(theme, label(prompt), SECRET_MASK, symbol, &text)
+}
+
+/// Whether the machine with this display name has asked for its sudo password.
+fn has_sudo_prompt(cx: &Context, machine: &str) -> bool {
+    let pending = cx.answers.access.secrets.front().map(|pending| &pending.prompt);
+    cx.answers.access.answered.iter().chain(pending).any(|prompt| match prompt {
+        Prompt::SudoPassword { host, .. } => display_name(cx, host) == machine,
+        _ => false,
+    })
 }
 
 /// Shown in place of a secret, whatever its length.
@@ -216,12 +221,14 @@ fn draw_prompt(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mu
     let cursor_style = if selected && is_typing_secret(cx) { theme.selected } else { theme.strong };
     let shown = field::masked_input(pending);
     let cursor = pending.input.0.cursor();
+
     let mut line =
         Line::from(vec![pointer, text::pad_to_width(label(&pending.prompt), LABEL_WIDTH).into()]);
     line.extend(field::editing_spans(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));
     let available = writer.width().saturating_sub(line.width());
     line.push_span(text::fit(&prompt_target(cx, &pending.prompt), available));
     writer.line(line);
+
     if is_retry(&pending.prompt) {
         let text = "That did not work. Type it again.";
         writer.line(Span::styled(format!("  {}{text}", " ".repeat(LABEL_WIDTH)), theme.warn));
