@@ -123,9 +123,14 @@ impl ByHand {
     /// Opens a shell on the node, and starts checking the step there.
     pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
         let hides_commands = cx.hides_commands();
+        let is_recorded = cx.running() && step.has_hands();
         let opened = Detail::ChecklistOpened { node: node.clone(), step, hides_commands };
-        let opened = (cx.running() && step.has_hands()).then(|| record(opened));
-        self.open_shell(cx, node, Some(step)).into_iter().chain(opened).collect()
+
+        let mut effects = self.open_shell(cx, node, Some(step));
+        if is_recorded {
+            effects.push(record(opened));
+        }
+        effects
     }
 
     /// Opens a shell on the selected node, with the checklist for getting its member back up.
@@ -154,18 +159,21 @@ impl ByHand {
     fn reopen_shell(&mut self, cx: &Context) -> Vec<Effect> {
         let (rows, columns) = self.shell_size(cx);
         self.shell = Emulator::new(rows, columns);
-        (self.ended, self.in_shell) = (None, true);
-        (self.has_output, self.has_root_prompt) = (false, None);
+        self.ended = None;
+        self.in_shell = true;
+        self.has_output = false;
+        self.has_root_prompt = None;
 
         // Exercises, repairs and an operator's scripts are written for root.
         let is_lab_setup = cx.is_lab() && self.step.is_some() && cx.run.changes.is_empty();
         let account = if is_lab_setup { ShellAccount::LoginUser } else { ShellAccount::Root };
-        let node = self.node.clone();
-        node.map(|node| Effect::OpenShell { node, account, rows, columns }).into_iter().collect()
+        let Some(node) = self.node.clone() else { return Vec::new() };
+        vec![Effect::OpenShell { node, account, rows, columns }]
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
-        let (node, step) = (self.node.clone()?, self.step?);
+        let node = self.node.clone()?;
+        let step = self.step?;
         let can_watch = cx.accepts_commands() && step != Step::Preflight;
         can_watch.then(|| Effect::Send(RunCommand::Watch { nodes: vec![node], step }))
     }
@@ -187,7 +195,8 @@ impl ByHand {
     }
 
     pub(crate) fn on_ended(&mut self, reason: String) {
-        (self.ended, self.in_shell) = (Some(reason), false);
+        self.ended = Some(reason);
+        self.in_shell = false;
     }
 
     /// Once the checklist is done, Enter on an empty line leaves its shell.
@@ -197,8 +206,23 @@ impl ByHand {
 
     /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
     pub(crate) fn on_event(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
+        let first_open = self.open_task(cx).map(|task| task.plan.id.to_string());
+        if first_open != self.hinted_task {
+            self.hint = None;
+            self.hinted_task = first_open;
+        }
+
+        if self.needs_recheck(cx, event) && cx.page == PageId::ByHand {
+            Vec::from_iter(self.watch(cx))
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Whether `event` reports that quorate has run or undone work on this node.
+    fn needs_recheck(&self, cx: &Context, event: &RunEvent) -> bool {
         let is_this_node = |node: &MemberName| self.node.as_ref() == Some(node);
-        let recheck = match event {
+        match event {
             RunEvent::StepUndone { node, .. }
             | RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => {
                 is_this_node(node)
@@ -209,16 +233,7 @@ impl ByHand {
                 is_this_node(node) && self.step == Some(*step) && is_by_quorate
             }
             _ => false,
-        };
-        let first = self.open_task(cx).map(|t| t.plan.id.to_string());
-        if first != self.hinted_task {
-            (self.hint, self.hinted_task) = (None, first);
         }
-        (recheck && cx.page == PageId::ByHand)
-            .then(|| self.watch(cx))
-            .flatten()
-            .into_iter()
-            .collect()
     }
 
     /// Sends input to the shell. Enter may have completed a task, so it triggers a check.
@@ -227,9 +242,13 @@ impl ByHand {
             return Vec::new();
         }
         self.shell.on_input(&bytes);
-        let submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
-        let recheck = submitted.then_some(Effect::Send(RunCommand::Recheck { delayed: true }));
-        std::iter::once(Effect::ShellInput(bytes)).chain(recheck).collect()
+        let is_submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
+
+        let mut effects = vec![Effect::ShellInput(bytes)];
+        if is_submitted {
+            effects.push(Effect::Send(RunCommand::Recheck { delayed: true }));
+        }
+        effects
     }
 
     /// The node that the step is done on.
@@ -239,7 +258,7 @@ impl ByHand {
 
     /// The step's tasks on this node, in order.
     pub fn tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
-        let Some((node, step)) = self.node(cx).zip(self.step) else { return Vec::new() };
+        let (Some(node), Some(step)) = (self.node(cx), self.step) else { return Vec::new() };
         node.tasks.iter().filter(|task| cx.run.is_planned(&node.plan.name, step, task)).collect()
     }
 
@@ -277,11 +296,13 @@ impl ByHand {
 
         let mistake = checklist::first_mistake(self, cx);
         let repair = mistake.and_then(|task| Feedback(&task.says).command()).map(str::to_owned);
-        self.correction(cx).or(repair).or_else(|| {
-            let task = self.open_task(cx)?;
-            let usual = self.checklist(cx)?.command(&task.plan.id.name);
-            Feedback(&task.says).command().or(usual).map(str::to_owned)
-        })
+        if let Some(command) = self.correction(cx).or(repair) {
+            return Some(command);
+        }
+
+        let task = self.open_task(cx)?;
+        let usual = self.checklist(cx)?.command(&task.plan.id.name);
+        Feedback(&task.says).command().or(usual).map(str::to_owned)
     }
 
     /// The script of the first open task. `None` if quorate does that task itself, or if the script
@@ -313,16 +334,16 @@ impl ByHand {
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
         let finished = self.ended(cx) || self.step == Some(Step::Verify);
-        finished
+        let is_step_done = finished
             && self.has_current_results(cx)
             && !tasks.is_empty()
-            && tasks.iter().all(|task| task.holds)
-            || repair_shell::is_done(cx)
+            && tasks.iter().all(|task| task.holds);
+        is_step_done || repair_shell::is_done(cx)
     }
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
     fn ended(&self, cx: &Context) -> bool {
-        let Some((node, step)) = self.node(cx).zip(self.step) else { return false };
+        let (Some(node), Some(step)) = (self.node(cx), self.step) else { return false };
         // A change can take a node through the same step twice. While guided mode waits for this
         // node to do the step, its outcome is from an earlier round.
         let waits = |part: &Part| part.step == step && part.nodes.contains(&node.plan.name);
@@ -356,8 +377,8 @@ impl ByHand {
 
     /// How long the start of this member has been waiting for the others, such as `14 s`.
     pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
-        let mistakes =
-            self.watch_state(cx).and(self.node.as_ref()).map(|node| cx.run.mistakes(node))?;
+        self.watch_state(cx)?;
+        let mistakes = cx.run.mistakes(self.node.as_ref()?);
         let waiting = mistakes.iter().find(|mistake| mistake.id() == FindingId::StartWaits)?;
         waiting.value(placeholder::duration)
     }
@@ -385,20 +406,22 @@ impl ByHand {
         if self.start_wait_time(cx).is_none() {
             return Vec::new();
         }
+
         if !cx.run.changes.is_empty() {
             let part = cx.run.guidance.part().filter(|part| part.step == Step::Start);
             let nodes = part.into_iter().flat_map(|part| &part.nodes);
             return nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect();
         }
+
         // On a later visit, the step has begun on every node, because each was probed for it.
         let is_only_probed =
             |node: &NodeState| manual_watch(node, Step::Start).is_some() && !start_waits(node);
-        let idle = |n: &&NodeState| {
-            Some(&n.plan.name) != self.node.as_ref()
-                && (n.step != Some(Step::Start) || is_only_probed(n))
-                && !n.is_past(Step::Start)
+        let is_unstarted = |node: &&NodeState| {
+            let is_starting = node.step == Some(Step::Start) && !is_only_probed(node);
+            !is_starting && !node.is_past(Step::Start)
         };
-        cx.run.nodes.iter().filter(idle).map(|n| n.plan.name.clone()).collect()
+        let peers = cx.run.nodes.iter().filter(|node| Some(&node.plan.name) != self.node.as_ref());
+        peers.filter(is_unstarted).map(|node| node.plan.name.clone()).collect()
     }
 
     fn can_undo(&self, cx: &Context) -> bool {
@@ -458,66 +481,86 @@ impl ByHand {
 
     pub(crate) fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
-        let verify = self.has_verified_setup(cx).then(|| {
-            let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
-            Effect::Send(RunCommand::RunUntil { nodes, step: Step::Verify })
-        });
+        let has_verified_setup = self.has_verified_setup(cx);
         cx.live.shell = None;
+
         // Keep checking a start that waits for the other members, so that it counts as done by the
         // user. A change to an existing cluster is the exception: it cannot continue during the
         // checks.
         let keeps_checking = self.start_wait_time(cx).is_some() && cx.run.changes.is_empty();
-        let unwatch =
-            (cx.accepts_commands() && !keeps_checking).then_some(Effect::Send(RunCommand::Unwatch));
         let end_of_recording = self.stop_recording();
-        let back = Effect::Open(Destination::BackTo { page: std::mem::take(self).return_to, step });
-        [Effect::CloseShell, back]
-            .into_iter()
-            .chain(unwatch)
-            .chain(end_of_recording)
-            .chain(verify)
-            .collect()
-    }
-}
+        let page = std::mem::take(self).return_to;
 
-impl Page for ByHand {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let type_command = (self.has_output
-            && self.ended.is_none()
-            && (!self.done(cx) || self.correction(cx).is_some())
-            && self.command(cx).is_some())
-        .then(|| {
-            let help = self.next_hint(cx).filter(|_| self.hides_command(cx));
-            KeyHint::new(&[Command::TypeCommand], help.map_or("type it for me", help::label))
-        });
-        let resize =
-            KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
-        if self.in_shell {
-            let leave = KeyHint::new(&[Command::Focus], "leave the shell");
-            return std::iter::once(leave).chain(type_command).chain([resize]).collect();
+        let mut effects =
+            vec![Effect::CloseShell, Effect::Open(Destination::BackTo { page, step })];
+        if cx.accepts_commands() && !keeps_checking {
+            effects.push(Effect::Send(RunCommand::Unwatch));
         }
-        let unstarted = self.unstarted_peers(cx);
-        let label = match unstarted.len() {
+        effects.extend(end_of_recording);
+        if has_verified_setup {
+            let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step: Step::Verify }));
+        }
+        effects
+    }
+
+    /// Leaves the shell for the guided repair of the exercise's fault.
+    fn start_guided_repair(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let next = match repair_shell::guided_repair(cx) {
+            Some(Repair::Restore) => Effect::Open(Destination::Page(PageId::Backups)),
+            _ => Effect::Exit(Exit::Repair),
+        };
+        let mut effects = self.leave(cx);
+        effects.push(next);
+        effects
+    }
+
+    fn enter_label(&self, cx: &Context) -> String {
+        match self.unstarted_peers(cx).len() {
             0 if self.done(cx) && self.return_to != PageId::Cluster => "continue".to_owned(),
             0 => "back".to_owned(),
             n => format!("start the other {}", number(n)),
+        }
+    }
+
+    /// The key that types the next command. While that command is hidden, the key gives help.
+    fn type_command_hint(&self, cx: &Context) -> Option<KeyHint> {
+        let is_shell_open = self.has_output && self.ended.is_none();
+        let has_work = !self.done(cx) || self.correction(cx).is_some();
+        if !is_shell_open || !has_work || self.command(cx).is_none() {
+            return None;
+        }
+
+        let label = match self.next_hint(cx) {
+            Some(hint) if self.hides_command(cx) => help::label(hint),
+            _ => "type it for me",
         };
-        let shell = if self.ended.is_some() { "new shell" } else { "shell" };
-        let mut key_hints =
-            vec![KeyHint::new(&[Command::Enter], label), KeyHint::new(&[Command::Focus], shell)];
+        Some(KeyHint::new(&[Command::TypeCommand], label))
+    }
+
+    /// The keys that give help with a step, an exercise or a repair.
+    fn help_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = Vec::new();
         if self.watch_state(cx).is_some()
             && self.open_task(cx).is_some()
             && let Some(hint) = self.next_hint(cx)
         {
             key_hints.push(KeyHint::new(&[Command::Hint], help::label(hint)));
         }
-        let help = exercise_help::next_label(cx).filter(|_| cx.live.shell.is_some());
-        key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
+        if cx.live.shell.is_some()
+            && let Some(label) = exercise_help::next_label(cx)
+        {
+            key_hints.push(KeyHint::new(&[Command::Hint], label));
+        }
         if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
             key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
         }
-        key_hints.extend(self.recording_hint(cx));
-        key_hints.extend(type_command);
+        key_hints
+    }
+
+    /// The keys that act on the step's tasks.
+    fn checklist_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = Vec::new();
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
             if self.can_undo(cx) {
@@ -530,10 +573,74 @@ impl Page for ByHand {
         if self.watch_state(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
         }
-        key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        key_hints.push(resize);
-        key_hints.push(KeyHint::new(&[Command::Back], "back"));
-        key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }));
+        key_hints
+    }
+
+    /// The status line about the step on the node called `name`.
+    fn step_status(&self, cx: &Context, name: &str) -> String {
+        if self.done(cx) {
+            let by_user = match (self.node(cx), self.step) {
+                (Some(node), Some(step)) if node.by_hand.contains(&step) => " by you",
+                _ => "",
+            };
+            return format!("Done on {name}{by_user}. {}", self.continue_hint());
+        }
+        if self.return_to == PageId::Cluster && cx.run.went && self.failure(cx).is_some() {
+            return "Correct the cause here. To try again, press F2, then Enter.".to_owned();
+        }
+
+        let Some(watch) = self.watch_state(cx) else { return self.unwatched_status(cx, name) };
+        if watch.looked_ms.is_none() || !self.has_current_results(cx) {
+            return format!("Checking {name}, now and every 2 s.");
+        }
+
+        let tasks = self.listed_tasks(cx);
+        let done = tasks.iter().filter(|task| task.holds).count();
+        format!("{done} of {} done on {name}.", tasks.len())
+    }
+
+    /// The status line of a shell whose step is not being checked.
+    fn unwatched_status(&self, cx: &Context, name: &str) -> String {
+        let title = self.step.map_or("", Step::title);
+        if !self.has_output {
+            format!("Opening a shell on {name}.")
+        } else if !cx.accepts_commands() {
+            format!("Your own shell on {name}. The run has ended.")
+        } else if self.step.is_some_and(|step| !step.has_hands()) {
+            format!("Your own shell on {name}. {title} only checks; it changes nothing.")
+        } else {
+            format!("Your own shell on {name}. quorate runs {title} there.")
+        }
+    }
+}
+
+impl Page for ByHand {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let type_command = self.type_command_hint(cx);
+        let resize =
+            KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
+        if self.in_shell {
+            let leave = KeyHint::new(&[Command::Focus], "leave the shell");
+            return std::iter::once(leave).chain(type_command).chain([resize]).collect();
+        }
+
+        let mut key_hints = vec![
+            KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+            KeyHint::new(
+                &[Command::Focus],
+                if self.ended.is_some() { "new shell" } else { "shell" },
+            ),
+        ];
+        key_hints.extend(self.help_hints(cx));
+        key_hints.extend(self.recording_hint(cx));
+        key_hints.extend(type_command);
+        key_hints.extend(self.checklist_hints(cx));
+        key_hints.extend([
+            KeyHint::new(&[Command::Why], "why"),
+            resize,
+            KeyHint::new(&[Command::Back], "back"),
+            KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }),
+        ]);
         key_hints
     }
 
@@ -542,13 +649,7 @@ impl Page for ByHand {
             Command::Focus if self.ended.is_some() => return self.reopen_shell(cx),
             Command::TypeCommand if self.hides_command(cx) => return self.hint(cx),
             Command::Focus => self.in_shell = !self.in_shell,
-            Command::Guided => {
-                let next = match repair_shell::guided_repair(cx) {
-                    Some(Repair::Restore) => Effect::Open(Destination::Page(PageId::Backups)),
-                    _ => Effect::Exit(Exit::Repair),
-                };
-                return self.leave(cx).into_iter().chain([next]).collect();
-            }
+            Command::Guided => return self.start_guided_repair(cx),
             Command::Enlarge => {
                 self.is_enlarged = !self.is_enlarged;
                 return self.resize(cx);
@@ -561,10 +662,9 @@ impl Page for ByHand {
             }
             Command::Enter | Command::Back => return self.leave(cx),
             Command::Hint if cx.live.shell.is_some() => {
-                return exercise_help::give(cx)
-                    .into_iter()
-                    .chain(repair_shell::probe(cx))
-                    .collect();
+                let mut effects = exercise_help::give(cx);
+                effects.extend(repair_shell::probe(cx));
+                return effects;
             }
             Command::Hint => return self.hint(cx),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
@@ -594,40 +694,14 @@ impl Page for ByHand {
         if self.shell.cut_columns() > 0 {
             return self.describe_cut_table(cx);
         }
+
         if cx.live.shell.is_some() {
             return repair::status_line(cx, &name);
         }
-        if self.node(cx).is_some_and(|n| n.undoing.is_some()) {
+        if self.node(cx).is_some_and(|node| node.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");
         }
-        let tasks = self.listed_tasks(cx);
-        let done = tasks.iter().filter(|t| t.holds).count();
-        if self.done(cx) {
-            let by_user =
-                self.node(cx).zip(self.step).is_some_and(|(n, step)| n.by_hand.contains(&step));
-            let by_user = if by_user { " by you" } else { "" };
-            return format!("Done on {name}{by_user}. {}", self.continue_hint());
-        }
-        if self.return_to == PageId::Cluster && cx.run.went && self.failure(cx).is_some() {
-            return "Correct the cause here. To try again, press F2, then Enter.".to_owned();
-        }
-        let Some(watch) = self.watch_state(cx) else {
-            let title = self.step.map_or("", Step::title);
-            return match self.step {
-                _ if !self.has_output => format!("Opening a shell on {name}."),
-                _ if !cx.accepts_commands() => {
-                    format!("Your own shell on {name}. The run has ended.")
-                }
-                Some(step) if !step.has_hands() => {
-                    format!("Your own shell on {name}. {title} only checks; it changes nothing.")
-                }
-                _ => format!("Your own shell on {name}. quorate runs {title} there."),
-            };
-        };
-        match watch.looked_ms.filter(|_| self.has_current_results(cx)) {
-            None => format!("Checking {name}, now and every 2 s."),
-            Some(_) => format!("{done} of {} done on {name}.", tasks.len()),
-        }
+        self.step_status(cx, &name)
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

@@ -63,6 +63,19 @@ pub enum GuidedChoice {
 }
 
 impl GuidedChoice {
+    fn enter_label(&self) -> &'static str {
+        match self {
+            Self::Run(_) | Self::TryOn(_) | Self::RunChange(_) => "run",
+            Self::ByHand(_) | Self::BeginByHand(_) => "do it by hand",
+            Self::Next(_) => "next step",
+            Self::RunRemaining => "run all",
+        }
+    }
+
+    fn is_by_hand(&self) -> bool {
+        matches!(self, Self::ByHand(_) | Self::BeginByHand(_))
+    }
+
     /// The sentence about this choice, unless the step has a more specific one.
     fn usual_hint(&self) -> &'static str {
         match self {
@@ -87,48 +100,16 @@ impl Guided {
         if is_change(cx) {
             return change::choices(cx);
         }
+
         let step = self.step(cx);
-        let pending: Vec<_> = cx.run.nodes.iter().filter(|n| !n.is_past(step)).collect();
-        let names =
-            |nodes: &[&NodeState]| nodes.iter().map(|n| n.plan.name.clone()).collect::<Vec<_>>();
-        let Some(first) = pending.first() else {
-            let next = steps(cx).iter().skip_while(|other| **other != step).nth(1).copied();
-            return next
-                .map(GuidedChoice::Next)
-                .into_iter()
-                .chain([GuidedChoice::RunRemaining])
-                .collect();
-        };
-        if self.is_running(cx) || self.is_checking(cx) {
-            return Vec::new();
+        let pending: Vec<_> = cx.run.nodes.iter().filter(|node| !node.is_past(step)).collect();
+        if pending.is_empty() {
+            choices_after(cx, step)
+        } else if self.is_running(cx) || self.is_checking(cx) {
+            Vec::new()
+        } else {
+            choices_before(cx, step, &pending)
         }
-        // A member that waits for the others has already been started.
-        let is_waiting = |node: &NodeState| step == Step::Start && start_waits(node);
-        let idle: Vec<_> = pending.iter().filter(|n| !is_waiting(n)).copied().collect();
-        let mut choices =
-            vec![GuidedChoice::Run(names(if idle.is_empty() { &pending } else { &idle }))];
-        // One member alone never becomes ready, so the last two steps run on all nodes.
-        if !cx.is_lab()
-            && pending.len() == cx.run.nodes.len()
-            && pending.len() > 1
-            && !matches!(step, Step::Start | Step::Verify)
-        {
-            choices.push(GuidedChoice::TryOn(first.plan.name.clone()));
-        }
-        // Continue on the node where the step was begun by hand.
-        let unfinished = unfinished_node(cx, step);
-        let is_begun = |n: &&&NodeState| {
-            manual_watch(n, step).is_some() || Some(&n.plan.name) == unfinished.as_ref()
-        };
-        let manual_node = pending.iter().find(is_begun).unwrap_or(first);
-        if cx.capabilities.shell && step != Step::Preflight {
-            // A start by hand that waits for the others needs them next.
-            let is_first = is_still_required(cx, step) && idle.len() == pending.len();
-            let position = if is_first { 0 } else { choices.len() };
-            choices.insert(position, GuidedChoice::ByHand(manual_node.plan.name.clone()));
-        }
-        choices.push(GuidedChoice::RunRemaining);
-        choices
     }
 
     /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
@@ -136,30 +117,18 @@ impl Guided {
         if is_change(cx) {
             return cx.run.guidance.pause().is_none();
         }
+
         let step = self.step(cx);
-        let busy = |n: &NodeState| {
-            n.undoing.is_some()
-                || n.step == Some(step)
-                    && manual_watch(n, step).is_none()
-                    && n.outcome(step).is_none()
-        };
-        cx.run.nodes.iter().any(busy)
+        cx.run.nodes.iter().any(|node| node.undoing.is_some() || runs_step(node, step))
     }
 
     /// Whether the probes have yet to tell if the step shown was done on an earlier visit.
     fn is_checking(&self, cx: &Context) -> bool {
         let step = self.step(cx);
-        let is_unknown = |node: &NodeState| {
-            let name = &node.plan.name;
-            let is_checked = cx.run.guidance.checklist(name, step).is_some_and(|c| c.is_checked);
-            let is_open = node.tasks.iter().any(|t| cx.run.is_planned(name, step, t) && !t.holds);
-            let has_answered = node.outcome(step).is_some() || is_checked && is_open;
-            !has_answered && !node.failed() && !matches!(node.link, Link::Lost(_))
-        };
         self.is_resuming
             && self.step.is_none()
             && step.has_tasks()
-            && cx.run.nodes.iter().any(is_unknown)
+            && cx.run.nodes.iter().any(|node| awaits_probe(cx, node, step))
     }
 
     /// The node that `u` undoes: the selected one, or else the first that has done the step.
@@ -170,9 +139,12 @@ impl Guided {
         if !undoable || !cx.running() || self.is_running(cx) {
             return None;
         }
-        let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
-        let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
-        selected.or_else(first)
+
+        if cx.selected().is_some_and(|node| node.is_past(step)) {
+            Some(cx.node)
+        } else {
+            cx.run.nodes.iter().position(|node| node.is_past(step))
+        }
     }
 
     /// Opens a shell on the node offered for work by hand, or else on the selected one.
@@ -192,15 +164,13 @@ impl Guided {
         if is_change(cx) || self.is_running(cx) {
             return Vec::new();
         }
-        let Some(step) = self.commands_step(cx) else {
+
+        let Some(step) = self.commands_step(cx) else { return Vec::new() };
+        let Some(node) = cx.selected() else { return Vec::new() };
+        if node.tasks.iter().any(|task| task.plan.id.step == step) {
             return Vec::new();
-        };
-        let is_planned =
-            |node: &&NodeState| node.tasks.iter().any(|task| task.plan.id.step == step);
-        let node = cx.selected().filter(|node| !is_planned(node));
-        let probe =
-            |node: &NodeState| RunCommand::Probe { nodes: vec![node.plan.name.clone()], step };
-        node.map(probe).map(Effect::Send).into_iter().collect()
+        }
+        vec![Effect::Send(RunCommand::Probe { nodes: vec![node.plan.name.clone()], step })]
     }
 
     /// Resets the menu at each pause, and opens the shell once the first part of a change is known.
@@ -208,6 +178,7 @@ impl Guided {
         if cx.page != PageId::Guided {
             return None;
         }
+
         if self.reopens_checklist && !self.is_checking(cx) {
             self.reopens_checklist = false;
             let step = self.step(cx);
@@ -215,12 +186,14 @@ impl Guided {
                 return Some(Effect::Open(Destination::ByHand { node, step }));
             }
         }
+
         let Some(Detail::Paused { pause: Some(pause) }) = record.detail.as_deref() else {
             if matches!(record.event, RunEvent::TaskStarted { .. }) && cx.overlay.is_none() {
                 cx.select_busy_node();
             }
             return None;
         };
+
         let awaits_part = std::mem::take(self).awaits_part;
         let part = Pause::change(pause)?.part.as_ref()?;
         let node = part.nodes.first()?.clone();
@@ -257,31 +230,36 @@ impl Guided {
             }
         }
     }
+
+    /// The status line of a setup: the step's progress, or else what the selected choice does.
+    fn step_status(&self, cx: &Context) -> String {
+        let step = self.step(cx);
+        let done = cx.run.nodes.iter().filter(|node| node.is_past(step)).count();
+        let total = cx.run.nodes.len();
+        if done == total {
+            return match total {
+                1 => format!("{}: done and checked.", step.title()),
+                _ => format!("{}: done and checked on all {} nodes.", step.title(), number(total)),
+            };
+        }
+
+        if self.is_running(cx) {
+            let meaning = if step == Step::Start { quorum::meaning(&cx.cluster()) } else { "" };
+            let status = format!("Running. {done} of {total} done.");
+            let full = format!("{status} {meaning}");
+            return if meaning.is_empty() || full.len() > 78 { status } else { full };
+        }
+
+        let choice = self.choices(cx).into_iter().nth(self.choice);
+        choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default()
+    }
 }
 
 impl Page for Guided {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let mut key_hints = Vec::new();
         let choices = self.choices(cx);
-        if let Some(choice) = choices.get(self.choice) {
-            let label = match choice {
-                GuidedChoice::Run(_) | GuidedChoice::TryOn(_) | GuidedChoice::RunChange(_) => "run",
-                GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "do it by hand",
-                GuidedChoice::Next(_) => "next step",
-                GuidedChoice::RunRemaining => "run all",
-            };
-            key_hints.push(KeyHint::new(&[Command::Enter], label));
-            key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "choose"));
-            key_hints.push(KeyHint::arrows_up_down(""));
-            key_hints.push(
-                KeyHint::new(&[Command::Next, Command::Previous], "")
-                    .with_help(&["next node", "previous node"]),
-            );
-        } else {
-            key_hints.push(KeyHint::arrows_up_down("node"));
-            key_hints.push(KeyHint::new(&[Command::Log], "log"));
-            key_hints.push(KeyHint::new(&[Command::Enter], "").with_help(&["log"]));
-        }
+        let mut key_hints = navigation_hints(choices.get(self.choice));
+
         if self.undo_node(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
         }
@@ -293,6 +271,7 @@ impl Page for Guided {
             let label = if cx.hides_commands() { "" } else { "commands" };
             key_hints.push(KeyHint::new(&[Command::Script], label));
         }
+
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
@@ -300,10 +279,9 @@ impl Page for Guided {
         if !choices.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Log], "log"));
         }
-        let is_by_hand = |choice: &GuidedChoice| {
-            matches!(choice, GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_))
-        };
-        if cx.is_lab() && choices.iter().any(is_by_hand) || cx.hides_commands() {
+
+        let offers_work_by_hand = cx.is_lab() && choices.iter().any(GuidedChoice::is_by_hand);
+        if offers_work_by_hand || cx.hides_commands() {
             let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
@@ -314,6 +292,7 @@ impl Page for Guided {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let choices = self.choices(cx);
         let last = choices.len().saturating_sub(1);
+
         match command {
             Command::Previous => cx.select_previous_node(),
             Command::Next => cx.select_next_node(),
@@ -361,9 +340,6 @@ impl Page for Guided {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let step = self.step(cx);
-        let done = cx.run.nodes.iter().filter(|n| n.is_past(step)).count();
-        let total = cx.run.nodes.len();
         if cx.run.is_finishing_first {
             return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
                 .to_owned();
@@ -371,29 +347,14 @@ impl Page for Guided {
         if cx.run.stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
+
         if is_change(cx) {
             return change::status_line(cx, self.choices(cx).get(self.choice));
         }
         if self.is_checking(cx) {
             return "Checking what is done already.".to_owned();
         }
-        let nodes = number(total);
-        match done {
-            1 if total == 1 => format!("{}: done and checked.", step.title()),
-            done if done == total => {
-                format!("{}: done and checked on all {nodes} nodes.", step.title())
-            }
-            _ if self.is_running(cx) => {
-                let meaning = if step == Step::Start { quorum::meaning(&cx.cluster()) } else { "" };
-                let status = format!("Running. {done} of {total} done.");
-                let full = format!("{status} {meaning}");
-                if meaning.is_empty() || full.len() > 78 { status } else { full }
-            }
-            _ => {
-                let choice = self.choices(cx).into_iter().nth(self.choice);
-                choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default()
-            }
-        }
+        self.step_status(cx)
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -441,7 +402,8 @@ impl Page for Guided {
             self.step = if is_before_setup { cx.run_until } else { cx.step() };
             pause
         } else if is_setup_begun(cx) {
-            (self.is_resuming, self.reopens_checklist) = (true, true);
+            self.is_resuming = true;
+            self.reopens_checklist = true;
             let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
             vec![Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates })]
         } else {
@@ -449,6 +411,7 @@ impl Page for Guided {
             self.step = Some(Step::Preflight);
             Vec::new()
         };
+
         // Guided mode waits after each step anyway, so there is no pause to end.
         cx.run_until = None;
         effects
@@ -459,13 +422,97 @@ impl Page for Guided {
         if is_change(cx) {
             return breadcrumbs::for_run(cx);
         }
-        let resumed = cx.resumed_step().filter(|_| self.is_checking(cx));
+        let resumed = if self.is_checking(cx) { cx.resumed_step() } else { None };
         breadcrumbs::for_steps(cx, resumed.max(Some(self.step(cx))))
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
         Some(self.step(cx))
     }
+}
+
+/// The hints for Enter and the arrows. Without a `selected` choice, the arrows select a node.
+fn navigation_hints(selected: Option<&GuidedChoice>) -> Vec<KeyHint> {
+    match selected {
+        Some(choice) => vec![
+            KeyHint::new(&[Command::Enter], choice.enter_label()),
+            KeyHint::new(&[Command::Left, Command::Right], "choose"),
+            KeyHint::arrows_up_down(""),
+            KeyHint::new(&[Command::Next, Command::Previous], "")
+                .with_help(&["next node", "previous node"]),
+        ],
+        None => vec![
+            KeyHint::arrows_up_down("node"),
+            KeyHint::new(&[Command::Log], "log"),
+            KeyHint::new(&[Command::Enter], "").with_help(&["log"]),
+        ],
+    }
+}
+
+/// The choices while the `pending` nodes have yet to do `step`.
+fn choices_before(cx: &Context, step: Step, pending: &[&NodeState]) -> Vec<GuidedChoice> {
+    let Some(first) = pending.first() else { return Vec::new() };
+
+    // A member that waits for the others has already been started.
+    let is_waiting = |node: &NodeState| step == Step::Start && start_waits(node);
+    let idle: Vec<_> = pending.iter().copied().filter(|node| !is_waiting(node)).collect();
+    let nodes = if idle.is_empty() { pending } else { &idle };
+    let names = nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let mut choices = vec![GuidedChoice::Run(names)];
+
+    // One member alone never becomes ready, so the last two steps run on all nodes.
+    if !cx.is_lab()
+        && pending.len() == cx.run.nodes.len()
+        && pending.len() > 1
+        && !matches!(step, Step::Start | Step::Verify)
+    {
+        choices.push(GuidedChoice::TryOn(first.plan.name.clone()));
+    }
+
+    if cx.capabilities.shell && step != Step::Preflight {
+        let node = node_begun_by_hand(cx, step, pending).unwrap_or(first);
+        // A start by hand that waits for the others needs them next.
+        let is_first = is_still_required(cx, step) && idle.len() == pending.len();
+        let position = if is_first { 0 } else { choices.len() };
+        choices.insert(position, GuidedChoice::ByHand(node.plan.name.clone()));
+    }
+
+    choices.push(GuidedChoice::RunRemaining);
+    choices
+}
+
+/// The choices once all nodes have done `step`.
+fn choices_after(cx: &Context, step: Step) -> Vec<GuidedChoice> {
+    match steps(cx).iter().skip_while(|planned| **planned != step).nth(1) {
+        Some(next) => vec![GuidedChoice::Next(*next), GuidedChoice::RunRemaining],
+        None => vec![GuidedChoice::RunRemaining],
+    }
+}
+
+/// The first of `nodes` on which `step` was begun by hand, on this visit or an earlier one.
+fn node_begun_by_hand<'a>(
+    cx: &Context,
+    step: Step,
+    nodes: &[&'a NodeState],
+) -> Option<&'a NodeState> {
+    let unfinished = unfinished_node(cx, step);
+    nodes.iter().copied().find(|node| {
+        manual_watch(node, step).is_some() || Some(&node.plan.name) == unfinished.as_ref()
+    })
+}
+
+/// Whether quorate itself is running `step` on the node.
+fn runs_step(node: &NodeState, step: Step) -> bool {
+    node.step == Some(step) && manual_watch(node, step).is_none() && node.outcome(step).is_none()
+}
+
+/// Whether the node is reachable, and its probes have yet to tell if `step` is done.
+fn awaits_probe(cx: &Context, node: &NodeState, step: Step) -> bool {
+    let name = &node.plan.name;
+    let is_checked = cx.run.guidance.checklist(name, step).is_some_and(|list| list.is_checked);
+    let is_open = node.tasks.iter().any(|task| cx.run.is_planned(name, step, task) && !task.holds);
+    let has_answered = node.outcome(step).is_some() || (is_checked && is_open);
+    !has_answered && !node.failed() && !matches!(node.link, Link::Lost(_))
 }
 
 /// Whether the plan consists of changes to an existing cluster.

@@ -82,19 +82,24 @@ impl Review {
         if cx.request.operation.snapshot().is_some() {
             return vec![ReviewAction::Cancel, ReviewAction::RunAll, ReviewAction::Guided];
         }
-        let replace = replaceable_node(cx).map(|_| ReviewAction::Replace);
+
+        let mut actions = vec![ReviewAction::Cancel];
         if cx.run.has_nothing_to_do() {
-            return [ReviewAction::Cancel, ReviewAction::Verify]
-                .into_iter()
-                .chain(cx.resumes_at_verify().then_some(ReviewAction::Guided))
-                .chain(replace)
-                .collect();
+            actions.push(ReviewAction::Verify);
+            if cx.resumes_at_verify() {
+                actions.push(ReviewAction::Guided);
+            }
+        } else {
+            if cx.can_save_plan() && !self.is_short(cx) {
+                actions.push(ReviewAction::Save);
+            }
+            actions.extend([ReviewAction::RunAll, ReviewAction::Guided]);
         }
-        let can_save = cx.can_save_plan() && !self.is_short(cx);
-        let actions =
-            [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
-                .into_iter();
-        actions.filter(|action| *action != ReviewAction::Save || can_save).chain(replace).collect()
+
+        if replaceable_node(cx).is_some() {
+            actions.push(ReviewAction::Replace);
+        }
+        actions
     }
 
     /// Preselects guided mode for a lab's new cluster, or for an exercise with a guided repair.
@@ -105,13 +110,19 @@ impl Review {
         let is_reset = cx.run.has_intent(Intent::Reset);
         let is_lesson =
             cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
-        let preferred = match (cx.is_lab(), cx.run.was_running && cx.run.has_existing_cluster()) {
-            _ if cx.run.has_nothing_to_do() && cx.resumes_at_verify() => ReviewAction::Guided,
-            _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
-            _ if is_lesson && actions.contains(&ReviewAction::Guided) => ReviewAction::Guided,
-            _ if is_reset && !cx.practice() => ReviewAction::Cancel,
-            (true, false) if !cx.run.is_restore() => ReviewAction::Guided,
-            _ => ReviewAction::RunAll,
+        let is_existing = cx.run.was_running && cx.run.has_existing_cluster();
+        let is_lab_setup = cx.is_lab() && !is_existing && !cx.run.is_restore();
+
+        let preferred = if cx.run.has_nothing_to_do() {
+            if cx.resumes_at_verify() { ReviewAction::Guided } else { ReviewAction::Verify }
+        } else if is_lesson && actions.contains(&ReviewAction::Guided) {
+            ReviewAction::Guided
+        } else if is_reset && !cx.practice() {
+            ReviewAction::Cancel
+        } else if is_lab_setup {
+            ReviewAction::Guided
+        } else {
+            ReviewAction::RunAll
         };
         self.choice = actions.iter().position(|action| *action == preferred).unwrap_or_default();
     }
@@ -161,6 +172,7 @@ impl Page for Review {
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Quit], "quit"),
         ];
+
         if self.is_short(cx) {
             key_hints.insert(2, KeyHint::new(&[Command::Diffs], "details"));
         } else if !cx.run.files.is_empty() {
@@ -183,29 +195,7 @@ impl Page for Review {
                 self.expanded = true;
                 self.select_default(cx);
             }
-            Command::Enter => match self.selected(cx) {
-                ReviewAction::Cancel => return cancel(cx),
-                ReviewAction::Save => return save(cx),
-                ReviewAction::Replace => {
-                    let operation = replaceable_node(cx).map(Operation::Replace);
-                    return operation.map_or_else(Vec::new, |operation| cx.start(operation));
-                }
-                ReviewAction::RunAll | ReviewAction::Guided if name_confirmation(cx).is_some() => {
-                    cx.dialogs.extend(name_confirmation(cx));
-                }
-                // Only live runs need confirmation: guided mode waits anyway, and practice machines
-                // are disposable.
-                ReviewAction::RunAll if cx.mode == RunMode::Live => {
-                    cx.dialogs.push_front(Dialog::start_run());
-                }
-                ReviewAction::Guided if cx.run.starts_over() => {
-                    cx.dialogs.push_front(Dialog::start_run());
-                }
-                ReviewAction::RunAll | ReviewAction::Verify => return start_run(),
-                ReviewAction::Guided => {
-                    return vec![Effect::Open(Destination::Page(PageId::Guided))];
-                }
-            },
+            Command::Enter => return run_action(self.selected(cx), cx),
             Command::Back => return cancel(cx),
             Command::Quit | Command::Interrupt => return leave(),
             _ => {}
@@ -280,6 +270,34 @@ impl Page for Review {
         let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
         let has_diff = settings.any(|file| file.counts() != (0, 0));
         (has_diff && !self.is_short(cx)).then_some(diffs::draw_settings)
+    }
+}
+
+/// Carries out the choice that Enter was pressed on, or asks for confirmation first.
+fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
+    match action {
+        ReviewAction::Cancel => cancel(cx),
+        ReviewAction::Save => save(cx),
+        ReviewAction::Replace => match replaceable_node(cx) {
+            Some(node) => cx.start(Operation::Replace(node)),
+            None => Vec::new(),
+        },
+        ReviewAction::RunAll | ReviewAction::Guided if name_confirmation(cx).is_some() => {
+            cx.dialogs.extend(name_confirmation(cx));
+            Vec::new()
+        }
+        // Only live runs need confirmation: guided mode waits anyway, and practice machines are
+        // disposable.
+        ReviewAction::RunAll if cx.mode == RunMode::Live => {
+            cx.dialogs.push_front(Dialog::start_run());
+            Vec::new()
+        }
+        ReviewAction::Guided if cx.run.starts_over() => {
+            cx.dialogs.push_front(Dialog::start_run());
+            Vec::new()
+        }
+        ReviewAction::RunAll | ReviewAction::Verify => start_run(),
+        ReviewAction::Guided => vec![Effect::Open(Destination::Page(PageId::Guided))],
     }
 }
 

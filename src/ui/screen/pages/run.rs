@@ -32,8 +32,9 @@ impl Page for Run {
         if cx.run.stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
-        let lost = cx.run.nodes.iter().find_map(|n| match &n.link {
-            Link::Lost(reason) => Some((&n.plan.name, reason)),
+
+        let lost = cx.run.nodes.iter().find_map(|node| match &node.link {
+            Link::Lost(reason) => Some((&node.plan.name, reason)),
             _ => None,
         });
         if let Some((name, reason)) = lost {
@@ -41,23 +42,17 @@ impl Page for Run {
                 "{name} cannot be reached ({reason}). The machine itself keeps running."
             );
         }
+
         if is_paused(cx) && !cx.run.changes.is_empty() {
             return "Paused: the next step does not begin. p continues.".to_owned();
         }
         if let Some(last_step) = cx.run_until {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
+
         let Some(step) = shown_step(cx) else { return "Checking the result.".to_owned() };
         if cx.run.went && !cx.run.changes.is_empty() && step != Step::Verify {
-            let running = cx.run.nodes.iter().find_map(|node| {
-                let task = node.tasks.iter().find(|task| task.running)?;
-                Some(format!("{}: {}", node.plan.name, task.plan.title))
-            });
-            let activity = running.as_deref().unwrap_or("Checking the cluster");
-            let full = format!("{activity}. q stops safely.");
-            // If the line is too long, drop the task's title: the node's panel shows it too.
-            let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
-            return if fits { full } else { "Changing one member. q stops safely.".to_owned() };
+            return describe_running_change(cx);
         }
         step_words::hint(cx, step).to_owned()
     }
@@ -133,6 +128,20 @@ impl Page for Run {
     }
 }
 
+/// The status line during a change to an existing cluster: the running task, and its node.
+fn describe_running_change(cx: &Context) -> String {
+    let running = cx.run.nodes.iter().find_map(|node| {
+        let task = node.tasks.iter().find(|task| task.running)?;
+        Some(format!("{}: {}", node.plan.name, task.plan.title))
+    });
+    let activity = running.as_deref().unwrap_or("Checking the cluster");
+    let full = format!("{activity}. q stops safely.");
+
+    // If the line is too long, drop the task's title: the node's panel shows it too.
+    let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
+    if fits { full } else { "Changing one member. q stops safely.".to_owned() }
+}
+
 /// The step to show. A change to an existing cluster takes one node at a time through some of the
 /// steps, so the step of the current change is shown.
 fn shown_step(cx: &Context) -> Option<Step> {
@@ -146,7 +155,7 @@ fn shown_step(cx: &Context) -> Option<Step> {
 /// Whether the user has paused the run, or it waits at a pause of guided mode. The second happens
 /// on this page after a guided change is retried.
 fn is_paused(cx: &Context) -> bool {
-    cx.run_until.is_some() || cx.run.went && cx.run.guidance.pause().is_some()
+    cx.run_until.is_some() || (cx.run.went && cx.run.guidance.pause().is_some())
 }
 
 fn toggle_pause(cx: &mut Context) -> Vec<Effect> {

@@ -29,35 +29,28 @@ pub(super) fn lines(
     note: &[Block<'_>],
     width: usize,
 ) -> Vec<Line<'static>> {
-    let paragraph = |text: &str, style: Style| marked(" ".into(), text, style, width);
-    let warning = |text: String| marked(theme.warning(), &text, theme.plain, width);
-    let mut lines = last_command(page, cx).map(&warning).unwrap_or_default();
-
+    let mut lines = match last_command(page, cx) {
+        Some(mistake) => marked(theme.warning(), &mistake, theme.plain, width),
+        None => Vec::new(),
+    };
     if page.done(cx) {
-        // Skip the first sentence of each risk: the task's row in the checklist shows it.
-        let risks = page.tasks(cx).into_iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
-        lines.extend(risks.flat_map(|risk| paragraph(risk, theme.warn)));
-        let done = format!("All done. {}", theme.key_hint(page.continue_hint()));
-        lines.extend(paragraph(&done, theme.strong));
+        lines.extend(done_lines(page, cx, theme, width));
     }
     if !lines.is_empty() {
         return lines;
     }
 
-    let open = page.open_task(cx).filter(|_| page.has_current_results(cx));
-    if matches!(page.hint, Some(Hint::Hint | Hint::Line))
-        && let Some(item) = open.and_then(|task| checklist_item(&task.plan.id))
-    {
-        return paragraph(&format!("Hint: {}", item.hint), theme.warn);
+    if let Some(hint) = requested_hint(page, cx) {
+        return paragraph(&format!("Hint: {hint}"), theme.warn, width);
     }
     if let Some(failure) = page.failure(cx) {
         let detail = failure.evidence.last().unwrap_or(&failure.cause);
         let mut lines = marked(theme.error(), &failure.message, theme.strong, width);
-        lines.extend(paragraph(&text::fit(detail, width * NOTE_LINES), theme.plain));
+        lines.extend(paragraph(&text::fit(detail, width * NOTE_LINES), theme.plain, width));
         return lines;
     }
     if page.hint == Some(Hint::Done) && cx.running() {
-        return paragraph("quorate is doing it. Watch the checklist.", theme.busy);
+        return paragraph("quorate is doing it. Watch the checklist.", theme.busy, width);
     }
 
     // One mistake at a time: the checklist explains its own.
@@ -65,18 +58,43 @@ pub(super) fn lines(
         return Vec::new();
     }
     if let Some(finding) = page.problems(cx).first() {
-        return warning(with_remedy(page, cx, cx.run.local_headline(finding), finding));
+        let problem = with_remedy(page, cx, cx.run.local_headline(finding), finding);
+        return marked(theme.warning(), &problem, theme.plain, width);
     }
     if !page.unstarted_peers(cx).is_empty() {
-        return paragraph(&waiting_start(cx, theme), theme.plain);
+        return paragraph(&waiting_start(cx, theme), theme.plain, width);
     }
 
+    note_lines(note, theme, width)
+}
+
+/// The risks that remain after the step, and how to continue.
+fn done_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    // Skip the first sentence of each risk: the task's row in the checklist shows it.
+    let risks = page.tasks(cx).into_iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
+    let mut lines: Vec<_> = risks.flat_map(|risk| paragraph(risk, theme.warn, width)).collect();
+
+    let done = format!("All done. {}", theme.key_hint(page.continue_hint()));
+    lines.extend(paragraph(&done, theme.strong, width));
+    lines
+}
+
+/// The hint for the first open task, once the user has asked for it.
+fn requested_hint(page: &ByHand, cx: &Context) -> Option<&'static str> {
+    if !matches!(page.hint, Some(Hint::Hint | Hint::Line)) || !page.has_current_results(cx) {
+        return None;
+    }
+    Some(checklist_item(&page.open_task(cx)?.plan.id)?.hint)
+}
+
+/// The first paragraph of the lesson's note, cut to [`NOTE_LINES`].
+fn note_lines(note: &[Block<'_>], theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let note = note.iter().find_map(|block| match block {
         Block::Text(note) => Some(note.replace('\n', " ")),
         Block::Code(_) => None,
     });
     let cells = width.saturating_sub(INDENT.len()) * NOTE_LINES;
-    paragraph(&text::fit(&note.unwrap_or_default(), cells), theme.plain)
+    paragraph(&text::fit(&note.unwrap_or_default(), cells), theme.plain, width)
 }
 
 /// What was wrong with the last command, and why.
@@ -94,7 +112,7 @@ fn last_command(page: &ByHand, cx: &Context) -> Option<String> {
     Some(with_remedy(page, cx, message, &finding))
 }
 
-/// The remedy can be the hidden command.
+/// Appends the remedy, unless it could give away a hidden command.
 fn with_remedy(page: &ByHand, cx: &Context, message: String, finding: &Finding) -> String {
     if page.hides_command(cx) { message } else { format!("{message} {}", finding.remedy) }
 }
@@ -105,6 +123,10 @@ fn waiting_start(cx: &Context, theme: &Theme) -> String {
     format!(
         "`systemctl start` waits until {quorum} members are up; after Ctrl-C, etcd still does. {keys}"
     )
+}
+
+fn paragraph(text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
+    marked(" ".into(), text, style, width)
 }
 
 /// A paragraph with `symbol` in front of its first row.

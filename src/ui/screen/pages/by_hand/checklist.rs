@@ -28,7 +28,10 @@ pub(super) const INDENT: &str = "    ";
 
 /// The task whose mistake the checklist explains.
 pub(super) fn first_mistake<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a TaskState> {
-    page.listed_tasks(cx).into_iter().find(|task| is_wrong(task) && page.has_current_results(cx))
+    if !page.has_current_results(cx) {
+        return None;
+    }
+    page.listed_tasks(cx).into_iter().find(|task| is_wrong(task))
 }
 
 fn is_wrong(task: &TaskState) -> bool {
@@ -45,7 +48,8 @@ pub(super) fn lines(
 ) -> Vec<Line<'static>> {
     let tasks = page.listed_tasks(cx);
     let mistake = first_mistake(page, cx);
-    let is_explained = |task: &TaskState| mistake.is_some_and(|m| m.plan.id == task.plan.id);
+    let is_explained =
+        |task: &TaskState| mistake.is_some_and(|mistake| mistake.plan.id == task.plan.id);
     let rows = |task: &TaskState| {
         if is_explained(task) {
             explain(page, cx, task, theme, width)
@@ -101,15 +105,7 @@ pub(super) fn task_row(
         return pending("not checked yet");
     }
     if task.holds {
-        let waited = page.start_wait_time(cx).filter(|_| is_start && name == task_name::STARTED);
-        return if let Some(time) = waited {
-            let remark = format!("activating {time}. Not stuck: waiting for the others");
-            row(theme.running(), task, theme.plain, theme.muted(remark))
-        } else if let Some(risk) = feedback.risk().next() {
-            row(theme.warning(), task, theme.plain, theme.muted(risk))
-        } else {
-            row(theme.ok(), task, theme.dim, Span::default())
-        };
+        return done_row(page, cx, task, theme);
     }
 
     if is_start && name == task_name::READY && cx.run.changes.is_empty() {
@@ -128,10 +124,24 @@ pub(super) fn task_row(
     }
 }
 
+/// The row of a task whose check has passed.
+fn done_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
+    let starts_etcd =
+        task.plan.id.step == Step::Start && task.plan.id.name.as_str() == task_name::STARTED;
+    if starts_etcd && let Some(time) = page.start_wait_time(cx) {
+        let remark = format!("activating {time}. Not stuck: waiting for the others");
+        row(theme.running(), task, theme.plain, theme.muted(remark))
+    } else if let Some(risk) = Feedback(&task.says).risk().next() {
+        row(theme.warning(), task, theme.plain, theme.muted(risk))
+    } else {
+        row(theme.ok(), task, theme.dim, Span::default())
+    }
+}
+
 fn describe_quorum(page: &ByHand, cx: &Context) -> String {
     let is_waiting = page.start_wait_time(cx).is_some();
     let is_up =
-        |node: &NodeState| node.up() || is_waiting && Some(&node.plan.name) == page.node.as_ref();
+        |node: &NodeState| node.up() || (is_waiting && Some(&node.plan.name) == page.node.as_ref());
 
     let nodes = &cx.run.nodes;
     let up = nodes.iter().filter(|node| is_up(node)).count();
@@ -164,11 +174,11 @@ fn explain(
         return lines;
     }
 
-    let said: Vec<_> = feedback.lines().collect();
-    let single_row = heading(said.concat().into());
-    if said.len() == 1 && single_row.width() <= width {
+    let output: Vec<_> = feedback.lines().collect();
+    let single_row = heading(output.concat().into());
+    if output.len() == 1 && single_row.width() <= width {
         return vec![single_row];
     }
-    let details = said.into_iter().flat_map(wrap).map(Line::from);
+    let details = output.into_iter().flat_map(wrap).map(Line::from);
     std::iter::once(heading(Span::default())).chain(details).collect()
 }

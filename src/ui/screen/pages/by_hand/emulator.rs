@@ -136,12 +136,13 @@ impl Emulator {
         // covers unusual prompts, and one that a background job has printed over.
         let is_reading = self.screen().bracketed_paste();
         let is_usual_prompt = line.ends_with("$ ") || line.ends_with("# ");
+        let is_line_empty = is_usual_prompt || (is_reading && !self.has_typed);
 
         if self.screen().alternate_screen() {
             InputState::FullScreen
         } else if line.starts_with("> ") {
             InputState::Typing
-        } else if !self.awaits_echo && (is_usual_prompt || is_reading && !self.has_typed) {
+        } else if !self.awaits_echo && is_line_empty {
             InputState::EmptyPrompt
         } else if line.starts_with("[sudo") || line.ends_with("assword: ") {
             InputState::Password

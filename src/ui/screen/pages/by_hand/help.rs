@@ -20,7 +20,7 @@ pub(super) fn label(hint: Hint) -> &'static str {
 impl ByHand {
     /// Whether the first open task has a command that the user has not asked to see.
     pub(super) fn hides_command(&self, cx: &Context) -> bool {
-        let Some((node, task)) = self.node.as_ref().zip(self.open_task(cx)) else { return false };
+        let (Some(node), Some(task)) = (&self.node, self.open_task(cx)) else { return false };
         let is_revealed = self.hint >= Some(Hint::Line)
             || cx.run.by_hand.revealed.contains(&(node.clone(), task.plan.id.clone()));
         cx.hides_commands() && !is_revealed && self.command(cx).is_some()
@@ -44,11 +44,14 @@ impl ByHand {
         let (Some(node), Some(hint)) = (self.node.clone(), self.next_hint(cx)) else {
             return Vec::new();
         };
-        (self.hint, self.hinted_task) = (Some(hint), Some(task.to_string()));
+
+        self.hint = Some(hint);
+        self.hinted_task = Some(task.to_string());
         self.shell_mistake = None;
         if hint == Hint::Line {
             return vec![record(Detail::CommandRevealed { node, task })];
         }
+
         let step = task.step;
         let mut effects =
             vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];

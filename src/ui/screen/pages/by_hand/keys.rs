@@ -72,11 +72,11 @@ mod tests {
 
     #[test]
     fn keys_send_what_terminals_send() {
-        let (none, ctrl, alt) = (KeyModifiers::NONE, KeyModifiers::CONTROL, KeyModifiers::ALT);
+        let none = KeyModifiers::NONE;
         for (code, mods, expected) in [
             (KeyCode::Char('é'), none, "é".as_bytes()),
-            (KeyCode::Char('c'), ctrl, b"\x03"),
-            (KeyCode::Char('.'), alt, b"\x1b."),
+            (KeyCode::Char('c'), KeyModifiers::CONTROL, b"\x03"),
+            (KeyCode::Char('.'), KeyModifiers::ALT, b"\x1b."),
             (KeyCode::Enter, none, b"\r"),
             (KeyCode::Up, none, b"\x1b[A"),
             (KeyCode::F(1), none, b"\x1bOP"),

@@ -62,7 +62,7 @@ impl ByHand {
 
     fn record_mistake(&self, found: &Diagnosis) -> Effect {
         let mut entries = vec![Entry::overheard(found)];
-        if let Some((node, step)) = self.node.clone().zip(self.step)
+        if let (Some(node), Some(step)) = (self.node.clone(), self.step)
             && !found.has_tag(Tag::Symptom)
         {
             let work = Work::Step { step, task: None };

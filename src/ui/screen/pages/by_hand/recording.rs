@@ -73,13 +73,16 @@ impl ByHand {
     }
 
     pub(super) fn toggle_recording(&mut self) -> Vec<Effect> {
-        let stop = self.stop_recording();
-        self.recording = stop.is_none().then(Recording::default);
-        Vec::from_iter(stop)
+        if let Some(end_of_recording) = self.stop_recording() {
+            return vec![end_of_recording];
+        }
+        self.recording = Some(Recording::default());
+        Vec::new()
     }
 
     pub(super) fn stop_recording(&mut self) -> Option<Effect> {
-        let node = self.recording.take().and(self.node.clone())?;
+        self.recording.take()?;
+        let node = self.node.clone()?;
         Some(record(Detail::ShellScreen { node, rows: Vec::new(), purpose: None }))
     }
 
@@ -90,7 +93,9 @@ impl ByHand {
     }
 
     pub(crate) fn record_if_due(&mut self, cx: &Context) -> Option<Effect> {
-        self.recording_due_in(cx).filter(Duration::is_zero)?;
+        if !self.recording_due_in(cx)?.is_zero() {
+            return None;
+        }
         let screen = self.capture(cx)?;
         self.recording = Some(Recording { last: Some((screen.clone(), cx.now)) });
         Some(record(screen))
@@ -119,25 +124,30 @@ impl Emulator {
     /// The screen's text, without trailing blank rows, the password and the content of PEM files.
     fn redacted_rows(&self, password: &SudoPassword) -> Vec<String> {
         let rows = password.rows_without_it(self.screen());
-        let is_base64 = |word: &str| {
-            !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "+/=".contains(c))
-        };
-        // A checksum is as long as a key, but it is no secret, and has no upper-case letters.
-        let is_secret = |word: &str| {
-            word.len() >= MIN_SECRET_LENGTH && is_base64(word) && word != word.to_lowercase()
-        };
+
         let mut redacted = Vec::new();
         let mut in_pem = false;
         for (index, row) in rows.iter().map(|row| row.trim_end()).enumerate() {
             let ends_pem = rows.get(index + 1).is_some_and(|next| next.starts_with("-----END"));
-            let is_hidden = row.split(' ').any(is_secret) || (in_pem || ends_pem) && is_base64(row);
+            let is_pem_content = (in_pem || ends_pem) && is_base64(row);
+            let is_hidden = is_pem_content || row.split(' ').any(looks_like_secret);
             in_pem = is_hidden || row.starts_with("-----BEGIN");
             redacted.push(if is_hidden { NOT_RECORDED } else { row }.to_owned());
         }
-        redacted
-            .truncate(redacted.iter().rposition(|row| !row.is_empty()).map_or(0, |last| last + 1));
+
+        let used_rows = redacted.iter().rposition(|row| !row.is_empty()).map_or(0, |last| last + 1);
+        redacted.truncate(used_rows);
         redacted
     }
+}
+
+fn is_base64(word: &str) -> bool {
+    !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "+/=".contains(c))
+}
+
+/// A checksum is as long as a key, but it is no secret, and has no upper-case letters.
+fn looks_like_secret(word: &str) -> bool {
+    word.len() >= MIN_SECRET_LENGTH && is_base64(word) && word != word.to_lowercase()
 }
 
 #[cfg(test)]

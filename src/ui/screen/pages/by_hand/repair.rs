@@ -14,46 +14,56 @@ const GOAL_WIDTH: usize = 24;
 
 pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let checklist = repair_shell::checklist(cx);
-    let cells = writer.width();
-    let headline =
-        live::status(cx).map(|status| text::wrap(&live::headline(cx, status), cells, "", ""));
-    let help = help::for_fault(cx).map(|help| text::wrap(&help, cells, "", "")).unwrap_or_default();
-    let command = repair_shell::next_command(cx).map(|command| text::wrap_command(&command, cells));
-    let guided = "Press F2, then g: guided mode shows each command, on the right node.";
-    let command =
-        command.or(repair_shell::guided_repair(cx).map(|_| text::wrap(guided, cells, "", "")));
-    let command = command.or_else(|| Some(text::wrap(&remedy(page, cx)?, cells, "", "")));
-    let advice = help.into_iter().map(|row| Line::styled(row, theme.warn));
-    let advice: Vec<_> = advice
-        .chain(command.into_iter().flatten().map(|row| Line::styled(row, theme.busy)))
-        .collect();
+    let advice = advice(page, cx, theme, writer.width());
+
     // In a small window, leave out the headline to make room for the checklist.
-    if writer.rows_left() > checklist.len() + advice.len().max(2) {
-        for line in headline.into_iter().flatten() {
+    if writer.rows_left() > checklist.len() + advice.len().max(2)
+        && let Some(status) = live::status(cx)
+    {
+        for line in text::wrap(&live::headline(cx, status), writer.width(), "", "") {
             writer.line(Span::styled(line, theme.strong));
         }
     }
-    for check in checklist {
-        let symbol = match check.passed {
-            Some(true) => theme.ok(),
-            Some(false) => theme.error(),
-            None => theme.muted("·"),
-        };
-        let row = format!(" {} {}", text::pad_to_width(check.goal, GOAL_WIDTH), check.problem);
-        writer.line(Line::from(vec![symbol, row.into()]));
-    }
+
+    writer.lines(checklist.iter().map(|check| check_line(check, theme)));
+
     if page.done(cx) {
         let done = match live::down_members(cx).first() {
             Some(next) => format!("Done here. {} is next.", next.name),
             None => "All done.".to_owned(),
         };
-        writer.line(Span::styled(
-            format!("{done} {}", theme.key_hint(page.continue_hint())),
-            theme.strong,
-        ));
+        let keys = theme.key_hint(page.continue_hint());
+        writer.line(Span::styled(format!("{done} {keys}"), theme.strong));
     } else {
         writer.lines(advice);
     }
+}
+
+fn check_line(check: &repair_shell::Check, theme: &Theme) -> Line<'static> {
+    let symbol = match check.passed {
+        Some(true) => theme.ok(),
+        Some(false) => theme.error(),
+        None => theme.muted("·"),
+    };
+    let row = format!(" {} {}", text::pad_to_width(check.goal, GOAL_WIDTH), check.problem);
+    Line::from(vec![symbol, row.into()])
+}
+
+/// The help that the user has asked for, and what to do next.
+fn advice(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let wrap = |text: &str| text::wrap(text, width, "", "");
+    let help = help::for_fault(cx).map(|help| wrap(&help)).unwrap_or_default();
+    let next_action = if let Some(command) = repair_shell::next_command(cx) {
+        text::wrap_command(&command, width)
+    } else if repair_shell::guided_repair(cx).is_some() {
+        wrap("Press F2, then g: guided mode shows each command, on the right node.")
+    } else {
+        remedy(page, cx).map(|remedy| wrap(&remedy)).unwrap_or_default()
+    };
+
+    let help = help.into_iter().map(|row| Line::styled(row, theme.warn));
+    let next_action = next_action.into_iter().map(|row| Line::styled(row, theme.busy));
+    help.chain(next_action).collect()
 }
 
 /// The remedy of the first finding about the shell's node, or else about the whole cluster.

@@ -34,6 +34,7 @@ pub(super) fn draw(
         writer.lines(task(exercise, cx, theme, writer.width()));
         return writer.overflow_hint(theme.muted("… F2, then w: more"));
     }
+
     let checklist = repair_shell::checklist(cx);
     let open = repair_shell::open_step(cx).map(|(index, _)| index);
     let progress = match open {
@@ -43,18 +44,44 @@ pub(super) fn draw(
     };
     let panel = Panel::new(&exercise.title).subtitle(progress).active(!page.in_shell);
     let mut writer = panel.draw(theme, area, buf);
+
     let mut advice = advice(exercise, cx, theme, writer.width());
-    advice.extend(
-        page.done(cx).then(|| Line::styled(theme.key_hint(page.continue_hint()), theme.strong)),
-    );
+    if page.done(cx) {
+        advice.push(Line::styled(theme.key_hint(page.continue_hint()), theme.strong));
+    }
+
     // In a small window, the steps around the open one are enough.
-    let focus = open.map_or(if page.done(cx) { checklist.len() } else { 0 }, |index| index + 1);
-    let rows = writer.rows_left().saturating_sub(advice.len());
-    let focus = if rows > 1 { focus } else { focus.saturating_sub(1) };
-    // If the advice needs all rows, leave out the checklist: the title still shows the step's
-    // number.
-    let visible =
-        if rows == 0 { 0..0 } else { writer.visible(checklist.len(), focus, advice.len()) };
+    let focus = match open {
+        Some(index) => index + 1,
+        None if page.done(cx) => checklist.len(),
+        None => 0,
+    };
+    draw_checklist(&checklist, focus, advice.len(), theme, &mut writer);
+
+    if writer.rows_left() > advice.len() {
+        writer.blank();
+    }
+    writer.lines(advice);
+    writer.overflow_hint(theme.muted("… F2, then w: more"));
+}
+
+/// Draws the steps that fit above the advice, scrolled to the one at `focus`. A single row shows
+/// the step before that one instead.
+fn draw_checklist(
+    checklist: &[repair_shell::Check],
+    focus: usize,
+    advice_rows: usize,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let focus = match writer.rows_left().saturating_sub(advice_rows) {
+        // The advice needs all rows. The title still shows the step's number.
+        0 => return,
+        1 => focus.saturating_sub(1),
+        _ => focus,
+    };
+
+    let visible = writer.visible(checklist.len(), focus, advice_rows);
     for check in checklist.get(visible).into_iter().flatten() {
         let (status, style) = match check.passed {
             Some(true) => (StepStatus::Done, theme.plain),
@@ -63,11 +90,6 @@ pub(super) fn draw(
         };
         writer.line(vec![theme.status(status), Span::styled(format!(" {}", check.goal), style)]);
     }
-    if writer.rows_left() > advice.len() {
-        writer.blank();
-    }
-    writer.lines(advice);
-    writer.overflow_hint(theme.muted("… F2, then w: more"));
 }
 
 fn warning(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
@@ -80,10 +102,12 @@ fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<L
     let Some(exam) = &exercise.exam else { return Vec::new() };
     let mut lines =
         exam::rejection_reason(cx).map(|text| warning(&text, theme, width)).unwrap_or_default();
+
     let nodes = cx.run.nodes.iter().take(exam.members).map(|node| &node.plan);
     let nodes: Vec<_> = nodes.map(|node| format!("{} {}", node.name, node.address)).collect();
     let nodes = text::wrap(&nodes.join(", "), width, "", "").into_iter();
     lines.extend(nodes.map(|row| Line::styled(row, theme.strong)));
+
     let task = repair_shell::fill(cx, &exam.task).unwrap_or_default();
     lines.extend(prose::lines(&Block::Text(&task), theme, width));
     lines
@@ -102,6 +126,7 @@ fn advice(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec
             Vec::new()
         };
     };
+
     let help = match help::opened_for_step(cx) {
         None => Vec::new(),
         Some(Hint::Hint) => {
@@ -113,6 +138,7 @@ fn advice(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec
             rows.into_iter().map(|row| Line::styled(row, theme.busy)).collect()
         }
     };
+
     let finding = repair_shell::finding(cx).map(|text| warning(text, theme, width));
     [paragraph(&step.text), finding.unwrap_or_default(), help].concat()
 }
@@ -124,30 +150,34 @@ pub(super) fn draw_sidebar(
     writer: &mut RowWriter<'_>,
 ) {
     if exercise.is_exam() {
-        if cx.overlay.is_some() {
-            writer.lines(task(exercise, cx, theme, writer.width()));
-            writer.blank();
-        }
-        writer.line(Span::styled("Checked when you hand it in", theme.strong));
-        for (index, step) in exercise.steps.iter().enumerate() {
-            let (symbol, style) = match exam::has_met(cx, index) {
-                Some(true) => ("✓ ", theme.good),
-                Some(false) => ("✗ ", theme.bad),
-                None => ("· ", theme.plain),
-            };
-            writer.wrapped(symbol, "  ", &step.goal, style);
-        }
-        return;
+        return draw_exam_sidebar(exercise, cx, theme, writer);
     }
+
     let help = "Stuck? After F2, h gives a hint, and then the command. F3 types the command. The \
                 report notes the help that you use.";
     prose::write(writer, theme, &[&exercise.summary, help].map(Block::Text));
+
     // The checklist panel shows the same advice, so repeat it only when this text opens as an
     // overlay.
     if cx.overlay.is_some() {
-        for line in [Line::default()].into_iter().chain(advice(exercise, cx, theme, writer.width()))
-        {
-            writer.line(line);
-        }
+        writer.line(Line::default());
+        writer.lines(advice(exercise, cx, theme, writer.width()));
+    }
+}
+
+fn draw_exam_sidebar(exercise: &Exercise, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    if cx.overlay.is_some() {
+        writer.lines(task(exercise, cx, theme, writer.width()));
+        writer.blank();
+    }
+
+    writer.line(Span::styled("Checked when you hand it in", theme.strong));
+    for (index, step) in exercise.steps.iter().enumerate() {
+        let (symbol, style) = match exam::has_met(cx, index) {
+            Some(true) => ("✓ ", theme.good),
+            Some(false) => ("✗ ", theme.bad),
+            None => ("· ", theme.plain),
+        };
+        writer.wrapped(symbol, "  ", &step.goal, style);
     }
 }

@@ -11,7 +11,7 @@ use tui_term::widget::{Cursor, PseudoTerminal};
 
 use super::{advice, checklist};
 use crate::{
-    event::Step,
+    event::{Finding, Step, state::TaskState},
     logic::{
         plan::ChangeKind,
         script::task_name,
@@ -50,11 +50,13 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     // Never crop an enlarged shell, or a full-screen program such as an editor.
     let is_fixed = page.is_enlarged || page.shell.screen().alternate_screen();
     let tallest = usual_rows + if is_fixed { 0 } else { shell_rows.saturating_sub(MIN_SHELL_ROWS) };
+
     let room = Panel::inner(split_top(parts.body, tallest).0);
     let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
     let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
     let rows = if page.lacks_checklist { 0 } else { wanted.clamp(usual_rows, tallest) };
     let (above, below) = split_top(parts.body, rows);
+
     if let Some(exercise) = repair_shell::tutorial(cx) {
         super::tutorial::draw(page, exercise, cx, theme, above, buf);
     } else if rows > 0 {
@@ -67,26 +69,37 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
         }
         writer.overflow_hint(theme.muted("  … F2, then v: more"));
     }
+
+    let panel = shell_panel(page, cx).joined(rows > 0 && page.joins_panels(cx));
+    cx.add_target(below, Target::Key(Command::Focus));
+    draw_shell(page, theme, &mut panel.draw(theme, below, buf));
+}
+
+fn shell_panel(page: &ByHand, cx: &Context) -> Panel {
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let panel = Panel::new(format!("{}@{node}", page.user(cx)))
         .summary(other_keys(page))
-        .joined(rows > 0 && page.joins_panels(cx));
-    let panel = if page.recording.is_some() { panel.subtitle("recording") } else { panel };
-    cx.add_target(below, Target::Key(Command::Focus));
-    let mut writer = panel.active(page.in_shell).draw(theme, below, buf);
+        .active(page.in_shell);
+    if page.recording.is_some() { panel.subtitle("recording") } else { panel }
+}
+
+fn draw_shell(page: &ByHand, theme: &Theme, writer: &mut RowWriter<'_>) {
     if !page.has_output && page.ended.is_none() {
         return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });
     }
+
+    let screen = page.shell.screen();
     let cursor =
         Cursor::default().style(theme.plain).visibility(page.in_shell && page.ended.is_none());
     let (area, buf) = writer.take(writer.rows_left());
-    let mut whole = Buffer::empty(Rect { y: 0, height: shell_rows, ..area });
-    PseudoTerminal::new(page.shell.screen()).cursor(cursor).render(whole.area, &mut whole);
+    let mut whole = Buffer::empty(Rect { y: 0, height: screen.size().0, ..area });
+    PseudoTerminal::new(screen).cursor(cursor).render(whole.area, &mut whole);
+
     // Resizing the shell for each command would garble it, so its top rows are cropped instead.
-    let cropped = (page.shell.screen().cursor_position().0 + 1).saturating_sub(area.height);
+    let cropped = (screen.cursor_position().0 + 1).saturating_sub(area.height);
     for position in area.positions() {
         let source = whole.cell((position.x, position.y - area.y + cropped));
-        if let Some((cell, source)) = buf.cell_mut(position).zip(source) {
+        if let (Some(cell), Some(source)) = (buf.cell_mut(position), source) {
             cell.clone_from(source);
         }
     }
@@ -130,16 +143,10 @@ fn step_lines(
     step: Step,
     room: Rect,
 ) -> Vec<Line<'static>> {
-    let (width, height) = (usize::from(room.width), usize::from(room.height));
-    // A restore or recovery uses its own lesson only for Configure. In the other steps, the members
-    // do the same as in a setup.
-    let is_restoring = lesson::is_rebuild(cx) && step == Step::Configure;
-    let lesson = if is_restoring { lesson::current(cx, step) } else { lesson::of(cx, step) };
-    let note = match paused_kind(cx).filter(|kind| kind.joins()).and_then(|_| join_note(step)) {
-        Some(note) => vec![Block::Text(note)],
-        None => lesson.by_hand,
-    };
-    let footer = advice::lines(page, cx, theme, &note, width);
+    let width = usize::from(room.width);
+    let height = usize::from(room.height);
+    let footer = advice::lines(page, cx, theme, &step_note(cx, step), width);
+
     if page.is_enlarged {
         let open = page.listed_tasks(cx).into_iter().find(|task| !task.holds);
         return match open {
@@ -160,9 +167,22 @@ fn step_lines(
     lines
 }
 
+/// The lesson's note about doing `step` by hand.
+fn step_note(cx: &Context, step: Step) -> Vec<Block<'static>> {
+    let is_joining = paused_kind(cx).is_some_and(ChangeKind::joins);
+    if is_joining && let Some(note) = join_note(step) {
+        return vec![Block::Text(note)];
+    }
+
+    // A restore or recovery uses its own lesson only for Configure. In the other steps, the members
+    // do the same as in a setup.
+    let is_restoring = lesson::is_rebuild(cx) && step == Step::Configure;
+    let lesson = if is_restoring { lesson::current(cx, step) } else { lesson::of(cx, step) };
+    lesson.by_hand
+}
+
 /// The complete command for the first open task, or what happens instead.
 fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let code = |line: String| Span::styled(line, theme.accent);
     let message = match (page.next_command(cx).as_deref(), page.open_task(cx)) {
         (_, Some(task))
             if task.plan.id.name == task_name::READY && !page.unstarted_peers(cx).is_empty() =>
@@ -170,14 +190,7 @@ fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Ve
             "Nothing to type.".to_owned()
         }
         _ if page.hides_command(cx) => "The command is hidden. F3 helps.".to_owned(),
-        (Some(command), _) if text::width(command) + COMMAND_LABEL.len() <= width => {
-            return vec![Line::from(vec![theme.muted(COMMAND_LABEL), code(command.to_owned())])];
-        }
-        (Some(command), _) => {
-            let lines = text::wrap_command(command, width).into_iter().map(code);
-            let label = theme.muted("Type these lines, or press F3:");
-            return std::iter::once(label).chain(lines).map(Line::from).collect();
-        }
+        (Some(command), _) => return command_to_type(command, theme, width),
         _ if !page.has_current_results(cx) => "Checking the node.".to_owned(),
         (None, Some(task)) if page.is_automatic(cx, task) => {
             format!("quorate: {}", task.plan.title)
@@ -194,38 +207,60 @@ fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Ve
     vec![theme.muted(message).into()]
 }
 
+/// The command beside its label if it fits there, or else below it.
+fn command_to_type(command: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let code = |line: String| Span::styled(line, theme.accent);
+    if text::width(command) + COMMAND_LABEL.len() <= width {
+        return vec![Line::from(vec![theme.muted(COMMAND_LABEL), code(command.to_owned())])];
+    }
+
+    let label = theme.muted("Type these lines, or press F3:");
+    let lines = text::wrap_command(command, width).into_iter().map(code);
+    std::iter::once(label).chain(lines).map(Line::from).collect()
+}
+
 /// The sidebar: the problems in full, and how to get help.
 pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let available = writer.width();
-    let has_remedies = !page.hides_command(cx);
+    draw_sidebar_problems(page, cx, theme, writer);
+
+    let plain = Style::new();
+    if page.step.is_some() {
+        let help = "Stuck? After F2, h gives you a hint, then does the step for you.";
+        write_wrapped(writer, help, plain);
+        if cx.is_lab() {
+            write_wrapped(writer, "The report notes the hints you used. That is fine.", plain);
+        }
+        write_wrapped(writer, " ", plain);
+    }
+
+    let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
+    write_wrapped(writer, "To work in a terminal of your own:", plain);
+    write_wrapped(writer, &format!("quorate shell {node} {}", cx.cluster_arg()), theme.strong);
+    write_wrapped(writer, " ", plain);
+}
+
+fn draw_sidebar_problems(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    // A repair's checklist has no room for the last command's mistake.
+    let is_repair = page.step.is_none();
+    let last = if is_repair { page.shell_diagnosis(cx).map(|found| found.finding()) } else { None };
     // The checklist explains the first mistake, and the others wait for their turn.
     let is_explained = checklist::first_mistake(page, cx).is_some();
     let problems = if is_explained { Vec::new() } else { page.problems(cx) };
-    // A repair's checklist has no room for the last command's mistake.
-    let last =
-        page.shell_diagnosis(cx).filter(|_| page.step.is_none()).map(|found| found.finding());
-    let mut paragraph = |text: &str, style: Style| {
-        for line in text::wrap(text, available, "", "") {
-            writer.line(Line::from(Span::styled(line, style)));
-        }
-    };
+
+    let has_remedies = !page.hides_command(cx);
     for finding in last.iter().chain(problems) {
-        paragraph(&finding.says, theme.strong);
         let remedy = if has_remedies { finding.remedy.as_str() } else { "" };
-        paragraph(&format!("{} {remedy}", finding.cause), Style::new());
-        paragraph(" ", Style::new());
+        write_wrapped(writer, &finding.says, theme.strong);
+        write_wrapped(writer, &format!("{} {remedy}", finding.cause), Style::new());
+        write_wrapped(writer, " ", Style::new());
     }
-    let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
-    if page.step.is_some() {
-        paragraph("Stuck? After F2, h gives you a hint, then does the step for you.", Style::new());
-        if cx.is_lab() {
-            paragraph("The report notes the hints you used. That is fine.", Style::new());
-        }
-        paragraph(" ", Style::new());
+}
+
+/// Unlike with [`RowWriter::wrapped`], a blank line does not count as an overflow.
+fn write_wrapped(writer: &mut RowWriter<'_>, text: &str, style: Style) {
+    for line in text::wrap(text, writer.width(), "", "") {
+        writer.line(Span::styled(line, style));
     }
-    paragraph("To work in a terminal of your own:", Style::new());
-    paragraph(&format!("quorate shell {node} {}", cx.cluster_arg()), theme.strong);
-    paragraph(" ", Style::new());
 }
 
 /// Lists each check as it was run, with its output.
@@ -234,47 +269,66 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
         let mut writer = Panel::new("Checks").active(true).fill(theme, &mut writer, 0);
         return writer.line("Nothing is being done by hand right now.");
     };
+
     let panel = Panel::new(node.plan.name.as_str()).subtitle("checks").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
     let available = writer.width().saturating_sub(4);
+
     cx.scroll.draw(&mut writer, |writer| {
         // quorate's own tasks come last.
         let mut tasks = page.tasks(cx);
         tasks.sort_by_key(|task| page.is_automatic(cx, task));
         for task in tasks {
-            let symbol = if task.holds { theme.ok() } else { theme.error() };
-            let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
-            writer.line(Line::from(vec![symbol, title]));
-            // Output from before the task was done is out of date.
-            let message = Feedback(&task.says).lines().filter(|_| !task.holds);
-            for message in message
-                .flat_map(|message| text::wrap_code(&format!("  returned  {message}"), available))
-            {
-                writer.line(Line::raw(message));
-            }
-            writer.line(Line::raw(match checklist_item(&task.plan.id) {
-                _ if !task.holds => "  exit 1: no".to_owned(),
-                Some(item) => format!("  exit 0: yes, {}", item.check),
-                None => "  exit 0: yes".to_owned(),
-            }));
-            // While commands are hidden, hide the probe's script too: it can contain the command
-            // that corrects a mistake.
-            let script = task.plan.holds.lines().filter(|_| !cx.hides_commands());
-            for line in script.flat_map(|line| text::wrap_code(line, available)) {
-                writer.line(theme.muted(format!("  | {line}")));
-            }
+            draw_check(task, cx, theme, available, writer);
         }
+
         let last = page.shell_diagnosis(cx).map(|found| found.finding());
         for finding in last.iter().chain(page.problems(cx)) {
-            writer.line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
-            for line in
-                text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
-            {
-                writer.line(Line::raw(format!("  {line}")));
-            }
+            draw_finding(finding, theme, available, writer);
         }
     });
     writer.overflow_hint(theme.more("PgDn"));
+}
+
+/// Draws a task's title, the output and exit status of its probe, and the probe's script.
+fn draw_check(
+    task: &TaskState,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+    writer: &mut RowWriter<'_>,
+) {
+    let symbol = if task.holds { theme.ok() } else { theme.error() };
+    let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
+    writer.line(Line::from(vec![symbol, title]));
+
+    // Output from before the task was done is out of date.
+    if !task.holds {
+        for message in Feedback(&task.says).lines() {
+            let rows = text::wrap_code(&format!("  returned  {message}"), width);
+            writer.lines(rows.into_iter().map(Line::raw));
+        }
+    }
+    writer.line(Line::raw(match checklist_item(&task.plan.id) {
+        _ if !task.holds => "  exit 1: no".to_owned(),
+        Some(item) => format!("  exit 0: yes, {}", item.check),
+        None => "  exit 0: yes".to_owned(),
+    }));
+
+    // While commands are hidden, hide the probe's script too: it can contain the command that
+    // corrects a mistake.
+    if !cx.hides_commands() {
+        for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, width)) {
+            writer.line(theme.muted(format!("  | {line}")));
+        }
+    }
+}
+
+fn draw_finding(finding: &Finding, theme: &Theme, width: usize, writer: &mut RowWriter<'_>) {
+    writer.line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
+    for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), width, "", "") {
+        writer.line(Line::raw(format!("  {line}")));
+    }
 }
 
 #[cfg(test)]

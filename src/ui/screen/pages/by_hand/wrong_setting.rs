@@ -25,13 +25,8 @@ pub(super) fn place(line: Option<usize>, others: usize) -> String {
 
 pub(super) fn lines(setting: &WrongSetting<'_>, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let WrongSetting { key, actual, expected } = *setting;
-    let parts = |value: Option<&str>, other: Option<&str>, absent: &str, style: Style| {
-        let Some(value) = value else { return vec![theme.muted(absent)] };
-        let [before, differing, after] = split_at_difference(value, other.unwrap_or_default());
-        vec![Span::raw(before), Span::styled(differing, style), Span::raw(after)]
-    };
-    let is = parts(actual, expected, "missing", theme.bad);
-    let should_be = parts(expected, actual, "removed", theme.good.patch(theme.strong));
+    let is = value_spans(actual, expected, "missing", theme.bad, theme);
+    let should_be = value_spans(expected, actual, "removed", theme.good.patch(theme.strong), theme);
 
     let mut lines = vec![Line::from(theme.muted(format!("{INDENT}{key}")))];
     lines.extend(labeled_rows("is", &is, theme, width));
@@ -39,13 +34,27 @@ pub(super) fn lines(setting: &WrongSetting<'_>, theme: &Theme, width: usize) -> 
     lines
 }
 
+/// `value`, with the part that differs from `other` in `style`; or `placeholder` if there is none.
+fn value_spans(
+    value: Option<&str>,
+    other: Option<&str>,
+    placeholder: &str,
+    style: Style,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    let Some(value) = value else { return vec![theme.muted(placeholder)] };
+    let [before, differing, after] = split_at_difference(value, other.unwrap_or_default());
+    vec![Span::raw(before), Span::styled(differing, style), Span::raw(after)]
+}
+
 /// The start that `value` shares with `other`, the part that differs, and the shared end.
 fn split_at_difference(value: &str, other: &str) -> [String; 3] {
-    let (own, others) = (tokens(value), tokens(other));
-    let start = own.iter().zip(&others).take_while(|(a, b)| a == b).count();
-    let (before, rest) = own.split_at(start);
+    let value = tokens(value);
+    let other = tokens(other);
+    let start = value.iter().zip(&other).take_while(|(a, b)| a == b).count();
+    let (before, rest) = value.split_at(start);
 
-    let from_end = rest.iter().rev().zip(others.iter().skip(start).rev());
+    let from_end = rest.iter().rev().zip(other.iter().skip(start).rev());
     let end = from_end.take_while(|(a, b)| a == b).count();
     let (differing, after) = rest.split_at(rest.len() - end);
     [before.concat(), differing.concat(), after.concat()]

@@ -57,6 +57,7 @@ pub(super) fn choices(cx: &Context) -> Vec<GuidedChoice> {
         }
         Some(Pause::Change(change)) => change,
     };
+
     let mut choices = Vec::new();
     if let Some(part) = &change.part {
         choices.extend(part.nodes.first().cloned().map(GuidedChoice::ByHand));
@@ -65,6 +66,7 @@ pub(super) fn choices(cx: &Context) -> Vec<GuidedChoice> {
         let position = if part.is_begun { 0 } else { choices.len() };
         choices.insert(position, GuidedChoice::Run(part.nodes.clone()));
     }
+
     choices.push(GuidedChoice::RunChange(change.serial));
     if change.part.is_none() && change.can_be_manual && cx.capabilities.shell {
         choices.push(GuidedChoice::BeginByHand(change.serial));
@@ -137,28 +139,44 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         let step = progress::step_of_change(cx);
         return progress::draw_changes(cx, theme, step, area, buf);
     }
+
     let above_menu = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
     let (headline, body) = split_top(above_menu, 1);
     RowWriter::new(headline, buf).put(1, progress::describe_cluster(&cx.cluster(), theme));
+
     let side_width = progress::side_width(area.width);
-    if !progress::is_tall(area) {
-        let (top, why) = split_bottom(body, WHY_ROWS.min(body.height * 2 / 3));
-        let (list, picture) = split_right(top, side_width);
-        change_list::draw(cx, theme, list, buf);
-        cluster_panel::draw(cx, theme, picture, buf);
-        return draw_explanation(cx, theme, why, buf);
+    if progress::is_tall(area) {
+        draw_tall(cx, theme, side_width, body, buf);
+    } else {
+        draw_compact(cx, theme, side_width, body, buf);
     }
+}
+
+/// Draws the plan beside the picture, and the explanation below both.
+fn draw_compact(cx: &Context, theme: &Theme, side_width: u16, area: Rect, buf: &mut Buffer) {
+    let (top, why) = split_bottom(area, WHY_ROWS.min(area.height * 2 / 3));
+    let (list, picture) = split_right(top, side_width);
+    change_list::draw(cx, theme, list, buf);
+    cluster_panel::draw(cx, theme, picture, buf);
+    draw_explanation(cx, theme, why, buf);
+}
+
+/// Draws the plan and the explanation on the left, the picture and the node's activity on the
+/// right, and the member table at the bottom.
+fn draw_tall(cx: &Context, theme: &Theme, side_width: u16, area: Rect, buf: &mut Buffer) {
     let table_rows = member_table::live::height(cx);
-    let has_table = body.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
-    let (body, table) = split_bottom(body, if has_table { table_rows } else { 0 });
+    let has_table = area.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
+    let (body, table) = split_bottom(area, if has_table { table_rows } else { 0 });
     if has_table {
         member_table::live::draw(cx, theme, None, table, buf);
     }
+
     let (main, side) = split_right(body, side_width);
     let list_rows = change_list::rows(cx, theme, main.width);
     let (list, why) = split_top(main, list_rows.min(main.height.saturating_sub(WHY_ROWS)));
     change_list::draw(cx, theme, list, buf);
     draw_explanation(cx, theme, why, buf);
+
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw(cx, theme, node, buf);
@@ -171,15 +189,19 @@ fn draw_explanation(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let title = text::fit(title, usize::from(area.width).saturating_sub(8));
     let mut writer = Panel::new(title).summary(theme.key_hint("w: more")).draw(theme, area, buf);
     let width = writer.width().saturating_sub(LABEL_WIDTH);
+
     let what = cx.run.guidance.part().map(describe_part).or(change.map(PlannedChange::details));
     let what = text::wrap(&text::fit(&what.unwrap_or_default(), 2 * width), width, "", "");
     let what = what.into_iter().filter(|line| !line.is_empty());
     let what: Vec<_> = what.map(|line| Span::styled(line, theme.busy).into()).collect();
-    let paused = cx.run.guidance.paused_change();
-    let why = paused
-        .map_or_else(|| lesson::of(cx, Step::Verify).purpose, |paused| for_change(paused.kind));
+
+    let why = match cx.run.guidance.paused_change() {
+        Some(paused) => for_change(paused.kind),
+        None => lesson::of(cx, Step::Verify).purpose,
+    };
     let why =
         lesson::first_sentences(&why, theme, width, writer.rows_left().saturating_sub(what.len()));
+
     for (label, lines) in [("What", what), ("Why", why)] {
         for (index, line) in lines.into_iter().enumerate() {
             writer.line(theme.labeled(if index == 0 { label } else { "" }, LABEL_WIDTH, line));

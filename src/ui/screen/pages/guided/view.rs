@@ -28,7 +28,8 @@ const LESSON_ROWS: u16 = 9;
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let step = page.step(cx);
     let choices = page.choices(cx);
-    if choices.is_empty() && page.is_running(cx) || !theme.has_keys {
+    let shows_progress = choices.is_empty() && page.is_running(cx);
+    if shows_progress || !theme.has_keys {
         return progress::draw_setup(cx, theme, step, Some(step), area, buf);
     }
 
@@ -78,6 +79,7 @@ pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
     let is_required = is_still_required(cx, step);
     let skips_required =
         || Step::BOOTSTRAP.into_iter().any(|later| later >= step && is_still_required(cx, later));
+
     match (choice, first_node_done(cx, step)) {
         (GuidedChoice::ByHand(_), _) if is_required => {
             let others = match cx.run.nodes.len() {

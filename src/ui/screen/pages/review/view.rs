@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use crate::{
     base::units,
     cluster::{MemberName, backup::BackupPolicy, kubeadm},
-    event::{Intent, Step, words::number},
+    event::{Intent, Step, state::NodeState, words::number},
     logic::{
         findings::{FindingId, placeholder},
         record::change::{Cost, Subject},
@@ -16,7 +16,7 @@ use crate::{
     ui::screen::{
         Context, Overlay, backups, kubernetes,
         pages::review::{Review, preflight_warnings},
-        problems::{Problem, unchecked_nodes},
+        problems::unchecked_nodes,
         widgets::{
             diffs, menu, names, overview,
             panel::{FRAME_ROWS, Panel},
@@ -32,15 +32,19 @@ const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rol
 
 /// The note for a plan that only copies renewed certificates, and so restarts no member.
 fn renewal_note(cx: &Context) -> Option<String> {
-    let changed = || cx.run.files.iter().filter(|file| !file.diff.is_empty());
+    let changed: Vec<_> = cx.run.files.iter().filter(|file| !file.diff.is_empty()).collect();
+    let writes_only_certificates = !changed.is_empty()
+        && changed.iter().all(|file| [layout::CERT, layout::KEY].contains(&file.path.as_str()));
+
     let mut differences = cx.run.changes.rows().iter().flat_map(|row| &row.change.differences);
-    let is_renewal = changed().next().is_some()
-        && changed().all(|file| [layout::CERT, layout::KEY].contains(&file.path.as_str()))
+    let needs_no_restart = differences.all(|difference| {
+        matches!(difference.subject, Subject::Certificate | Subject::CertificateNames)
+            && difference.cost == Some(Cost::Nothing)
+    });
+
+    let is_renewal = writes_only_certificates
+        && needs_no_restart
         && cx.run.operation_kind() == OperationKind::Apply
-        && differences.all(|difference| {
-            matches!(difference.subject, Subject::Certificate | Subject::CertificateNames)
-                && difference.cost == Some(Cost::Nothing)
-        })
         && cx.run.changes.voters().iter().all(|voter| cx.run.changes.is_up(voter));
     let (day, _) = cx.certificate_expiry()?;
     is_renewal.then(|| format!("The new certificates expire {day}. No member restarts."))
@@ -66,9 +70,11 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     };
     let title = format!("{machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len()));
     let mut writer = Panel::new(title).active(true).fill(theme, writer, 0);
+
     writer.take(usize::from(writer.rows_left() > 14));
     overview::steps(cx, theme, &mut writer, 3);
     writer.take(usize::from(writer.rows_left() > 2));
+
     let kind = if cx.is_disposable { "disposable" } else { "practice" };
     writer.paragraph(&format!("Only the {kind} machines change; nothing of yours is touched."));
     writer.line(
@@ -77,37 +83,52 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let total = cx.run.nodes.len();
-    let checked = cx.run.nodes.iter().filter(|node| !node.failed()).count();
-    let heading = match total {
-        _ if cx.run.has_nothing_to_do() && checked < total => {
-            "Not every machine could be checked".to_owned()
-        }
-        _ if cx.run.has_nothing_to_do() => "Nothing to do".to_owned(),
-        _ if ends_interrupted_tls_move(cx) => "The interrupted move to TLS ends".to_owned(),
-        _ if !cx.run.changes.is_empty() => cx.run.operation_kind().plan_heading().to_owned(),
-        1 => "On the one machine".to_owned(),
-        _ => format!("On each of the {} machines", number(total)),
-    };
     let number = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
-    let panel = Panel::new(heading).subtitle(number).active(true);
+    let panel = Panel::new(plan_heading(cx)).subtitle(number).active(true);
 
-    let (width, max_rows) =
-        (writer.width().saturating_sub(4), writer.rows_left().saturating_sub(FRAME_ROWS.into()));
+    let width = writer.width().saturating_sub(4);
+    let max_rows = writer.rows_left().saturating_sub(FRAME_ROWS.into());
     let lines = plan_lines(cx, theme, width, max_rows);
     let members = member_lines(cx, theme, width);
+
     // If space is short, keep the plan and its warnings, and drop the member table.
-    let spare = if ends_interrupted_tls_move(cx) {
-        None
+    let needed_rows = lines.len() + members.len() + 1;
+    if ends_interrupted_tls_move(cx) || needed_rows > max_rows {
+        return panel.fill(theme, writer, 0).lines(lines);
+    }
+    panel.around(theme, writer, lines.len()).lines(lines);
+
+    if let Some(panel) = member_panel(cx, theme) {
+        panel.joined(needed_rows == max_rows).around(theme, writer, members.len()).lines(members);
+    }
+}
+
+/// How many nodes have passed preflight.
+fn checked_count(cx: &Context) -> usize {
+    cx.run.nodes.iter().filter(|node| !node.failed()).count()
+}
+
+fn plan_heading(cx: &Context) -> String {
+    let total = cx.run.nodes.len();
+    if cx.run.has_nothing_to_do() && checked_count(cx) < total {
+        "Not every machine could be checked".to_owned()
+    } else if cx.run.has_nothing_to_do() {
+        "Nothing to do".to_owned()
+    } else if ends_interrupted_tls_move(cx) {
+        "The interrupted move to TLS ends".to_owned()
+    } else if !cx.run.changes.is_empty() {
+        cx.run.operation_kind().plan_heading().to_owned()
+    } else if total == 1 {
+        "On the one machine".to_owned()
     } else {
-        max_rows.checked_sub(lines.len() + members.len() + 1)
-    };
-    let mut inner = match spare {
-        Some(_) => panel.around(theme, writer, lines.len()),
-        None => panel.fill(theme, writer, 0),
-    };
-    inner.lines(lines);
-    let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
+        format!("On each of the {} machines", number(total))
+    }
+}
+
+/// The frame of the member table, with the cluster's ID and the result of preflight. `None` until
+/// the run has started.
+fn member_panel(cx: &Context, theme: &Theme) -> Option<Panel> {
+    let started = cx.run.started.as_ref()?;
     let title = if cx.run.has_nothing_to_do() {
         "The cluster as it is"
     } else if shows_ids(cx) && !replaces_ids(cx) {
@@ -115,30 +136,27 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     } else {
         "The cluster you will get"
     };
+
     let id = match unknown_id(cx) {
         Some(id) => format!("cluster ID: {id} · "),
         None if shows_ids(cx) => format!("cluster {} · ", started.cluster_id),
         None => String::new(),
     };
+    let checked = checked_count(cx);
+    let total = cx.run.nodes.len();
     let summary = vec![
         format!("{id}preflight: ").into(),
         if checked == total { theme.ok() } else { theme.error() },
         format!(" {checked} of {total}").into(),
     ];
-    let panel = Panel::new(title).summary(summary);
-    let mut inner = panel.joined(spare == 0).around(theme, writer, members.len());
-    inner.lines(members);
+    Some(Panel::new(title).summary(summary))
 }
 
 /// The changes or steps, the warnings, and what is never deleted.
 fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec<Line<'static>> {
-    let wrap =
-        |text: &str| text::wrap(text, width, "", "").into_iter().map(|l| theme.muted(l).into());
-    let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
-    let deleted =
-        format!("{deleted} is deleted. Anything in the way is renamed, with the date added.");
     let warnings = preflight_warnings(cx);
     let mut lines = failed_logins(cx, theme, width, max_rows / 2);
+
     if cx.run.has_nothing_to_do() {
         let machines = if lines.is_empty() { "any machine" } else { "the other machines" };
         lines.push(format!("quorate has found nothing that it would change on {machines}.").into());
@@ -148,36 +166,65 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
             lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
         }
     } else {
-        let is_rolling = !replaces_ids(cx) && cx.run.operation_kind() != OperationKind::Defragment;
-        let is_rolling = is_rolling && !cx.run.changes.is_empty();
-        let text = renewal_note(cx).unwrap_or_else(|| ROLLBACK_NOTE.to_owned());
-        let mut note: Vec<_> = if is_rolling { wrap(&text).collect() } else { Vec::new() };
-        for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
-            note.extend(hanging("    ".into(), line, width));
-        }
-        for line in cx.run.tls_cost().iter().flat_map(|cost| &cost.evidence) {
-            note.extend(hanging(theme.muted("· "), line, width));
-        }
+        let notes = change_notes(cx, theme, width);
         let warning_rows = warnings::lines(&warnings, "", theme, (width, max_rows / 2)).len();
-        let rows = max_rows.saturating_sub(lines.len() + note.len() + warning_rows + 1);
-        lines.extend(numbered_changes(cx, theme, width, rows).into_iter().chain(note));
+        let rows = max_rows.saturating_sub(lines.len() + notes.len() + warning_rows + 1);
+        lines.extend(numbered_changes(cx, theme, width, rows));
+        lines.extend(notes);
     }
+
     let rows = max_rows.saturating_sub(lines.len());
     lines.extend(warnings::lines(&warnings, "", theme, (width, rows)));
 
+    for note in optional_notes(cx, theme, width) {
+        if lines.len() + note.len() <= max_rows {
+            lines.extend(note);
+        }
+    }
+    lines
+}
+
+/// The notes below the numbered changes: how members restart, and what the plan costs.
+fn change_notes(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    let is_rolling = !replaces_ids(cx)
+        && cx.run.operation_kind() != OperationKind::Defragment
+        && !cx.run.changes.is_empty();
+    if is_rolling {
+        let note = renewal_note(cx).unwrap_or_else(|| ROLLBACK_NOTE.to_owned());
+        lines.extend(muted_lines(&note, theme, width));
+    }
+
+    for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
+        lines.extend(hanging("    ".into(), line, width));
+    }
+    for line in cx.run.tls_cost().iter().flat_map(|cost| &cost.evidence) {
+        lines.extend(hanging(theme.muted("· "), line, width));
+    }
+    lines
+}
+
+/// The notes at the end of the plan. Each is shown only if all its lines fit.
+fn optional_notes(cx: &Context, theme: &Theme, width: usize) -> Vec<Vec<Line<'static>>> {
+    let mut notes = Vec::new();
     // A lab prescribes its release. The overlay has the notes that are left out here.
     if cx.run.course.is_none() {
         for note in &cx.run.release_notes {
-            let note = hanging("".into(), &note.to_string(), width);
-            if lines.len() + note.len() <= max_rows {
-                lines.extend(note);
-            }
+            notes.push(hanging("".into(), &note.to_string(), width));
         }
     }
-    if !cx.run.has_nothing_to_do() && lines.len() + wrap(&deleted).count() <= max_rows {
-        lines.extend(wrap(&deleted));
+
+    if !cx.run.has_nothing_to_do() {
+        let nothing = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
+        let note =
+            format!("{nothing} is deleted. Anything in the way is renamed, with the date added.");
+        notes.push(muted_lines(&note, theme, width));
     }
-    lines
+    notes
+}
+
+fn muted_lines(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    text::wrap(text, width, "", "").into_iter().map(|row| theme.muted(row).into()).collect()
 }
 
 /// What the setup stops and renames on each node. If that does not fit, the sidebar has it.
@@ -202,6 +249,7 @@ fn failed_logins(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> 
     if lines.len() <= max_rows {
         return lines;
     }
+
     let nodes = problems.iter().filter_map(|problem| problem.node.as_ref());
     let names: Vec<_> = nodes.map(MemberName::as_str).collect();
     entry(&format!("The login failed on {}; w shows why.", names.join(", ")))
@@ -238,65 +286,80 @@ fn numbered_changes(
 
 /// A one-line summary of each step's changes.
 fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
-    let is_reset = cx.run.has_intent(Intent::Reset);
-    if is_reset {
+    if cx.run.has_intent(Intent::Reset) {
         let text = "stops etcd; renames its data, settings and certificates";
         return vec![("Reset", text.to_owned())];
     }
-    let surveys = || cx.run.nodes.iter().filter_map(|n| n.seen.as_ref());
-    let installed = !cx.run.nodes.is_empty() && surveys().all(|s| s.installed.is_some());
-    let version = cx.version();
-    let install = match version {
-        _ if !nodes_to_clean(cx).is_empty() => match nodes_to_clean(cx).as_slice() {
-            [node] => format!("cleans apt's cache: the disk of {node} is full"),
-            nodes => format!("cleans apt's cache: the disks of {} are full", nodes.join(", ")),
-        },
-        Some(version) if installed => format!("nothing to do: etcd {version} is already installed"),
-        Some(version) => format!("etcd {version}; not started yet"),
-        None => "etcd-server, etcd-client; apt's lists are fetched first".to_owned(),
-    };
-    let total = cx.run.nodes.len();
-    let is_replaced = cx.run.replacement_cost().is_some();
-    let stopped: Vec<_> =
-        surveys().filter(|s| is_replaced || !s.runs()).map(|s| s.node.as_str()).collect();
-    let start = match (stopped.as_slice(), total - stopped.len()) {
-        ([], 1..) => "already running; will restart only for changed settings".to_owned(),
-        ([one], 1..) => format!("will start on {one}; running on the others"),
-        ([one, other], 1..) => {
-            format!("will start on {one} and {other}; running on the others")
-        }
-        (more, 1..) => {
-            format!("will start on {} members; running on the others", number(more.len()))
-        }
-        (_, 0) => "will start together, and at every boot".to_owned(),
-    };
+
     let mut changes = vec![
         ("Certificates", describe_certificates(cx)),
-        ("Install", install),
+        ("Install", describe_install(cx)),
         ("Configure", describe_settings(cx)),
-        ("Start", start),
-        ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
     let rules = cx.run.diagnoses().into_iter().find(|found| found.id() == FindingId::FirewallRules);
     if let Some(tool) = rules.as_ref().and_then(|found| found.value(placeholder::tool)) {
-        changes.insert(3, ("Firewall", format!("opens etcd's ports in {tool}")));
+        changes.push(("Firewall", format!("opens etcd's ports in {tool}")));
     }
-    let metrics_port = cx.spec.as_ref().and_then(|spec| side_ports::metrics_port(&spec.etcd));
-    if let Some(port) = metrics_port.filter(|_| rules.is_none() && !cx.practice()) {
+    changes.extend([
+        ("Start", describe_start(cx)),
+        ("Verify", "checks every member; writes through one, reads from another".to_owned()),
+    ]);
+
+    if rules.is_none()
+        && !cx.practice()
+        && let Some(port) = cx.spec.as_ref().and_then(|spec| side_ports::metrics_port(&spec.etcd))
+    {
         changes.push(("Metrics", format!("on port {port}, for anyone who can reach the nodes")));
     }
-    changes.extend(backups::policy(cx).map(|policy| {
-        let BackupPolicy { schedule, keep, dir, .. } = policy;
-        ("Backups", format!("a timer ({schedule}); keeps the last {keep} in {dir}"))
-    }));
-    let accepted =
-        version.filter(|version| kubeadm::accepts(*version) && kubernetes::is_for_kubeadm(cx));
+    if let Some(BackupPolicy { schedule, keep, dir, .. }) = backups::policy(cx) {
+        changes.push(("Backups", format!("a timer ({schedule}); keeps the last {keep} in {dir}")));
+    }
+
+    if let Some(version) = cx.version()
+        && kubeadm::accepts(version)
+        && kubernetes::is_for_kubeadm(cx)
+    {
+        changes.push(("Kubernetes", format!("kubeadm accepts etcd {version}")));
+    }
+    if let Some((us, node)) = &cx.run.slowest_disk {
+        changes.push(("Disks", describe_disks(*us, node)));
+    }
     changes
-        .extend(accepted.map(|version| ("Kubernetes", format!("kubeadm accepts etcd {version}"))));
-    changes.extend(
-        cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
-    );
-    changes
+}
+
+fn describe_install(cx: &Context) -> String {
+    match nodes_to_clean(cx).as_slice() {
+        [] => {}
+        [node] => return format!("cleans apt's cache: the disk of {node} is full"),
+        nodes => return format!("cleans apt's cache: the disks of {} are full", nodes.join(", ")),
+    }
+
+    let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
+    let installed = !cx.run.nodes.is_empty() && surveys.all(|survey| survey.installed.is_some());
+    match cx.version() {
+        Some(version) if installed => format!("nothing to do: etcd {version} is already installed"),
+        Some(version) => format!("etcd {version}; not started yet"),
+        None => "etcd-server, etcd-client; apt's lists are fetched first".to_owned(),
+    }
+}
+
+fn describe_start(cx: &Context) -> String {
+    let is_replaced = cx.run.replacement_cost().is_some();
+    let surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
+    let stopped: Vec<_> = surveys
+        .filter(|survey| is_replaced || !survey.runs())
+        .map(|survey| survey.node.as_str())
+        .collect();
+    if stopped.len() == cx.run.nodes.len() {
+        return "will start together, and at every boot".to_owned();
+    }
+
+    match stopped.as_slice() {
+        [] => "already running; will restart only for changed settings".to_owned(),
+        [one] => format!("will start on {one}; running on the others"),
+        [one, other] => format!("will start on {one} and {other}; running on the others"),
+        more => format!("will start on {} members; running on the others", number(more.len())),
+    }
 }
 
 /// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
@@ -322,14 +385,16 @@ fn describe_certificates(cx: &Context) -> String {
         let names: Vec<_> = paths.iter().filter_map(|f| f.rsplit('/').next()).collect();
         return format!("/etc/etcd: {}", names.join(", "));
     }
-    let new =
-        |path: &&&str| cx.run.files.iter().any(|file| file.path == **path && !file.diff.is_empty());
-    let files = match paths.iter().filter(new).count() {
+
+    let is_new =
+        |path: &str| cx.run.files.iter().any(|file| file.path == path && !file.diff.is_empty());
+    let files = match paths.into_iter().filter(|path| is_new(path)).count() {
         0 => "nothing to do".to_owned(),
         1 => "1 new file".to_owned(),
         n => format!("{n} new files"),
     };
-    let Some((signer, (day, _))) = cx.signer.as_ref().zip(cx.certificate_expiry()) else {
+
+    let (Some(signer), Some((day, _))) = (&cx.signer, cx.certificate_expiry()) else {
         return files + " in /etc/etcd, key readable only by root and etcd";
     };
     format!("{files}; signed by {signer}, expire {day}")
@@ -395,32 +460,39 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
         let clients = if has_clients { clients } else { "" };
         theme.labeled(id, 18, format!("{name}  {peers:<url_width$}  {clients}"))
     };
-    let head =
-        row(if shows_ids(cx) { "ID" } else { "MEMBER" }, "NAME", "PEER ADDRS", "CLIENT ADDRS")
-            .to_string();
+
+    let id_title = if shows_ids(cx) { "ID" } else { "MEMBER" };
+    let head = row(id_title, "NAME", "PEER ADDRS", "CLIENT ADDRS").to_string();
     let mut lines = vec![theme.muted(head).into()];
+
     // A machine that was not reached cannot join.
     for node in cx.run.nodes.iter().filter(|node| !(node.is_outside() && node.failed())) {
-        let plan = &node.plan;
+        let id = id_cell(cx, node);
         let address = node.plan.address;
-        let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
-        let id = match unknown_id {
-            Some(word) => word.to_owned(),
-            None if shows_ids(cx) => plan.id.to_string(),
-            None if is_added(cx, &address.peer_url()) => "new".to_owned(),
-            None => "stays".to_owned(),
-        };
-        lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
+        lines.push(row(&id, node.plan.name.as_str(), &address.peer_url(), &address.client_url()));
     }
-    let is_removed = |name: &MemberName| {
-        cx.run.changes.rows().iter().any(|c| c.change.removes.as_deref() == Some(name.as_str()))
-    };
+
     for voter in cx.run.changes.voters().iter().map(|voter| &voter.name) {
-        if cx.run.node(voter).is_none() && !is_removed(voter) && !replaces_ids(cx) {
+        if cx.run.node(voter).is_none() && !is_removed(cx, voter) && !replaces_ids(cx) {
             lines.push(row("not in the file", voter.as_str(), "stays until you remove it", ""));
         }
     }
     lines
+}
+
+fn is_removed(cx: &Context, name: &MemberName) -> bool {
+    cx.run.changes.rows().iter().any(|row| row.change.removes.as_deref() == Some(name.as_str()))
+}
+
+/// The first column of a member's row: its ID, or else what becomes of the member.
+fn id_cell(cx: &Context, node: &NodeState) -> String {
+    let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
+    match unknown_id {
+        Some(word) => word.to_owned(),
+        None if shows_ids(cx) => node.plan.id.to_string(),
+        None if is_added(cx, &node.plan.address.peer_url()) => "new".to_owned(),
+        None => "stays".to_owned(),
+    }
 }
 
 /// The sidebar: what saving the plan is for, and how to start over.
@@ -436,52 +508,76 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
             format!("To start over: quorate reset {}", cx.cluster_arg()),
         ];
     }
-    let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
-    let cluster = cx.cluster_arg();
-    let plan = cx.run.plan.clone().unwrap_or_default();
+
     let unchecked = unchecked_nodes(cx);
-    let describe = |p: &Problem| [format!("{} {}", p.message, p.remedy), String::new()];
-    let mut lines: Vec<_> = unchecked.iter().flat_map(describe).collect();
+    let mut lines = Vec::new();
+    for problem in &unchecked {
+        lines.extend([format!("{} {}", problem.message, problem.remedy), String::new()]);
+    }
     lines.extend(warnings::paragraphs(&cx.run.findings));
-    if let Some(cost) = cx.run.replacement_cost().filter(|_| cx.overlay == Some(Overlay::Why)) {
-        lines.extend(cost.evidence.iter().cloned().chain([String::new()]));
-    }
-    // List the changes only in the overlay. A sidebar is beside the page, which already shows them.
-    if cx.overlay == Some(Overlay::Why) && !cx.run.changes.is_empty() {
-        let numbered = cx.run.changes.rows().iter().zip(1..);
-        lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
-        lines.push(String::new());
-    }
+
+    // List the details only in the overlay. A sidebar is beside the page, which already shows them.
     if cx.overlay == Some(Overlay::Why) {
-        lines
-            .extend(cx.run.release_notes.iter().flat_map(|note| [note.to_string(), String::new()]));
+        lines.extend(plan_details(cx));
     }
-    lines.extend(kubernetes::refusal(
-        cx.version().filter(|_| !cx.practice() && kubernetes::is_for_kubeadm(cx)),
-    ));
+    if !cx.practice() && kubernetes::is_for_kubeadm(cx) {
+        lines.extend(kubernetes::refusal(cx.version()));
+    }
+
     if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
-        lines.extend([
-            "Save the plan writes".to_owned(),
-            format!("  {name}/cluster.toml"),
-            format!("  {name}/plan-{plan}.txt"),
-            "and quits. In your maintenance window, run:".to_owned(),
-            format!("  quorate up {cluster} \\"),
-            format!("    --plan {plan}"),
-            "It runs only if nothing has changed since this review; otherwise it tells you what \
-             has."
-                .to_owned(),
-        ]);
+        lines.extend(saving_help(cx));
     } else if unchecked.is_empty() {
         lines.push(
             "Every machine was checked with read-only commands. Nothing has been changed."
                 .to_owned(),
         );
     }
+
     // A script and a reset make sense only for the first setup.
-    if cx.run.has_existing_cluster() {
-        return lines;
+    if !cx.run.has_existing_cluster() {
+        lines.extend(first_setup_help(cx));
     }
-    lines.extend([
+    lines
+}
+
+/// What the page may have to cut: the earlier etcd, the changes, and the release notes.
+fn plan_details(cx: &Context) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(cost) = cx.run.replacement_cost() {
+        lines.extend_from_slice(&cost.evidence);
+        lines.push(String::new());
+    }
+
+    if !cx.run.changes.is_empty() {
+        let numbered = cx.run.changes.rows().iter().zip(1..);
+        lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
+        lines.push(String::new());
+    }
+
+    for note in &cx.run.release_notes {
+        lines.extend([note.to_string(), String::new()]);
+    }
+    lines
+}
+
+fn saving_help(cx: &Context) -> Vec<String> {
+    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string()).unwrap_or_default();
+    let plan = cx.run.plan.clone().unwrap_or_default();
+    vec![
+        "Save the plan writes".to_owned(),
+        format!("  {name}/cluster.toml"),
+        format!("  {name}/plan-{plan}.txt"),
+        "and quits. In your maintenance window, run:".to_owned(),
+        format!("  quorate up {} \\", cx.cluster_arg()),
+        format!("    --plan {plan}"),
+        "It runs only if nothing has changed since this review; otherwise it tells you what has."
+            .to_owned(),
+    ]
+}
+
+fn first_setup_help(cx: &Context) -> Vec<String> {
+    let cluster = cx.cluster_arg();
+    vec![
         String::new(),
         "The same plan as a shell script:".to_owned(),
         "  quorate plan --live --as sh \\".to_owned(),
@@ -493,6 +589,5 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         format!(
             "To start over: `quorate reset {cluster}` moves data and files aside, and keeps the packages."
         ),
-    ]);
-    lines
+    ]
 }
