@@ -52,10 +52,12 @@ struct Listing {
 pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     let is_visible = cx.capabilities.backups && cx.page == PageId::Cluster && cx.succeeded();
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
-    (is_visible && is_due && cx.replay.is_none()).then(|| {
-        cx.backups.polled_at = Some(cx.now);
-        Effect::Job(Job::Backup(BackupJob::Poll))
-    })
+    if !is_visible || !is_due || cx.replay.is_some() {
+        return None;
+    }
+
+    cx.backups.polled_at = Some(cx.now);
+    Some(Effect::Job(Job::Backup(BackupJob::Poll)))
 }
 
 pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {

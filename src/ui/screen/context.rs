@@ -237,7 +237,8 @@ pub struct Context {
 impl Context {
     /// Covers the page with `overlay`, which is not scrolled yet.
     pub(crate) fn open_overlay(&mut self, overlay: Overlay) {
-        (self.overlay, self.scroll) = (Some(overlay), Scroll::default());
+        self.overlay = Some(overlay);
+        self.scroll = Scroll::default();
     }
 
     /// Pauses the run. A run that changes an existing cluster pauses after the current change.
@@ -249,10 +250,12 @@ impl Context {
         };
         let furthest = self.run.nodes.iter().filter_map(|n| n.step).map(position).max();
         let Some(step) = furthest else { return Vec::new() };
+
         self.run_until = Some(step);
         if !self.run.changes.is_empty() && !self.run.changes.is_verifying() {
             return vec![Effect::Send(RunCommand::PauseChanges)];
         }
+
         let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
         vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
     }
@@ -266,10 +269,13 @@ impl Context {
     /// The current time, computed as the run's start time plus the time elapsed since. The screen
     /// cannot read a clock.
     pub(crate) fn timestamp(&self) -> jiff::Timestamp {
-        let started_at =
-            self.run.started.as_ref().and_then(|run| run.at.parse::<jiff::Timestamp>().ok());
         let elapsed = self.now.saturating_sub(self.run_started_at.unwrap_or_default());
-        started_at.and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
+        self.start_time().and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
+    }
+
+    /// When the run began, according to its log.
+    fn start_time(&self) -> Option<jiff::Timestamp> {
+        self.run.started.as_ref()?.at.parse().ok()
     }
 
     /// Whether the plan can be saved for `quorate up --plan`. That command only applies the cluster
@@ -287,9 +293,9 @@ impl Context {
 
     /// Whether this run changes machines, and the user has not started it yet.
     pub(crate) fn needs_review(&self) -> bool {
-        let changes = |intent| matches!(intent, Intent::Up | Intent::Reset);
-        let waits = !self.is_approved && !self.run.went;
-        waits && self.run.started.as_ref().is_some_and(|started| changes(started.intent))
+        let changes_machines =
+            self.run.has_intent(Intent::Up) || self.run.has_intent(Intent::Reset);
+        changes_machines && !self.is_approved && !self.run.went
     }
 
     /// Whether a student follows the lab, on any machines, and even in a replay.
@@ -319,9 +325,11 @@ impl Context {
     /// Selects the node that a change is about, or else one that is down, unless the user has
     /// picked one.
     pub(crate) fn select_busy_node(&mut self) {
-        if self.is_node_picked || self.run.changes.is_empty() && self.earlier_cluster().is_none() {
+        let is_setup = self.run.changes.is_empty() && self.earlier_cluster().is_none();
+        if self.is_node_picked || is_setup {
             return;
         }
+
         let index = match self.run.changes.subject() {
             Some(name) => self.run.nodes.iter().position(|node| node.plan.name == *name),
             None => self
@@ -356,10 +364,7 @@ impl Context {
         if let Some(replay) = &self.replay {
             return self.run.ms.max(replay.run_ms());
         }
-        let elapsed = self
-            .run_started_at
-            .map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
-        self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
+        self.clock_ms()
     }
 
     /// Milliseconds since the run began, by the clock, even after the verdict.
@@ -379,7 +384,7 @@ impl Context {
 
     /// The cluster as the previous run left it, while this run is still finding out its state.
     pub(crate) fn earlier_cluster(&self) -> Option<&ClusterState> {
-        let is_checking = self.run.has_intent(Intent::Check) || !self.run.ready && !self.run.went;
+        let is_checking = self.run.has_intent(Intent::Check) || (!self.run.ready && !self.run.went);
         if self.page == PageId::Run && self.running() && is_checking {
             self.run.earlier.as_ref()
         } else {
@@ -439,6 +444,7 @@ impl Context {
         if is_up && self.running() && !self.run.ready && !self.run.went {
             return Some(Step::Preflight);
         }
+
         let steps = self.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
     }
@@ -469,8 +475,8 @@ impl Context {
             names.all(|name| self.live.earlier.finished.contains(&(name, *step)))
         };
         let is_setup = self.run.has_intent(Intent::Up) && self.run.changes.is_empty();
-        let open = Step::BOOTSTRAP.into_iter().skip(1).find(|step| !is_finished(step));
-        open.filter(|step| is_setup && *step > Step::Certificates)
+        let unfinished = Step::BOOTSTRAP.into_iter().skip(1).find(|step| !is_finished(step))?;
+        (is_setup && unfinished > Step::Certificates).then_some(unfinished)
     }
 
     /// Names the cluster in an advised command, quoted for a shell.
@@ -497,8 +503,7 @@ impl Context {
 
     /// The local time `ms` milliseconds into the run, as `12:04:31`.
     pub fn clock(&self, ms: u64) -> Option<String> {
-        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
-        let time = started_at.checked_add(Duration::from_millis(ms)).ok()?;
+        let time = self.start_time()?.checked_add(Duration::from_millis(ms)).ok()?;
         Some(self.local_time(time, TimeStyle::Second))
     }
 
@@ -509,19 +514,16 @@ impl Context {
 
     /// Whether a certificate on this computer had expired when the run began.
     pub fn certificates_expired(&self) -> bool {
-        let started_at =
-            self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
-        self.run
-            .certificates_end
-            .zip(started_at)
-            .is_some_and(|(end, started_at)| end <= started_at.as_second())
+        match (self.run.certificates_end, self.start_time()) {
+            (Some(end), Some(started_at)) => end <= started_at.as_second(),
+            _ => false,
+        }
     }
 
     /// The day the first certificate expires, and how many days after the run that is.
     pub fn certificate_expiry(&self) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
-        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
-        let days_left = end.duration_since(started_at).as_hours().div_euclid(24);
+        let days_left = end.duration_since(self.start_time()?).as_hours().div_euclid(24);
         Some((self.local_time(end, TimeStyle::DayAndYear), days_left))
     }
 }

@@ -94,6 +94,33 @@ pub enum DialogKind {
     PastedLists(Vec<(String, PastedMembers)>),
 }
 
+impl DialogKind {
+    /// The answers of a [`Dialog::Choose`], the preselected one first.
+    fn choices(&self) -> &[Choice] {
+        match self {
+            Self::Stop => &[Choice::KeepGoing, Choice::Stop, Choice::StopNow],
+            Self::HostKey(presented) if presented.status != HostKeyStatus::New => &[Choice::Cancel],
+            Self::HostKey(_) => &[Choice::Cancel, Choice::Accept],
+            Self::InjectFault(choices) | Self::Exam { choices, .. } => choices,
+            Self::Undo { .. } => &[Choice::Cancel, Choice::Undo],
+            Self::StartRun => &[Choice::Cancel, Choice::StartRun],
+            Self::Install { .. } => &[Choice::Install, Choice::Cancel],
+            Self::MoveAside { .. } => &[Choice::OtherFolder, Choice::MoveAside],
+            Self::OtherCa(_) => &[Choice::Cancel, Choice::UseCertificates],
+            Self::NewCa => &[Choice::Cancel, Choice::CreateCa],
+            Self::Remedy { .. } => &[Choice::Cancel, Choice::Write],
+            Self::PastedLists(lists) => Choice::LISTS.get(..lists.len()).unwrap_or(Choice::LISTS),
+            Self::LoseQuorum { .. }
+            | Self::NotSaved(_)
+            | Self::UndoAll
+            | Self::Confirm(_)
+            | Self::StartOver
+            | Self::Student
+            | Self::Bookmark => &[Choice::Cancel],
+        }
+    }
+}
+
 /// An unanswered SSH prompt, with the user's input so far.
 #[derive(Clone, Debug)]
 pub struct PendingPrompt {
@@ -135,9 +162,12 @@ impl Dialog {
 
     /// With `has_drill`, the first choice stops members one by one.
     pub fn faults(faults: impl Iterator<Item = &'static Exercise>, has_drill: bool) -> Self {
-        let drill = has_drill.then_some(Choice::StopOneByOne).into_iter();
-        let choices = drill.chain(faults.map(Choice::InjectFault));
-        let choices = choices.chain([Choice::Surprise, Choice::Cancel]).collect();
+        let mut choices = Vec::new();
+        if has_drill {
+            choices.push(Choice::StopOneByOne);
+        }
+        choices.extend(faults.map(Choice::InjectFault));
+        choices.extend([Choice::Surprise, Choice::Cancel]);
         Self::Choose { kind: DialogKind::InjectFault(choices), selected: 0 }
     }
 
@@ -206,85 +236,36 @@ impl Dialog {
     }
 
     pub fn takes_text(&self) -> bool {
-        if let Self::Input { .. } = self {
-            return true;
+        match self {
+            Self::Input { .. } => true,
+            Self::Prompt(pending) => !matches!(pending.prompt, Prompt::HostKey { .. }),
+            Self::Choose { .. } => false,
         }
-        matches!(self, Self::Prompt(pending) if !matches!(pending.prompt, Prompt::HostKey { .. }))
     }
 
     /// The answers, the preselected one first.
     pub fn choices(&self) -> &[Choice] {
         match self {
-            Self::Choose { kind: DialogKind::Stop, .. } => {
-                &[Choice::KeepGoing, Choice::Stop, Choice::StopNow]
-            }
-            Self::Choose { kind: DialogKind::HostKey(presented), .. }
-                if presented.status != HostKeyStatus::New =>
-            {
-                &[Choice::Cancel]
-            }
-            Self::Choose {
-                kind: DialogKind::InjectFault(choices) | DialogKind::Exam { choices, .. },
-                ..
-            } => choices,
-            Self::Choose { kind: DialogKind::Undo { .. }, .. } => &[Choice::Cancel, Choice::Undo],
-            Self::Choose { kind: DialogKind::StartRun, .. } => &[Choice::Cancel, Choice::StartRun],
-            Self::Choose { kind: DialogKind::Install { .. }, .. } => {
-                &[Choice::Install, Choice::Cancel]
-            }
-            Self::Choose { kind: DialogKind::MoveAside { .. }, .. } => {
-                &[Choice::OtherFolder, Choice::MoveAside]
-            }
-            Self::Choose { kind: DialogKind::OtherCa(_), .. } => {
-                &[Choice::Cancel, Choice::UseCertificates]
-            }
-            Self::Choose { kind: DialogKind::NewCa, .. } => &[Choice::Cancel, Choice::CreateCa],
-            Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
-                &[Choice::Cancel, Choice::Write]
-            }
-            Self::Choose { kind: DialogKind::PastedLists(lists), .. } => {
-                Choice::LISTS.get(..lists.len()).unwrap_or(Choice::LISTS)
-            }
+            Self::Choose { kind, .. } => kind.choices(),
             Self::Input { .. } => &[Choice::Submit],
             Self::Prompt(_) if self.takes_text() => &[Choice::Submit],
-            Self::Choose {
-                kind:
-                    DialogKind::LoseQuorum { .. }
-                    | DialogKind::NotSaved(_)
-                    | DialogKind::UndoAll
-                    | DialogKind::Confirm(_)
-                    | DialogKind::StartOver
-                    | DialogKind::Student
-                    | DialogKind::Bookmark,
-                ..
-            } => &[Choice::Cancel],
-            Self::Choose { kind: DialogKind::HostKey(_), .. } | Self::Prompt(_) => {
-                &[Choice::Cancel, Choice::Accept]
-            }
+            Self::Prompt(_) => &[Choice::Cancel, Choice::Accept],
         }
     }
 
     /// The label of one of [`Self::choices`].
     pub fn label(&self, choice: Choice) -> String {
-        if let (Self::Choose { kind: DialogKind::PastedLists(lists), .. }, Choice::List(index)) =
-            (self, choice)
-            && let Some((title, PastedMembers { rows, .. })) = lists.get(index)
-            && let Some((_, first)) = rows.first()
-        {
-            return match rows.len() - 1 {
-                0 => format!("{title}: {first}"),
-                more => format!("{title}: {first} and {more} more"),
-            };
-        }
-        if let (
-            Self::Choose { kind: DialogKind::Exam { nodes, .. }, .. },
-            Choice::Exam(ExamChoice::Shell(index)),
-        ) = (self, choice)
-            && let Some(node) = nodes.get(index)
-        {
-            return format!("{} on {node}", choice.title());
-        }
-        choice.title().to_owned()
+        let Self::Choose { kind, .. } = self else { return choice.title().to_owned() };
+        let specific_label = match (kind, choice) {
+            (DialogKind::PastedLists(lists), Choice::List(index)) => {
+                lists.get(index).and_then(|(title, members)| pasted_list_label(title, members))
+            }
+            (DialogKind::Exam { nodes, .. }, Choice::Exam(ExamChoice::Shell(index))) => {
+                nodes.get(index).map(|node| format!("{} on {node}", choice.title()))
+            }
+            _ => None,
+        };
+        specific_label.unwrap_or_else(|| choice.title().to_owned())
     }
 
     /// The index of the selected choice.
@@ -321,29 +302,8 @@ impl Dialog {
     }
 
     pub(crate) fn key_hints(&self) -> Vec<KeyHint> {
-        let input = match self {
-            Self::Input { input, .. } => Some(input),
-            Self::Prompt(pending) if self.takes_text() => Some(&pending.input),
-            _ => None,
-        };
-        let label =
-            match self {
-                Self::Input { kind: DialogKind::Student, input, .. } => {
-                    if input.0.value().is_empty() { "continue without a name" } else { "continue" }
-                }
-                // Hide the hint for Enter while the input is empty.
-                _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
-                Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
-                Self::Input { kind: DialogKind::Confirm(asked), name, .. } => {
-                    asked.question(name).action
-                }
-                Self::Input { kind: DialogKind::StartOver, .. } => "start over",
-                Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
-                Self::Input { kind: DialogKind::Bookmark, .. } => "save",
-                Self::Prompt(_) if self.takes_text() => "continue",
-                _ => self.choices().get(self.selected()).map_or("close", |c| c.title()),
-            };
-        let mut key_hints = vec![KeyHint::new(&[Command::Enter], label.to_lowercase())];
+        let mut key_hints =
+            vec![KeyHint::new(&[Command::Enter], self.enter_label().to_lowercase())];
         if self.choices().len() > 1 {
             let arrows = &[Command::Up, Command::Down, Command::Left, Command::Right];
             key_hints.push(KeyHint::new(arrows, "choose"));
@@ -353,6 +313,41 @@ impl Dialog {
         key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
         key_hints
     }
+
+    fn enter_label(&self) -> &str {
+        let is_input_empty = match self {
+            Self::Input { input, .. } => input.0.value().is_empty(),
+            Self::Prompt(pending) => self.takes_text() && pending.input.0.value().is_empty(),
+            Self::Choose { .. } => false,
+        };
+
+        match self {
+            Self::Input { kind: DialogKind::Student, .. } if is_input_empty => {
+                "continue without a name"
+            }
+            Self::Input { kind: DialogKind::Student, .. } => "continue",
+            // An empty label hides the hint.
+            _ if is_input_empty => "",
+            Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+            Self::Input { kind: DialogKind::Confirm(asked), name, .. } => {
+                asked.question(name).action
+            }
+            Self::Input { kind: DialogKind::StartOver, .. } => "start over",
+            Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
+            Self::Input { kind: DialogKind::Bookmark, .. } => "save",
+            Self::Prompt(_) if self.takes_text() => "continue",
+            _ => self.choices().get(self.selected()).map_or("close", |choice| choice.title()),
+        }
+    }
+}
+
+/// `None` if the list is empty.
+fn pasted_list_label(title: &str, members: &PastedMembers) -> Option<String> {
+    let (_, first) = members.rows.first()?;
+    Some(match members.rows.len() - 1 {
+        0 => format!("{title}: {first}"),
+        more => format!("{title}: {first} and {more} more"),
+    })
 }
 
 /// Handles a command while a dialog is open.
@@ -371,16 +366,16 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
 
 /// Ctrl-C declines a dialog and asks whether to stop the run. Pressed again, it stops the run.
 fn on_interrupt(model: &mut Model) -> Vec<Effect> {
-    if !model.dialogs.front().is_some_and(Dialog::is_stop) {
-        let effects = decline(model);
-        if model.run.started.is_none() {
-            return effects;
-        }
-        model.dialogs.push_front(Dialog::stop());
-        return effects;
+    if model.dialogs.front().is_some_and(Dialog::is_stop) {
+        model.dialogs.pop_front();
+        return stop(model);
     }
-    model.dialogs.pop_front();
-    stop(model)
+
+    let effects = decline(model);
+    if model.run.started.is_some() {
+        model.dialogs.push_front(Dialog::stop());
+    }
+    effects
 }
 
 /// Stops the run after the current change, or immediately if it is already stopping.
@@ -414,50 +409,54 @@ fn answer(model: &Model, pending: &PendingPrompt, reply: Reply) -> Vec<Effect> {
 
 fn submit(model: &mut Model) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.pop_front() else { return Vec::new() };
-    let choice = dialog.choices().get(dialog.selected()).copied();
-    match (dialog, choice) {
-        (Dialog::Input { kind, name, input }, _) => confirm_name(model, kind, name, input),
-        (_, Some(Choice::Stop)) => {
-            vec![Effect::Send(RunCommand::Stop { at_once: false })]
+    let choice = dialog.choices().get(dialog.selected()).copied().unwrap_or(Choice::Cancel);
+    match dialog {
+        Dialog::Choose { kind, .. } => submit_choice(model, kind, choice),
+        Dialog::Prompt(pending) => submit_prompt(model, pending, choice),
+        Dialog::Input { kind: DialogKind::Bookmark, input, .. } => {
+            add_bookmark(model, input.0.value().trim())
         }
-        (_, Some(Choice::StopNow)) => {
-            vec![Effect::Send(RunCommand::Stop { at_once: true })]
+        Dialog::Input { kind: DialogKind::Student, input, .. } => set_student(model, input),
+        Dialog::Input { kind, name, input } => confirm_name(model, kind, name, input),
+    }
+}
+
+fn submit_choice(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    match (kind, choice) {
+        (_, Choice::Stop) => vec![Effect::Send(RunCommand::Stop { at_once: false })],
+        (_, Choice::StopNow) => vec![Effect::Send(RunCommand::Stop { at_once: true })],
+        (DialogKind::Undo { node, step }, Choice::Undo) => {
+            let Some(node) = model.run.nodes.get(node) else { return Vec::new() };
+            vec![Effect::Send(RunCommand::Undo { node: node.plan.name.clone(), step })]
         }
-        // An empty password would count as a failed login.
-        (Dialog::Prompt(pending), Some(Choice::Submit))
-            if pending.prompt.needs_text() && pending.input.0.value().is_empty() =>
-        {
-            model.dialogs.push_front(Dialog::Prompt(pending));
-            Vec::new()
-        }
-        (Dialog::Prompt(mut pending), choice) => {
-            let reply = match choice {
-                Some(Choice::Accept) => Reply::Yes,
-                Some(Choice::Submit) => {
-                    Reply::Secret(Secret::from(pending.input.0.value_and_reset()))
-                }
-                _ => Reply::No,
-            };
-            answer(model, &pending, reply)
-        }
-        (Dialog::Choose { kind: DialogKind::Undo { node, step }, .. }, Some(Choice::Undo)) => {
-            let node = model.run.nodes.get(node).map(|n| n.plan.name.clone());
-            let undo = node.map(|node| Effect::Send(RunCommand::Undo { node, step }));
-            undo.into_iter().collect()
-        }
-        (
-            Dialog::Choose { kind: DialogKind::OtherCa(offer), .. },
-            Some(Choice::UseCertificates),
-        ) => {
+        (DialogKind::OtherCa(offer), Choice::UseCertificates) => {
             vec![Effect::Job(Job::AdoptCertificates(offer))]
         }
-        (_, Some(Choice::CreateCa)) => {
+        (_, Choice::CreateCa) => {
             vec![Effect::Job(Job::SaveArtifact(Artifact::Files(CertificateFiles::NewCa)))]
         }
-        (Dialog::Choose { kind, .. }, choice) => {
-            forward_answer(model, kind, choice.unwrap_or(Choice::Cancel))
-        }
+        (kind, _) => forward_answer(model, kind, choice),
     }
+}
+
+fn submit_prompt(
+    model: &mut Model,
+    mut pending: Box<PendingPrompt>,
+    choice: Choice,
+) -> Vec<Effect> {
+    // An empty password would count as a failed login.
+    let lacks_text = pending.prompt.needs_text() && pending.input.0.value().is_empty();
+    if choice == Choice::Submit && lacks_text {
+        model.dialogs.push_front(Dialog::Prompt(pending));
+        return Vec::new();
+    }
+
+    let reply = match choice {
+        Choice::Accept => Reply::Yes,
+        Choice::Submit => Reply::Secret(Secret::from(pending.input.0.value_and_reset())),
+        _ => Reply::No,
+    };
+    answer(model, &pending, reply)
 }
 
 /// Passes the answer to the page that asked.
@@ -473,17 +472,12 @@ fn confirm_name(
     name: String,
     input: TextInput,
 ) -> Vec<Effect> {
-    if kind == DialogKind::Bookmark {
-        return add_bookmark(model, input.0.value().trim());
-    }
-    if kind == DialogKind::Student {
-        return set_student(model, input);
-    }
     if !confirmation::is_match(input.0.value(), &name) {
         model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
         model.dialogs.push_front(Dialog::Input { kind, name, input });
         return Vec::new();
     }
+
     match kind {
         DialogKind::LoseQuorum { node } => {
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
@@ -500,8 +494,12 @@ fn confirm_name(
 
 /// Takes the typed name, if there is one. The dialog stays open until it is valid.
 fn set_student(model: &mut Model, input: TextInput) -> Vec<Effect> {
-    let typed = Some(input.0.value().trim()).filter(|text| !text.is_empty());
-    let Ok(student) = typed.map(str::parse).transpose() else {
+    let typed = input.0.value().trim();
+    if typed.is_empty() {
+        model.student = None;
+    } else if let Ok(student) = typed.parse() {
+        model.student = Some(student);
+    } else {
         model.notice =
             Some("Use letters, digits, spaces and .,'- for the name; at most 60.".to_owned());
         model.dialogs.push_front(Dialog::Input {
@@ -510,8 +508,7 @@ fn set_student(model: &mut Model, input: TextInput) -> Vec<Effect> {
             input,
         });
         return Vec::new();
-    };
-    model.student = student;
+    }
     forward_answer(model, DialogKind::Student, Choice::Submit)
 }
 

@@ -52,26 +52,28 @@ pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {
 
 /// What needs attention although all members are up.
 fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
-    let status = live::status(cx);
-    let is_outdated = |found: &Diagnosis| {
-        // The members have recovered since the run.
-        !cx.succeeded()
-            || applications::are_checked(cx) && ClientStatus::is_client_finding(found)
-            || status.is_some() && found.id() == FindingId::DatabaseNearlyFull
-    };
     let mut all: Vec<_> = applications::diagnoses(cx).map(DiagnosedFinding::from).collect();
-    all.extend(of_run(&cx.run).into_iter().filter(|found| !is_outdated(&found.diagnosis)));
+    all.extend(of_run(&cx.run).into_iter().filter(|found| !is_outdated(cx, &found.diagnosis)));
 
-    let mut others = status.map(Status::findings).unwrap_or_default();
+    let mut others = live::status(cx).map(Status::findings).unwrap_or_default();
     others.extend(cx.expiring_clients.iter().cloned());
     if let Some((listing, _)) = backups::listing(cx) {
         others.extend(listing.warnings.iter().cloned());
     }
+
     for diagnosis in others {
-        let other = DiagnosedFinding::from(diagnosis.for_cluster(&cx.cluster_arg()));
-        if all.iter().all(|known| known.finding.says != other.finding.says) {
-            all.push(other);
+        let warning = DiagnosedFinding::from(diagnosis.for_cluster(&cx.cluster_arg()));
+        if all.iter().all(|listed| listed.finding.says != warning.finding.says) {
+            all.push(warning);
         }
     }
     all
+}
+
+/// Whether newer information replaces a finding of the run, given that all members are up.
+fn is_outdated(cx: &Context, diagnosis: &Diagnosis) -> bool {
+    let has_recovered = !cx.succeeded();
+    let is_rechecked = applications::are_checked(cx) && ClientStatus::is_client_finding(diagnosis);
+    let is_polled = diagnosis.id() == FindingId::DatabaseNearlyFull && live::status(cx).is_some();
+    has_recovered || is_rechecked || is_polled
 }

@@ -70,6 +70,7 @@ impl State {
             (None, Self::Unknown(why)) => return Err(format!("Cannot read the firewalls: {why}.")),
             (None, Self::Known { .. }) => {}
         }
+
         let mut policy = FirewallPolicy::default();
         for rule in self.firewalls().flat_map(Firewall::rules) {
             match rule {

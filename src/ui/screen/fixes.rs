@@ -50,6 +50,7 @@ pub fn offers(cx: &Context) -> Vec<FixOffer> {
     if !cx.capabilities.rerun {
         return Vec::new();
     }
+
     let mut all = for_state(cx);
     for found in findings::current(cx) {
         all.extend(for_finding(cx, &found.diagnosis));
@@ -57,10 +58,11 @@ pub fn offers(cx: &Context) -> Vec<FixOffer> {
     all.retain(|offer| is_possible(cx, &offer.fix));
     all.sort_by_key(|offer| (offer.urgency, offer.fix.kind()));
 
+    let is_superseded = |offer: &FixOffer| all.iter().any(|rival| supersedes(rival, offer));
     let mut offers: Vec<FixOffer> = Vec::new();
-    for offer in all.iter().filter(|offer| !all.iter().any(|other| supersedes(other, offer))) {
-        match offers.iter_mut().find(|known| known.fix.kind() == offer.fix.kind()) {
-            Some(known) => add_nodes(known, offer),
+    for offer in all.iter().filter(|offer| !is_superseded(offer)) {
+        match offers.iter_mut().find(|earlier| earlier.fix.kind() == offer.fix.kind()) {
+            Some(same_kind) => add_nodes(same_kind, offer),
             None => offers.push(offer.clone()),
         }
     }
@@ -108,11 +110,27 @@ fn for_state(cx: &Context) -> Vec<FixOffer> {
 
 fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
     let is_note = found.has_tag(Tag::Cost) || found.has_tag(Tag::Informational);
-    if is_note || shows_failed_change(cx) && !found.is_blocker() {
+    if is_note || (shows_failed_change(cx) && !found.is_blocker()) {
         return Vec::new();
     }
 
-    let urgency = |fix: &Fix| match fix {
+    let mut offers = Vec::new();
+    for fix in found.fixes() {
+        offers.push(FixOffer { fix: fix.clone(), urgency: urgency(cx, found, fix) });
+    }
+    for fix in found.conditional_fixes() {
+        offers.push(FixOffer { fix, urgency: Urgency::Conditional });
+    }
+
+    // For a mere warning, the *Make changes* menu already offers to apply the file.
+    if !found.is_blocker() && !shows_failure(cx) {
+        offers.retain(|offer| offer.fix != Fix::Up);
+    }
+    offers
+}
+
+fn urgency(cx: &Context, found: &Diagnosis, fix: &Fix) -> Urgency {
+    match fix {
         // Only all findings together show whether `up` helps.
         // Only the user knows whether machines are off for good.
         Fix::Up | Fix::RecoverWithout { .. } | Fix::RestoreWithout { .. } => Urgency::Conditional,
@@ -121,21 +139,14 @@ fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
         Fix::Connect if found.is(Key::APPLICATION_LOCKED_OUT_LATER) => Urgency::Prerequisite,
         _ if found.is_blocker() => Urgency::Fault,
         _ => Urgency::Warning,
-    };
-    let direct =
-        found.fixes().iter().map(|fix| FixOffer { fix: fix.clone(), urgency: urgency(fix) });
-    let conditional = found.conditional_fixes().into_iter();
-    let conditional = conditional.map(|fix| FixOffer { fix, urgency: Urgency::Conditional });
-
-    // For a mere warning, *Make changes* is near enough to apply the file.
-    let has_menu = !found.is_blocker() && !shows_failure(cx);
-    direct.chain(conditional).filter(|offer| offer.fix != Fix::Up || !has_menu).collect()
+    }
 }
 
 /// Leaves out what this screen cannot do, and what *Try again* does already.
 fn is_possible(cx: &Context, fix: &Fix) -> bool {
     let can = cx.capabilities;
     let has_failed = |kind| shows_failed_change(cx) && cx.run.operation_kind() == kind;
+
     match fix {
         Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx),
         Fix::EnableTls => !has_failed(OperationKind::EnableTls),
@@ -178,7 +189,8 @@ fn supersedes(offer: &FixOffer, other: &FixOffer) -> bool {
     }
 }
 
-/// Makes one consent cover the nodes of several findings. An advised one gets no doubtful node.
+/// Makes one consent cover the nodes of several findings. Advised and conditional offers are never
+/// merged.
 fn add_nodes(offer: &mut FixOffer, other: &FixOffer) {
     if offer.is_advised() == other.is_advised()
         && let Fix::MoveAside { nodes } | Fix::TakeOver { nodes } = &mut offer.fix

@@ -7,12 +7,15 @@ use crate::{event::Intent, logic::run_view::FRESH_MS};
 /// health is shown if all members have recovered. After a failed check, it is also shown if members
 /// are down, or if the user is still searching for the cause of an exercise's fault.
 pub(crate) fn shows_failure(cx: &Context) -> bool {
-    let is_check = cx.run.has_intent(Intent::Check);
+    if cx.succeeded() || live::recovered(cx) {
+        return false;
+    }
+
     let is_out_of_reach =
         cx.run.status.as_ref().is_some_and(|(_, status)| status.health() == live::Health::Unknown);
-    let shows_symptoms =
-        live::if_unhealthy(cx).is_some() || cx.live.hides_cause() && !is_out_of_reach;
-    !(cx.succeeded() || live::recovered(cx) || is_check && shows_symptoms)
+    let is_searching_for_cause = cx.live.hides_cause() && !is_out_of_reach;
+    let shows_symptoms = live::if_unhealthy(cx).is_some() || is_searching_for_cause;
+    !(cx.run.has_intent(Intent::Check) && shows_symptoms)
 }
 
 /// When the cluster's health was last checked, as `17:04:10`.
@@ -20,7 +23,8 @@ pub fn checked_at(cx: &Context) -> Option<String> {
     if shows_failure(cx) && cx.live.shell.is_none() {
         return None;
     }
-    live::status(cx).and_then(|_| live::last_poll_time(cx)).or_else(|| cx.verdict_time())
+    let poll_time = if live::status(cx).is_some() { live::last_poll_time(cx) } else { None };
+    poll_time.or_else(|| cx.verdict_time())
 }
 
 /// Whether polls keep the health current, so that [`checked_at`] needs no time of day.

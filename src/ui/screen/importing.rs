@@ -23,6 +23,7 @@ pub enum ImportReport {
 
 /// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
 pub(crate) fn open_cluster(cx: &mut Context, saved: &SavedCluster) -> Vec<Effect> {
-    (cx.menu_choice, cx.page) = (Some(MenuItem::Imported(saved.file.clone())), PageId::Welcome);
+    cx.menu_choice = Some(MenuItem::Imported(saved.file.clone()));
+    cx.page = PageId::Welcome;
     vec![Effect::Exit(Exit::MenuChoice)]
 }

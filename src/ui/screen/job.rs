@@ -113,7 +113,7 @@ pub enum Job {
     Report,
 }
 
-/// News from a job that is still running.
+/// An update from a job that is still running.
 pub enum JobProgress {
     /// A cluster known from an earlier run, with its status.
     ClusterFound(ClusterSummary),

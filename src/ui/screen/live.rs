@@ -109,6 +109,7 @@ pub(crate) fn has_polls(cx: &Context) -> bool {
 fn is_visible(cx: &Context) -> bool {
     let has_source =
         (cx.capabilities.refresh || cx.live.is_recorded) && !cx.live.is_set_aside_for_exam();
+
     let pages = [
         PageId::Cluster,
         PageId::Changes,
@@ -120,9 +121,11 @@ fn is_visible(cx: &Context) -> bool {
     // A drill watches the members itself.
     let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
     let is_open = pages.contains(&cx.page) || awaits_drill || cx.live.shell.is_some();
+    let shows_result = is_open && cx.run.ended.is_some() && cluster_exists(cx);
+
     // While a guided change waits, the run does not survey the members.
     let is_paused = cx.running() && cx.run.guidance.pause().is_some() && cx.page != PageId::Review;
-    has_source && (is_paused || is_open && cx.run.ended.is_some() && cluster_exists(cx))
+    has_source && (is_paused || shows_result)
 }
 
 /// Whether a check has found the cluster unhealthy, and the first poll is still under way. That poll
@@ -168,63 +171,89 @@ fn poll(cx: &mut Context) -> Vec<Effect> {
     if !can_poll(cx) || time_until_poll(cx) > Duration::ZERO {
         return Vec::new();
     }
-    (cx.live.polled_at, cx.live.poll_pending) = (Some(cx.now), true);
+    cx.live.polled_at = Some(cx.now);
+    cx.live.poll_pending = true;
     [Effect::Job(Job::Refresh)].into_iter().chain(repair_shell::probe(cx)).collect()
 }
 
 /// The time until the next poll or journal read, or until the members' last known state is too old
 /// to show.
 pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
-    let expiry = cx.cluster().seen_ms.filter(|_| is_visible(cx));
-    let expiry = expiry.and_then(|seen_ms| (seen_ms + FRESH_MS).checked_sub(cx.clock_ms()));
-    let expiry = expiry.map(|ms| Duration::from_millis(ms + 1));
     let poll = can_poll(cx).then(|| time_until_poll(cx));
-    [poll, journal::time_until_read(cx), expiry].into_iter().flatten().min()
+    [poll, journal::time_until_read(cx), time_until_stale(cx)].into_iter().flatten().min()
+}
+
+/// The time until the status on the screen is too old to show.
+fn time_until_stale(cx: &Context) -> Option<Duration> {
+    if !is_visible(cx) {
+        return None;
+    }
+    let fresh_until_ms = cx.cluster().seen_ms? + FRESH_MS;
+    let remaining_ms = fresh_until_ms.checked_sub(cx.clock_ms())?;
+    Some(Duration::from_millis(remaining_ms + 1))
 }
 
 /// The time until the next poll. A healthy verdict counts as the first poll.
 fn time_until_poll(cx: &Context) -> Duration {
-    let verdict_at = || {
-        let after = Duration::from_millis(cx.run.judged_ms.unwrap_or_default());
-        let is_healthy = cx.cluster().health == ClusterHealth::Healthy;
-        cx.run_started_at.filter(|_| is_healthy).map(|started_at| started_at + after)
-    };
-    let last = cx.live.polled_at.or_else(verdict_at);
+    let last = cx.live.polled_at.or_else(|| healthy_verdict_at(cx));
     last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
+}
+
+fn healthy_verdict_at(cx: &Context) -> Option<Duration> {
+    if cx.cluster().health != ClusterHealth::Healthy {
+        return None;
+    }
+    Some(cx.run_started_at? + Duration::from_millis(cx.run.judged_ms.unwrap_or_default()))
 }
 
 pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     cx.live.poll_pending = false;
-    if is_drilling(cx) && cx.page == PageId::Drill || cx.live.is_set_aside_for_exam() {
+    let shows_drill = is_drilling(cx) && cx.page == PageId::Drill;
+    if shows_drill || cx.live.is_set_aside_for_exam() {
         return Vec::new();
     }
+
     if cx.live.hides_cause() {
         status.conceal_expiry();
     }
-    if cx.running() {
-        if cx.run.guidance.pause().is_some() {
-            let ms = cx.clock_ms();
-            cx.run.apply_poll_during_run(ms, &status);
-        }
-        return Vec::new();
+    if !cx.running() {
+        return apply_poll_after_run(cx, status);
     }
-    let health = status.health();
-    let is_news = match &cx.run.status {
-        Some((_, previous)) => !status.has_same_state(previous),
-        // The run's verdict has recorded a healthy cluster already.
-        None => health != Health::Healthy || !cx.succeeded(),
-    };
-    let record = is_news.then(|| Effect::Send(RunCommand::Record(vec![status.clone().into()])));
+    if cx.run.guidance.pause().is_some() {
+        let ms = cx.clock_ms();
+        cx.run.apply_poll_during_run(ms, &status);
+    }
+    Vec::new()
+}
+
+fn apply_poll_after_run(cx: &mut Context, status: Status) -> Vec<Effect> {
+    let mut effects = Vec::new();
+    if differs_from_log(cx, &status) {
+        effects.push(Effect::Send(RunCommand::Record(vec![status.clone().into()])));
+    }
+
     let ms = cx.clock_ms();
+    let health = status.health();
     let is_first_poll = cx.run.status.is_none();
     if health != Health::Unknown {
         cx.live.vitals.add(ms, &status);
     }
     cx.run.set_status(ms, status);
-    let exercise =
-        (health != Health::Unknown).then(|| exercise::on_poll(cx, health == Health::Healthy));
-    let check = repair_options::on_poll(cx, is_first_poll);
-    record.into_iter().chain(exercise.into_iter().flatten()).chain(check).collect()
+
+    if health != Health::Unknown {
+        effects.extend(exercise::on_poll(cx, health == Health::Healthy));
+    }
+    effects.extend(repair_options::on_poll(cx, is_first_poll));
+    effects
+}
+
+/// Whether `status` differs from the state that the run log recorded last.
+fn differs_from_log(cx: &Context, status: &Status) -> bool {
+    match &cx.run.status {
+        Some((_, previous)) => !status.has_same_state(previous),
+        // The run's verdict has recorded a healthy cluster already.
+        None => status.health() != Health::Healthy || !cx.succeeded(),
+    }
 }
 
 /// Shows the status and the exercise that a recorded run has at this moment.
@@ -278,6 +307,7 @@ pub(crate) fn select_down_member(cx: &mut Context) {
     if down.iter().any(is_broken) {
         down.retain(is_broken);
     }
+
     let is_down = |index: &usize| {
         let name = cx.run.nodes.get(*index).map(|node| node.plan.name.as_str());
         down.iter().any(|member| Some(member.name.as_str()) == name)
@@ -338,7 +368,8 @@ pub fn has_vitals(cx: &Context) -> bool {
 
 /// What the member `name` last reported: to a poll, or else to the run.
 pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberSeen> {
-    let verified =
-        || cx.run.nodes.iter().find(|node| node.plan.name.as_str() == name)?.member.as_ref();
-    member(cx, name).map_or_else(verified, |status| status.response.as_ref().ok())
+    if let Some(polled) = member(cx, name) {
+        return polled.response.as_ref().ok();
+    }
+    cx.run.nodes.iter().find(|node| node.plan.name.as_str() == name)?.member.as_ref()
 }

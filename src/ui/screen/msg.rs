@@ -35,7 +35,7 @@ pub enum Msg {
     SeekDone(Box<SeekResult>),
     /// The result of [`Effect::OpenReplay`].
     ReplayLoaded(Result<Box<LoadedReplay>, JobError>),
-    /// A [`Job`] is still running, and has news.
+    /// A [`Job`] is still running, and reports its progress.
     Progress(JobProgress),
     /// A [`Job`] has finished.
     Done(JobResult),

@@ -52,25 +52,35 @@ pub(crate) fn lab_command(cx: &Context, verb: &str) -> Option<String> {
 pub fn command(cx: &Context) -> String {
     let operation = &cx.request.operation;
     let kind = cx.run.operation_kind();
-    if let Some(command) = lab_command(cx, "").filter(|_| kind == OperationKind::Apply) {
+    if kind == OperationKind::Apply
+        && let Some(command) = lab_command(cx, "")
+    {
         return command;
     }
-    let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
-    // A replay does not have the run's request, so it shows placeholders.
-    let subject = match kind {
+
+    let mut words = vec!["quorate".to_owned(), kind.subcommand().to_owned()];
+    words.extend(operand(kind, operation));
+    words.push(cx.cluster_arg());
+    if *operation == COMPACT {
+        words.push("--compact".to_owned());
+    }
+    if matches!(kind, OperationKind::Restore | OperationKind::Recover) {
+        words.extend(cx.request.consents.gone.iter().map(|name| format!("--gone {name}")));
+    }
+    words.join(" ")
+}
+
+/// The file or node that the subcommand takes. A replay does not have the run's request, so it
+/// shows a placeholder.
+fn operand(kind: OperationKind, operation: &Operation) -> Option<String> {
+    match kind {
         OperationKind::Restore => {
+            let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
             Some(file.map_or("FILE".into(), |file| quote(&file).into_owned()))
         }
         OperationKind::Replace => {
             Some(operation.replaced().map_or("NODE".into(), ToString::to_string))
         }
         _ => None,
-    };
-    let mut words = vec!["quorate".to_owned(), kind.subcommand().to_owned()];
-    words.extend(subject.into_iter().chain([cx.cluster_arg()]));
-    words.extend((*operation == COMPACT).then(|| "--compact".to_owned()));
-    if matches!(kind, OperationKind::Restore | OperationKind::Recover) {
-        words.extend(cx.request.consents.gone.iter().map(|name| format!("--gone {name}")));
     }
-    words.join(" ")
 }

@@ -12,7 +12,7 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct State {
     node: Option<MemberName>,
-    /// What the probes printed at the last look. Any change is a reason to look again.
+    /// The probes' latest output. Whenever it changes, the node's CA is checked again.
     probe_output: Vec<String>,
     has_asked: bool,
 }
@@ -22,7 +22,10 @@ pub(super) fn watch(cx: &mut Context, node: Option<&MemberName>) -> Option<Effec
     if cx.other_ca.node.as_ref() != node {
         cx.other_ca = State { node: node.cloned(), ..State::default() };
     }
-    let node = node.filter(|_| can_ask(cx))?;
+    let node = node?;
+    if !can_ask(cx) {
+        return None;
+    }
 
     let tasks = cx.run.node(node)?.tasks.iter();
     let open = tasks.filter(|task| task.plan.id.step == Step::Certificates && !task.holds);

@@ -114,49 +114,66 @@ pub(crate) fn on_recorded(cx: &mut Context, event: &PredictionEvent) {
 /// The question about what the current page offers to do next.
 fn due_question(model: &Model) -> Option<AskedQuestion> {
     let topic = model.current_page().prediction_topic(model)?;
-    let run = &model.run;
-    let step = topic.step();
     let down = match topic {
         Topic::Drill { down_after_stop } => down_after_stop?,
-        Topic::Setup { is_running, .. } => {
-            let is_new = !run.was_running || model.resumes_at_verify();
-            let is_setup = model.running() && is_new && run.changes.is_empty();
-            let was_asked =
-                |prediction: &Prediction| prediction.has_begun && prediction.question.step == step;
-            let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
-                || is_running
-                || model.resumed_step().is_some_and(|resumed| step < resumed) && !run.went
-                || run.predictions.all().iter().any(was_asked);
-            (is_setup && !has_begun).then_some(0)?
+        Topic::Setup { step, is_running } => {
+            if !is_first_setup(model) || is_running || has_begun(model, step) {
+                return None;
+            }
+            0
         }
     };
-    Some(model.course.prediction(step, down)?.ask(down, run.nodes.len()))
+    Some(model.course.prediction(topic.step(), down)?.ask(down, model.run.nodes.len()))
+}
+
+fn is_first_setup(cx: &Context) -> bool {
+    let is_new = !cx.run.was_running || cx.resumes_at_verify();
+    cx.running() && is_new && cx.run.changes.is_empty()
+}
+
+/// Whether it is too late to predict the outcome of `step`.
+fn has_begun(cx: &Context, step: Step) -> bool {
+    let run = &cx.run;
+    let has_outcome = run.nodes.iter().any(|node| node.outcome(step).is_some());
+    let was_done_earlier = !run.went && cx.resumed_step().is_some_and(|resumed| step < resumed);
+    let mut predictions = run.predictions.all().iter();
+    let was_asked =
+        predictions.any(|prediction| prediction.has_begun && prediction.question.step == step);
+    has_outcome || was_done_earlier || was_asked
 }
 
 /// The predictions to show on the current page: the last one with an observed result, and the next
 /// one, which has no result yet.
 pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
-    let step = model.current_page().prediction_topic(model).map(Topic::step);
-    let drill = model.run.drill.as_ref().filter(|_| step == Some(Step::Drill));
+    let Some(topic) = model.current_page().prediction_topic(model) else { return (None, None) };
+    let step = topic.step();
+    let drill = if step == Step::Drill { model.run.drill.as_ref() } else { None };
     if drill.is_some_and(|drill| drill.ended) {
         return (None, None);
     }
+
     let newest_first = model.run.predictions.all().iter().rev();
     let mut of_step =
-        newest_first.take_while(|prediction| Some(prediction.question.step) == step).peekable();
+        newest_first.take_while(|prediction| prediction.question.step == step).peekable();
     let next = of_step.next_if(|prediction| !prediction.has_begun || prediction.is_pending());
-    let result = of_step.next().filter(|prediction| {
-        prediction.observed.is_some() && !next.is_some_and(Prediction::is_pending)
-    });
+
     // A result in a drill is about the members that were down then.
     let down = drill.map_or(0, |drill| drill.stopped().count());
-    let result = result.filter(|prediction| prediction.question.down == down);
-    // Hide an unanswered question that is no longer due, as when a drill no longer offers its stop.
-    let is_current = |next: &&Prediction| {
-        next.predicted.is_some() || due_question(model).as_ref() == Some(&next.question)
-    };
-    let hides_open = step.is_some_and(|step| hides_open_question(model, step));
-    (result, next.filter(is_current).filter(|next| next.predicted.is_some() || !hides_open))
+    let result = if next.is_some_and(Prediction::is_pending) { None } else { of_step.next() };
+    let result = result
+        .filter(|prediction| prediction.observed.is_some() && prediction.question.down == down);
+
+    (result, next.filter(|next| is_visible(model, next)))
+}
+
+/// An unanswered question is hidden once it is no longer due, as when a drill no longer offers its
+/// stop.
+fn is_visible(model: &Model, prediction: &Prediction) -> bool {
+    if prediction.predicted.is_some() {
+        return true;
+    }
+    let question = &prediction.question;
+    due_question(model).as_ref() == Some(question) && !hides_open_question(model, question.step)
 }
 
 fn open_question(model: &Model) -> Option<&AskedQuestion> {
@@ -176,6 +193,7 @@ pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
         && cx.predicting == State::Observing
         && last.is_some_and(|last| last.question.step < step)
         && cx.course.prediction(step, 0).is_some();
+
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
     let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
     is_shown && has_room && (is_open || is_coming || is_next)

@@ -10,7 +10,10 @@ use crate::{
         state::{Link, NodeState},
         words::list,
     },
-    logic::findings::{FindingId, Fix, Tag, has_tag, placeholder},
+    logic::{
+        findings::{FindingId, Fix, Tag, has_tag, placeholder},
+        run_view::RunView,
+    },
     ui::screen::Context,
 };
 
@@ -50,44 +53,15 @@ impl From<&Finding> for Problem {
 /// Everything that stopped the run, findings first.
 pub fn problems(cx: &Context) -> Vec<Problem> {
     let run = &cx.run;
-    let blockers = run
-        .findings
-        .iter()
-        .filter(|f| f.severity == Severity::Stop && f.id != FindingId::Unfinished);
-    let mut blockers: Vec<_> = blockers.collect();
-    // Findings with a fix that continues without the lost members come first: that fix is more
-    // useful than the news that a machine is unreachable.
-    blockers.sort_by_key(|f| run.diagnosis(f).fixes().iter().all(|fix| fix.gone().is_empty()));
-    let mut problems: Vec<Problem> = blockers.into_iter().map(Problem::from).collect();
+    let mut problems = blocking_findings(run);
     for node in &run.nodes {
-        let name = &node.plan.name;
-        if problems.iter().any(|f| f.node.as_ref() == Some(name)) {
-            continue;
-        }
-        let failed = node.tasks.iter().find_map(|t| match &t.outcome {
-            // Skip tasks that this node ran on behalf of another, which reports the failure itself.
-            Some((TaskOutcome::Failed { error, tail }, _)) if node.failed() => {
-                Some((&t.plan.title, error, tail))
-            }
-            _ => None,
-        });
-        if let Some((title, error, tail)) = failed {
-            problems.push(Problem {
-                node: Some(name.clone()),
-                message: format!("{name} failed at \"{title}\"."),
-                cause: error.clone(),
-                evidence: tail.clone(),
-                ..Problem::default()
-            });
-        } else if let Link::Lost(reason) = &node.link {
-            problems.push(Problem {
-                node: Some(name.clone()),
-                message: format!("{name} can no longer be reached."),
-                cause: reason.clone(),
-                ..Problem::default()
-            });
+        let is_reported =
+            problems.iter().any(|problem| problem.node.as_ref() == Some(&node.plan.name));
+        if !is_reported {
+            problems.extend(failed_task(node).or_else(|| lost_connection(node)));
         }
     }
+
     // Add the node's diagnosis, unless the problem is on this computer, such as a bad certificate
     // file.
     for problem in problems.iter_mut().filter(|problem| !has_tag(&problem.id, Tag::Local)) {
@@ -97,6 +71,50 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
         }
     }
     problems
+}
+
+fn blocking_findings(run: &RunView) -> Vec<Problem> {
+    let mut blockers: Vec<_> = run
+        .findings
+        .iter()
+        .filter(|finding| finding.severity == Severity::Stop && finding.id != FindingId::Unfinished)
+        .collect();
+    // Findings with a fix that continues without the lost members come first: that fix is more
+    // useful than the report that a machine is unreachable.
+    blockers.sort_by_key(|finding| {
+        run.diagnosis(finding).fixes().iter().all(|fix| fix.gone().is_empty())
+    });
+    blockers.into_iter().map(Problem::from).collect()
+}
+
+fn failed_task(node: &NodeState) -> Option<Problem> {
+    // Skip tasks that this node ran on behalf of another, which reports the failure itself.
+    if !node.failed() {
+        return None;
+    }
+
+    let name = &node.plan.name;
+    node.tasks.iter().find_map(|task| match &task.outcome {
+        Some((TaskOutcome::Failed { error, tail }, _)) => Some(Problem {
+            node: Some(name.clone()),
+            message: format!("{name} failed at \"{}\".", task.plan.title),
+            cause: error.clone(),
+            evidence: tail.clone(),
+            ..Problem::default()
+        }),
+        _ => None,
+    })
+}
+
+fn lost_connection(node: &NodeState) -> Option<Problem> {
+    let Link::Lost(reason) = &node.link else { return None };
+    let name = &node.plan.name;
+    Some(Problem {
+        node: Some(name.clone()),
+        message: format!("{name} can no longer be reached."),
+        cause: reason.clone(),
+        ..Problem::default()
+    })
 }
 
 /// Why preflight has failed on some nodes, for a run that continues without them.
@@ -122,7 +140,7 @@ pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
 pub fn describe_changes(cx: &Context) -> String {
     let run = &cx.run;
     let by_hand: BTreeSet<_> = run.by_hand.checklists().map(|(node, _)| node).collect();
-    let is_all_by_hand = !run.went || run.changes.is_empty() && run.changed_steps().is_empty();
+    let is_all_by_hand = !run.went || (run.changes.is_empty() && run.changed_steps().is_empty());
     if is_all_by_hand && !by_hand.is_empty() {
         return format!("what you did by hand on {}.", list(&Vec::from_iter(by_hand)));
     }
@@ -131,32 +149,14 @@ pub fn describe_changes(cx: &Context) -> String {
     }
 
     if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
-        && let Some((done, members)) =
-            state.value(placeholder::done).zip(state.value(placeholder::members))
+        && let Some(done) = state.value(placeholder::done)
+        && let Some(members) = state.value(placeholder::members)
     {
         return format!("{done} of {} planned changes; {members}.", run.changes.len());
     }
+
+    let files = describe_changed_steps(run);
     let total = run.nodes.len();
-    let changed = run.changed_steps();
-    let describe = |(step, done): &(Step, usize)| {
-        let label = match step {
-            Step::Certificates => "certificates",
-            Step::Install => "packages",
-            Step::Configure => "settings",
-            Step::Start => "etcd started",
-            _ => return None,
-        };
-        (*done > 0).then(|| format!("{label} on {done} of {total}"))
-    };
-    let mut parts: Vec<_> = changed.iter().filter_map(describe).collect();
-    if run.starts_over() && run.changed(Step::Reset).next().is_some() {
-        parts.insert(0, "the earlier etcd was stopped".to_owned());
-    }
-    let files = match parts.as_slice() {
-        [] if changed.is_empty() => "nothing so far".to_owned(),
-        [] => "no step is complete".to_owned(),
-        parts => parts.join(", "),
-    };
     let had_etcd =
         run.nodes.iter().filter_map(|n| n.seen.as_ref()).any(|seen| !seen.there.is_empty());
     match run.nodes.iter().filter(|n| n.up()).count() {
@@ -164,6 +164,34 @@ pub fn describe_changes(cx: &Context) -> String {
         0 if had_etcd => format!("{files}."),
         0 => format!("{files}. etcd is not running."),
         n => format!("{files}. etcd is running on {n} of {total}."),
+    }
+}
+
+/// Such as "certificates on 5 of 5, packages on 3 of 5".
+fn describe_changed_steps(run: &RunView) -> String {
+    let mut parts = Vec::new();
+    if run.starts_over() && run.changed(Step::Reset).next().is_some() {
+        parts.push("the earlier etcd was stopped".to_owned());
+    }
+
+    let changed = run.changed_steps();
+    for (step, done) in &changed {
+        let label = match step {
+            Step::Certificates => "certificates",
+            Step::Install => "packages",
+            Step::Configure => "settings",
+            Step::Start => "etcd started",
+            _ => continue,
+        };
+        if *done > 0 {
+            parts.push(format!("{label} on {done} of {}", run.nodes.len()));
+        }
+    }
+
+    match parts.as_slice() {
+        [] if changed.is_empty() => "nothing so far".to_owned(),
+        [] => "no step is complete".to_owned(),
+        parts => parts.join(", "),
     }
 }
 

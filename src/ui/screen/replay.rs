@@ -18,8 +18,10 @@ use crate::{
 const SEEK_STEP_MS: u64 = 5000;
 /// Within this time of a chapter's start, Page Up jumps to the previous chapter.
 const CHAPTER_GRACE_MS: u64 = 1500;
-/// The slowest and the fastest speed, in percent.
-const SPEED_RANGE: (u32, u32) = (25, 1600);
+/// In percent of the original speed.
+const MIN_SPEED: u32 = 25;
+/// In percent of the original speed.
+const MAX_SPEED: u32 = 1600;
 
 /// The position and the settings of a replay.
 #[derive(Clone, Debug, Default)]
@@ -95,6 +97,7 @@ impl State {
         if self.following {
             return Some(Duration::from_secs(1));
         }
+
         let second = 1000 - self.position_ms % 1000;
         let event = self
             .next_ms
@@ -103,6 +106,56 @@ impl State {
         let chapter = chapter.map(|next| next.ms - self.position_ms);
         let ms = event.into_iter().chain(chapter).fold(second, u64::min);
         Some(Duration::from_millis(ms * 100 / u64::from(self.speed.max(1)) + 1))
+    }
+
+    /// Moves the position to where playback is at `now`. Does nothing while paused.
+    fn advance(&mut self, now: Duration) {
+        let Some((since, from)) = self.playing_since else { return };
+        let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
+        let played = elapsed.saturating_mul(self.speed.into()) / 100;
+        let to = from.saturating_add(played).min(self.length());
+
+        let pause_ms = self.chapter_pause_until(to);
+        let previous_run_ms = self.run_ms();
+        self.position_ms = pause_ms.unwrap_or(to);
+
+        // Run time can go backward: a narrated replay may open with a poster, which previews a
+        // later moment. The run's state then has to be read again.
+        if self.run_ms() < previous_run_ms {
+            self.next_ms = Some(0);
+        }
+        if pause_ms.is_some() || self.position_ms == self.length() {
+            self.playing_since = None;
+        }
+    }
+
+    /// Where playback pauses on its way to `to`: on the last frame of a chapter.
+    fn chapter_pause_until(&self, to: u64) -> Option<u64> {
+        if !self.pause_at_chapters {
+            return None;
+        }
+        let last_frames = self.chapters.iter().map(|next| next.ms.saturating_sub(1));
+        last_frames.filter(|ms| *ms > self.position_ms && *ms <= to).min()
+    }
+
+    /// Where Page Up jumps to.
+    fn previous_chapter_ms(&self) -> u64 {
+        let grace = if self.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
+        let starts = self.chapters.iter().map(|chapter| chapter.ms);
+        starts.filter(|ms| ms + grace < self.position_ms).max().unwrap_or_default()
+    }
+
+    /// Where Page Down jumps to.
+    fn next_chapter_ms(&self) -> u64 {
+        let next = self.chapter().map_or(0, |current| current + 1);
+        self.chapters.get(next).map_or(self.length(), |chapter| chapter.ms)
+    }
+
+    fn set_speed(&mut self, percent: u32, now: Duration) {
+        self.speed = percent.clamp(MIN_SPEED, MAX_SPEED);
+        if self.playing_since.is_some() {
+            self.playing_since = Some((now, self.position_ms));
+        }
     }
 }
 
@@ -123,27 +176,8 @@ pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Mode
 pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    if let Some((since, from)) = replay.playing_since
-        && !replay.following
-    {
-        let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
-        let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
-        let before = replay.position_ms;
-        let run_before = replay.run_ms();
-        replay.position_ms = to.min(replay.length());
-        let stop = replay.chapters.iter().map(|next| next.ms.saturating_sub(1));
-        let stop = stop
-            .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
-            .min();
-        replay.position_ms = stop.unwrap_or(replay.position_ms);
-        // Run time can go backward: a narrated replay may open with a poster, which previews a
-        // later moment. The run's state then has to be read again.
-        if replay.run_ms() < run_before {
-            replay.next_ms = Some(0);
-        }
-        if stop.is_some() || replay.position_ms == replay.length() {
-            replay.playing_since = None;
-        }
+    if !replay.following {
+        replay.advance(now);
     }
     request_events(model)
 }
@@ -164,7 +198,9 @@ pub(crate) fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
     replay.position_ms = to.min(replay.length());
-    replay.playing_since = replay.playing_since.map(|_| (now, replay.position_ms));
+    if replay.playing_since.is_some() {
+        replay.playing_since = Some((now, replay.position_ms));
+    }
     replay.next_ms = Some(0);
     request_events(model)
 }
@@ -178,6 +214,7 @@ pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect>
             }
         }
     }
+
     if let Some(replay) = &mut model.replay {
         replay.seek_pending = false;
         // The viewer went back meanwhile, so the state is too new.
@@ -198,7 +235,8 @@ pub(crate) fn on_log_extended(
 ) -> Vec<Effect> {
     let Some(replay) = &mut model.replay else { return Vec::new() };
     let at_end = replay.position_ms == replay.length() && replay.position_ms > 0;
-    (replay.timeline, replay.chapters) = (timeline, chapters);
+    replay.timeline = timeline;
+    replay.chapters = chapters;
     if replay.following {
         replay.position_ms = replay.length();
         replay.following = running;
@@ -212,26 +250,8 @@ pub(crate) fn on_log_extended(
 }
 
 pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
-    let mut key_hints = Vec::new();
-    if !replay.following {
-        key_hints.push(KeyHint::new(
-            &[Command::Play],
-            if replay.playing_since.is_some() { "pause" } else { "play" },
-        ));
-        key_hints.push(
-            KeyHint::new(&[Command::Left, Command::Right], "5 s")
-                .with_help(&["back 5 s", "forward 5 s"]),
-        );
-        key_hints.push(
-            KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter")
-                .with_help(&["previous chapter", "next chapter"]),
-        );
-        key_hints.push(
-            KeyHint::new(&[Command::Faster, Command::Slower], "speed")
-                .with_help(&["faster", "slower"]),
-        );
-        key_hints.push(KeyHint::new(&[Command::First, Command::Last], ""));
-    }
+    let mut key_hints = if replay.following { Vec::new() } else { playback_hints(replay) };
+
     key_hints.push(KeyHint::arrows_up_down("node"));
     key_hints.push(KeyHint::new(&[Command::Log], "log"));
     if model.has_checks() {
@@ -240,6 +260,7 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     key_hints.push(KeyHint::new(&[Command::Script], "commands"));
     key_hints.push(KeyHint::new(&[Command::Why], "why"));
     key_hints.push(KeyHint::new(&[Command::Table], ""));
+
     if model.is_node_picked {
         key_hints.push(KeyHint::new(&[Command::Back], "back to the recorded view"));
     } else if replay.nested {
@@ -249,12 +270,25 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     key_hints
 }
 
+fn playback_hints(replay: &State) -> Vec<KeyHint> {
+    let play = if replay.playing_since.is_some() { "pause" } else { "play" };
+    vec![
+        KeyHint::new(&[Command::Play], play),
+        KeyHint::new(&[Command::Left, Command::Right], "5 s")
+            .with_help(&["back 5 s", "forward 5 s"]),
+        KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter")
+            .with_help(&["previous chapter", "next chapter"]),
+        KeyHint::new(&[Command::Faster, Command::Slower], "speed").with_help(&["faster", "slower"]),
+        KeyHint::new(&[Command::First, Command::Last], ""),
+    ]
+}
+
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
     let now = model.now;
     let is_node_picked = model.is_node_picked;
     let Some(replay) = &mut model.replay else { return Vec::new() };
     let position_ms = replay.position_ms;
-    let speed = replay.speed;
+
     match command {
         Command::Play if replay.playing_since.is_some() => replay.playing_since = None,
         Command::Play => {
@@ -262,28 +296,25 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
             replay.playing_since = Some((now, from));
             return seek(model, from);
         }
-        Command::Faster | Command::Slower => {
-            let next = if command == Command::Faster { speed * 2 } else { speed / 2 };
-            replay.speed = next.clamp(SPEED_RANGE.0, SPEED_RANGE.1);
-            replay.playing_since = replay.playing_since.map(|_| (now, position_ms));
-        }
+        Command::Faster => replay.set_speed(replay.speed * 2, now),
+        Command::Slower => replay.set_speed(replay.speed / 2, now),
+
         Command::Left => return seek(model, position_ms.saturating_sub(SEEK_STEP_MS)),
         Command::Right => return seek(model, position_ms.saturating_add(SEEK_STEP_MS)),
         Command::PageUp => {
-            let grace = if replay.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
-            let starts = replay.chapters.iter().map(|chapter| chapter.ms);
-            let to = starts.filter(|ms| ms + grace < position_ms).max().unwrap_or_default();
+            let to = replay.previous_chapter_ms();
             return seek(model, to);
         }
         Command::PageDown => {
-            let next = replay.chapter().map_or(0, |current| current + 1);
-            let to = replay.chapters.get(next).map_or(replay.length(), |chapter| chapter.ms);
+            let to = replay.next_chapter_ms();
             return seek(model, to);
         }
         Command::First => return seek(model, 0),
         Command::Last => return seek(model, u64::MAX),
+
         Command::Up => model.select_previous_node(),
         Command::Down => model.select_next_node(),
+
         Command::Back if replay.nested && !is_node_picked => nested::leave(model),
         Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
         Command::Back => {

@@ -15,30 +15,29 @@ pub fn status_line(model: &Model) -> String {
     if let Some(dialog) = model.dialogs.front() {
         return dialog_status(dialog).to_owned();
     }
-    match model.overlay {
-        Some(Overlay::Help) => {
-            return "In a text field, letter keys type text.".to_owned();
-        }
-        Some(Overlay::Log) if live::journal::is_available(model) => {
-            return "etcd's newest entries, as `journalctl -u etcd -f` shows them on the node."
-                .to_owned();
-        }
-        Some(Overlay::Log) => {
-            return "The last 500 lines. The full log is on disk.".to_owned();
-        }
-        Some(Overlay::Checks) => {
-            return "Exactly what ran on the node, and what it returned.".to_owned();
-        }
-        Some(Overlay::Diffs) => {
-            return "Certificates and keys are shown only by name and checksum.".to_owned();
-        }
-        Some(Overlay::Connection) => return model.connection_status_line(),
-        Some(Overlay::Why | Overlay::Table | Overlay::Vitals | Overlay::Script) | None => {}
+    if let Some(status) = overlay_status(model) {
+        return status;
     }
     if let Some(replay) = &model.replay {
         return replay::status_line(replay);
     }
     model.current_page().status_line(model)
+}
+
+/// `None` if no overlay is open, or if it keeps the page's status line.
+fn overlay_status(model: &Model) -> Option<String> {
+    let status = match model.overlay? {
+        Overlay::Help => "In a text field, letter keys type text.",
+        Overlay::Log if live::journal::is_available(model) => {
+            "etcd's newest entries, as `journalctl -u etcd -f` shows them on the node."
+        }
+        Overlay::Log => "The last 500 lines. The full log is on disk.",
+        Overlay::Checks => "Exactly what ran on the node, and what it returned.",
+        Overlay::Diffs => "Certificates and keys are shown only by name and checksum.",
+        Overlay::Connection => return Some(model.connection_status_line()),
+        Overlay::Why | Overlay::Table | Overlay::Vitals | Overlay::Script => return None,
+    };
+    Some(status.to_owned())
 }
 
 /// Whether the status line can show all of `message`. An unknown window counts as 80 columns wide.
@@ -82,7 +81,7 @@ fn dialog_status(dialog: &Dialog) -> &'static str {
 }
 
 pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
-    if (command, model.page) == (Some(Command::Pause), PageId::Guided) && model.overlay.is_none() {
+    if command == Some(Command::Pause) && model.page == PageId::Guided && model.overlay.is_none() {
         return "Guided pauses after each step anyway.".to_owned();
     }
     // A command with two keys does not tell which one was pressed.

@@ -13,16 +13,20 @@ pub(crate) enum VerificationLevel {
 }
 
 pub(crate) fn verification_level(run: &RunState) -> VerificationLevel {
-    let cluster = run.started.as_ref().map(|s| s.cluster_id);
-    let same = run.nodes.iter().all(|n| {
-        n.member
-            .as_ref()
-            .is_some_and(|m| Some(m.cluster) == cluster && m.id == n.plan.id && m.reads)
+    let cluster_id = run.started.as_ref().map(|started| started.cluster_id);
+    let all_agree = run.nodes.iter().all(|node| {
+        node.member.as_ref().is_some_and(|member| {
+            Some(member.cluster) == cluster_id && member.id == node.plan.id && member.reads
+        })
     });
-    let read_back = run.read_by.as_ref().is_some_and(|(_, same)| *same);
-    match same && !run.nodes.is_empty() && run.leader().is_some() {
-        true if read_back && run.written_by.is_some() => VerificationLevel::Healthy,
-        true => VerificationLevel::Consistent,
-        false => VerificationLevel::Unverified,
+    if !all_agree || run.nodes.is_empty() || run.leader().is_none() {
+        return VerificationLevel::Unverified;
+    }
+
+    let was_read_back = run.read_by.as_ref().is_some_and(|(_, is_same)| *is_same);
+    if run.written_by.is_some() && was_read_back {
+        VerificationLevel::Healthy
+    } else {
+        VerificationLevel::Consistent
     }
 }

@@ -3,7 +3,7 @@
 //! Drawing changes no state, except that it records the scroll limit and the mouse targets. Symbols
 //! and colors only repeat what the text conveys.
 
-use ratatui::{Frame, layout::Rect};
+use ratatui::{Frame, buffer::Buffer, layout::Rect};
 
 use super::{
     Model, Overlay, live, pages,
@@ -36,54 +36,24 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
 }
 
 fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
-    let page = model.current_page();
-    // A replay of the wizard has no extra panes: they need answers that the log does not have.
-    let has_extras = !page.fills_window(model) && model.run.wizard.is_none();
-    let (_, below_header) = layout::split_top(area, 1);
     let status = hints::status_rows(model, area.width);
     let status_rows = header::cells(status.len().saturating_sub(1));
+    let (_, below_header) = layout::split_top(area, 1);
     let (behind_dialogs, _) = layout::split_bottom(below_header, 2 + status_rows);
+
+    // The help is a dialog if it fits into one, and otherwise covers the page.
     let is_help = model.overlay == Some(Overlay::Help);
-    let help_area = is_help.then(|| help::dialog_area(model, theme, behind_dialogs)).flatten();
+    let help_area = if is_help { help::dialog_area(model, theme, behind_dialogs) } else { None };
     let overlay = if help_area.is_some() { None } else { model.overlay };
-    let bottom_pane = if has_extras && overlay.is_none() { page.bottom_pane(model) } else { None };
-    let timeline = model.replay.as_ref().filter(|replay| !replay.following);
-    let is_why = model.overlay == Some(Overlay::Why);
-    let has_chapters = model.replay.is_some() && area.width >= MIN_WIDTH_FOR_CHAPTERS;
-    let is_why_beside_page = is_why && !page.shows_lesson(model);
-    let extras = Extras {
-        sidebar: has_extras || has_chapters && !is_why || is_why_beside_page,
-        bottom_pane: bottom_pane.is_some(),
-        timeline: timeline.is_some(),
-        status_rows,
-    };
-    let parts = Parts::new(area, extras);
-    let buf = frame.buffer_mut();
-    header::draw(model, theme, &parts, buf);
-    if let Some(overlay) = overlay
-        && (!is_why || parts.sidebar.is_none())
-    {
-        draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
-    } else {
-        let body = headline::draw(model, theme, parts.body, buf);
-        page.draw(model, theme, &Parts { body, ..parts }, buf);
-    }
-    if let Some(area) = parts.sidebar {
-        match &model.replay {
-            Some(replay) if !is_why => replay::draw_sidebar(model, replay, theme, area, buf),
-            _ => sidebar::draw_column(model, theme, area, buf),
-        }
-    }
-    if let Some((draw, area)) = bottom_pane.zip(parts.bottom_pane) {
-        draw(model, theme, RowWriter::new(area, buf));
-    }
-    if let Some((replay, area)) = timeline.zip(parts.timeline) {
-        replay::draw_progress_bar(model, replay, theme, area, buf);
-    }
+
+    let parts = draw_panes(model, overlay, theme, area, status_rows, frame.buffer_mut());
+
     if help_area.is_some() || !model.dialogs.is_empty() {
         model.clear_targets();
     }
+    let buf = frame.buffer_mut();
     hints::draw(model, theme, status, &parts, buf);
+
     if let Some(area) = help_area {
         theme.fade(behind_dialogs, buf);
         help::draw_dialog(model, theme, area, buf);
@@ -93,6 +63,81 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         if let Some(position) = dialog::draw(model, dialog, theme, behind_dialogs, buf) {
             frame.set_cursor_position(position);
         }
+    }
+}
+
+/// Lays out the window, and draws everything above the status line.
+fn draw_panes(
+    model: &Model,
+    overlay: Option<Overlay>,
+    theme: &Theme,
+    area: Rect,
+    status_rows: u16,
+    buf: &mut Buffer,
+) -> Parts {
+    let has_bottom_pane = has_extra_panes(model) && overlay.is_none();
+    let bottom_pane = if has_bottom_pane { model.current_page().bottom_pane(model) } else { None };
+    let seekable_replay = model.replay.as_ref().filter(|replay| !replay.following);
+    let extras = Extras {
+        sidebar: wants_sidebar(model, area.width),
+        bottom_pane: bottom_pane.is_some(),
+        timeline: seekable_replay.is_some(),
+        status_rows,
+    };
+    let parts = Parts::new(area, extras);
+
+    header::draw(model, theme, &parts, buf);
+    draw_body(model, overlay, theme, &parts, buf);
+    if let Some(area) = parts.sidebar {
+        draw_sidebar(model, theme, area, buf);
+    }
+    if let (Some(draw), Some(area)) = (bottom_pane, parts.bottom_pane) {
+        draw(model, theme, RowWriter::new(area, buf));
+    }
+    if let (Some(replay), Some(area)) = (seekable_replay, parts.timeline) {
+        replay::draw_progress_bar(model, replay, theme, area, buf);
+    }
+    parts
+}
+
+/// A replay of the wizard has no extra panes: they need answers that the log does not have.
+fn has_extra_panes(model: &Model) -> bool {
+    !model.current_page().fills_window(model) && model.run.wizard.is_none()
+}
+
+fn wants_sidebar(model: &Model, width: u16) -> bool {
+    if has_extra_panes(model) {
+        true
+    } else if model.overlay == Some(Overlay::Why) {
+        !model.current_page().shows_lesson(model)
+    } else {
+        model.replay.is_some() && width >= MIN_WIDTH_FOR_CHAPTERS
+    }
+}
+
+fn draw_body(
+    model: &Model,
+    overlay: Option<Overlay>,
+    theme: &Theme,
+    parts: &Parts,
+    buf: &mut Buffer,
+) {
+    let is_in_sidebar = overlay == Some(Overlay::Why) && parts.sidebar.is_some();
+    if let Some(overlay) = overlay
+        && !is_in_sidebar
+    {
+        draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
+    } else {
+        let body = headline::draw(model, theme, parts.body, buf);
+        model.current_page().draw(model, theme, &Parts { body, ..*parts }, buf);
+    }
+}
+
+fn draw_sidebar(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let is_why = model.overlay == Some(Overlay::Why);
+    match &model.replay {
+        Some(replay) if !is_why => replay::draw_sidebar(model, replay, theme, area, buf),
+        _ => sidebar::draw_column(model, theme, area, buf),
     }
 }
 

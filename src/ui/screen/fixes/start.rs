@@ -75,28 +75,27 @@ pub(crate) fn on_files_written(
     files: CertificateFiles,
     result: Result<String, JobError>,
 ) -> Vec<Effect> {
-    let exit = match (files, result) {
-        (_, Err(error)) => {
-            cx.dialogs
-                .push_front(Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
-            return Vec::new();
+    let path = match result {
+        Ok(path) => path,
+        Err(error) => {
+            return ask(cx, Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
         }
-        (CertificateFiles::Requests, Ok(folder)) => {
-            cx.notice = Some(format!("Requests saved: {}", cx.path(Path::new(&folder))));
+    };
+
+    let has_failed_change = shows_failed_change(cx);
+    let exit = match files {
+        CertificateFiles::Requests => {
+            cx.notice = Some(format!("Requests saved: {}", cx.path(Path::new(&path))));
             return Vec::new();
         }
         // Applications may need the new CA before the members get it, and a check finds that out.
-        (CertificateFiles::NewCa, _) if !shows_failed_change(cx) || cx.run.was_running => {
-            Exit::Check
-        }
-        (CertificateFiles::RootUserOfNodes | CertificateFiles::Missing, _)
-            if shows_failed_change(cx) =>
-        {
+        CertificateFiles::NewCa if !has_failed_change || cx.run.was_running => Exit::Check,
+        CertificateFiles::RootUserOfNodes | CertificateFiles::Missing if has_failed_change => {
             Exit::Requested
         }
-        (CertificateFiles::RootUserOfNodes, _) => Exit::Check,
+        CertificateFiles::RootUserOfNodes => Exit::Check,
         // Only `up` installs the files on the nodes.
-        _ if shows_failed_change(cx) && cx.request.operation == Operation::Apply => Exit::Requested,
+        _ if has_failed_change && cx.request.operation == Operation::Apply => Exit::Requested,
         _ => Exit::Repair,
     };
     vec![Effect::Exit(exit)]

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
+use itertools::Itertools;
+
 use crate::cluster::{file::edit::list_items, firewall::Network};
 
 /// The items of a list, with each range replaced by its addresses.
@@ -26,7 +28,7 @@ pub(crate) fn networks(list: &str) -> Result<BTreeSet<Network>, String> {
 
 /// The networks as a list that [`networks`] reads.
 pub(crate) fn join<T: ToString>(networks: &BTreeSet<T>) -> String {
-    networks.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    networks.iter().map(ToString::to_string).join(", ")
 }
 
 #[cfg(test)]

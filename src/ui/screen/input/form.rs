@@ -202,10 +202,12 @@ mod tests {
         assert_eq!(form.text(0), "abcd");
         form.undo();
         assert_eq!((form.text(0), form.editing()), ("abc", false));
+
         form.begin();
         form.edit(InputRequest::InsertChar('e'));
         assert!(form.end());
         assert_eq!(form.text(0), "abce");
+
         form.begin();
         assert!(!form.end(), "nothing was typed");
     }
@@ -215,6 +217,7 @@ mod tests {
         let mut form =
             Form::new(1, vec![Field::path("folder", "~/ic/old"), Field::new("name", "")]);
         assert_eq!(form.path_prefix(), None, "it is not edited");
+
         form.begin();
         (0..4).for_each(|_| form.edit(InputRequest::GoToPrevChar));
         assert_eq!(form.path_prefix().as_deref(), Some("~/ic"));
@@ -222,6 +225,7 @@ mod tests {
         assert!(form.complete("~/ic", "c-certs"));
         assert_eq!(form.text(0), "~/icc-certs/old");
         assert_eq!(form.path_prefix().as_deref(), Some("~/icc-certs"));
+
         form.end();
         form.focus = 1;
         form.begin();

@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 
 use crossterm::event::KeyCode;
+use itertools::Itertools;
 
 use super::{
     form::LetterKeys,
@@ -33,7 +34,7 @@ impl KeyHint {
 
     /// The label of one command in the help. Empty if the page has none.
     pub fn help_for(&self, command: Command) -> &str {
-        let entry = self.commands.iter().zip(self.help).find(|(known, _)| **known == command);
+        let entry = self.commands.iter().zip(self.help).find(|(listed, _)| **listed == command);
         entry.map_or(&self.label, |(_, help)| help)
     }
 
@@ -49,13 +50,11 @@ impl KeyHint {
             [Command::Enter, ..] => self.commands.get(..1).unwrap_or_default(),
             all => all,
         };
-        let separator = if shown.iter().any(|c| matches!(c, Command::PageUp | Command::Faster)) {
-            " "
-        } else {
-            ""
-        };
-        let names: Vec<_> = shown.iter().filter_map(|c| key_of(*c)).map(|k| k.name).collect();
-        names.join(separator)
+
+        let needs_spaces =
+            shown.iter().any(|command| matches!(command, Command::PageUp | Command::Faster));
+        let separator = if needs_spaces { " " } else { "" };
+        shown.iter().filter_map(|command| key_of(*command)).map(|key| key.name).join(separator)
     }
 
     /// The command that a click on the hint stands for; `None` if the hint names several keys.
@@ -72,15 +71,19 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(dialog) = model.dialogs.front() {
         return dialog.key_hints();
     }
+
     let mut key_hints = page_hints(model);
     if let Some(overlay) = model.overlay {
-        key_hints.retain(|hint| {
-            hint.commands.iter().any(|c| matches!(c, Command::Quit | Command::Play))
-                || overlay == Overlay::Connection && hint.commands == [Command::Add]
-        });
+        key_hints.retain(|hint| applies_under(overlay, hint));
         key_hints.splice(0..0, overlay_hints(model, overlay));
     }
     with_global_hints(model, key_hints)
+}
+
+/// Whether a page's key binding stays active while `overlay` covers the page.
+fn applies_under(overlay: Overlay, hint: &KeyHint) -> bool {
+    hint.commands.iter().any(|command| matches!(command, Command::Quit | Command::Play))
+        || (overlay == Overlay::Connection && hint.commands == [Command::Add])
 }
 
 /// The page's own key bindings, ignoring any overlay.
@@ -92,20 +95,22 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(replay) = &model.replay {
         return replay::key_hints(model, replay);
     }
+
     let mut key_hints = model.current_page().key_hints(model);
     key_hints.extend(predictions::key_hint(model));
     if !model.typing() && !model.shell_has_focus() {
         key_hints.extend(bookmark(model));
     }
+
     if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
-        let is_letter = |command: &Command| {
-            key_of(*command)
-                .is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
-        };
-        key_hints.retain(|hint| !hint.commands.iter().any(is_letter));
+        key_hints.retain(|hint| !hint.commands.iter().copied().any(is_on_letter_key));
         key_hints.push(KeyHint::new(&[Command::Interrupt], "quit"));
     }
     key_hints
+}
+
+fn is_on_letter_key(command: Command) -> bool {
+    key_of(command).is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
 }
 
 fn with_global_hints(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
@@ -125,6 +130,7 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));
     }
     key_hints.push(KeyHint::new(&[Command::Back], "back"));
+
     key_hints.push(KeyHint::new(&[Command::Up, Command::Down], ""));
     key_hints.push(KeyHint::new(
         &[

@@ -183,11 +183,13 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
     if key.kind != KeyEventKind::Press {
         return None;
     }
+
     // `Char('?')` already includes Shift, which some terminals report as well.
     let mods = key.modifiers.difference(KeyModifiers::SHIFT);
     if typing && mods.is_empty() && matches!(key.code, KeyCode::Char(_) | KeyCode::Delete) {
         return None;
     }
+
     let code = match key.code {
         KeyCode::Char(ch) => KeyCode::Char(ch.to_ascii_lowercase()),
         other => other,

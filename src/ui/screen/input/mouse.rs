@@ -44,8 +44,13 @@ struct DrawnTargets {
     areas: Vec<(Rect, Target)>,
 }
 
-/// The page, its overlay, and the number of dialogs.
-type Layer = (PageId, Option<Overlay>, usize);
+/// Identifies the topmost view, to which the drawn targets belong.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Layer {
+    page: PageId,
+    overlay: Option<Overlay>,
+    dialog_count: usize,
+}
 
 impl Context {
     /// Forgets the targets drawn so far: for a new frame, or because a dialog covers them.
@@ -70,7 +75,7 @@ impl Context {
     }
 
     fn layer(&self) -> Layer {
-        (self.page, self.overlay, self.dialogs.len())
+        Layer { page: self.page, overlay: self.overlay, dialog_count: self.dialogs.len() }
     }
 }
 

@@ -35,7 +35,7 @@ impl Questions {
     }
 
     pub(crate) fn enter_submits(&self) -> bool {
-        self.is_at_last() || self.are_alternatives && !self.answer(self.form.focus).is_empty()
+        self.is_at_last() || (self.are_alternatives && !self.answer(self.form.focus).is_empty())
     }
 
     fn is_at_last(&self) -> bool {

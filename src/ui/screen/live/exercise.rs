@@ -129,6 +129,7 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
         cx.notice = Some(obstacle.to_owned());
         return Vec::new();
     }
+
     // The moment of a key press is random enough.
     let mut seed = usize::try_from(cx.now.as_millis()).unwrap_or_default();
     let is_surprise = exercise.is_none();
@@ -136,21 +137,31 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     let Some(exercise) = exercise.or_else(|| take_random(&mut faults, &mut seed)) else {
         return Vec::new();
     };
-    let mut names: Vec<_> = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
-    if exercise.is_exam() {
-        names.truncate(exercise.node_count());
-    }
-    let drawn = std::iter::from_fn(|| take_random(&mut names, &mut seed));
-    let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
-    nodes.sort();
+    let nodes = pick_nodes(cx, exercise, seed);
+
     let is_tutorial = !exercise.is_fault();
     let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_tutorial };
     let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
     let attempt = Attempt { exercise, record, phase: Phase::SettingUp, grade: None };
-    (cx.live.exercise, cx.live.last_result) = (Some(attempt.clone()), None);
+    cx.live.exercise = Some(attempt.clone());
+    cx.live.last_result = None;
+
     let kind = if is_tutorial { "Exercise" } else { "Fault" };
     let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
     vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
+}
+
+/// Picks random nodes for `exercise`, and sorts them by name. An exam always gets the first nodes.
+fn pick_nodes(cx: &Context, exercise: &Exercise, mut seed: usize) -> Vec<MemberName> {
+    let mut candidates: Vec<_> = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    if exercise.is_exam() {
+        candidates.truncate(exercise.node_count());
+    }
+
+    let drawn = std::iter::from_fn(|| take_random(&mut candidates, &mut seed));
+    let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
+    nodes.sort();
+    nodes
 }
 
 /// Removes the item that `seed` selects, and leaves the rest of the seed for the next call.
@@ -165,14 +176,7 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
         ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
         ExerciseReport::SetUp(Err(error)) => fail(cx, error.as_str()),
         ExerciseReport::Checked { exercise, node, progress } => {
-            let is_news = repair_shell::on_probed(cx, exercise, &node, progress.as_ref());
-            if let Some(progress) = progress
-                && is_news
-                && cx.live.tutorial().is_some()
-            {
-                let mistake = repair_shell::finding(cx).and_then(|_| record_mistake(cx, &progress));
-                return mistake.into_iter().chain(on_steps_passed(cx, progress.passed)).collect();
-            }
+            return on_checked(cx, exercise, &node, progress.as_ref());
         }
         ExerciseReport::Graded(result) => return exam::on_graded(cx, result),
         ExerciseReport::CleanedUp(result) if exam::is_bringing_back(cx) => {
@@ -186,10 +190,31 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
     Vec::new()
 }
 
+fn on_checked(
+    cx: &mut Context,
+    exercise: &Exercise,
+    node: &MemberName,
+    progress: Option<&Progress>,
+) -> Vec<Effect> {
+    let is_for_open_shell = repair_shell::on_probed(cx, exercise, node, progress);
+    let Some(progress) = progress else { return Vec::new() };
+    if !is_for_open_shell || cx.live.tutorial().is_none() {
+        return Vec::new();
+    }
+
+    let mut effects = Vec::new();
+    if repair_shell::finding(cx).is_some() {
+        effects.extend(record_mistake(cx, progress));
+    }
+    effects.extend(on_steps_passed(cx, progress.passed));
+    effects
+}
+
 fn fail(cx: &mut Context, reason: &str) {
     // The members were stopped, and are starting again.
     cx.live.awaits_check = cx.live.exam().is_some();
-    (cx.live.exercise, cx.notice) = (None, Some(format!("Not started: {reason}.")));
+    cx.live.exercise = None;
+    cx.notice = Some(format!("Not started: {reason}."));
 }
 
 fn on_set_up(cx: &mut Context) -> Vec<Effect> {
@@ -220,9 +245,9 @@ pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
 
 /// Whether the selected node has a tutorial or an exam to work on.
 pub(crate) fn has_tutorial_on_selected(cx: &Context) -> bool {
-    cx.live.tutorial().or(cx.live.exam()).zip(cx.selected()).is_some_and(|(attempt, node)| {
-        !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
-    })
+    let Some(attempt) = cx.live.tutorial().or(cx.live.exam()) else { return false };
+    let Some(node) = cx.selected() else { return false };
+    !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
 }
 
 /// Applies `action` to the exercise, and logs it.
@@ -230,27 +255,30 @@ fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
     let time = cx.timestamp();
     let record = &mut cx.live.exercise.as_mut()?.record;
     record.apply(action, time);
-    let entry = |node: &MemberName| {
-        let task = record.id.task();
-        let event = match *action {
-            ExerciseAction::Helped { hint, .. } => {
-                RunEvent::Hinted { node: node.clone(), task, hint }
-            }
-            ExerciseAction::DoneByHand | ExerciseAction::GivenUp => RunEvent::TaskUndone {
-                node: node.clone(),
-                task,
-                outcome: TaskOutcome::Changed,
-                took_ms: 0,
-            },
-            _ => RunEvent::Unknown,
-        };
-        record.id.entry(node, action.clone(), event)
-    };
+
     // The end of an exercise and a failed setup are logged for each of its nodes, as the setup is.
     // Other actions are logged only for the first node.
     let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
     let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
-    Some(Effect::Send(RunCommand::Record(nodes.map(entry).collect())))
+    let entries = nodes
+        .map(|node| record.id.entry(node, action.clone(), run_event(&record.id, node, action)));
+    Some(Effect::Send(RunCommand::Record(entries.collect())))
+}
+
+/// The public event that the log pairs with `action`.
+fn run_event(id: &ExerciseId, node: &MemberName, action: &ExerciseAction) -> RunEvent {
+    match *action {
+        ExerciseAction::Helped { hint, .. } => {
+            RunEvent::Hinted { node: node.clone(), task: id.task(), hint }
+        }
+        ExerciseAction::DoneByHand | ExerciseAction::GivenUp => RunEvent::TaskUndone {
+            node: node.clone(),
+            task: id.task(),
+            outcome: TaskOutcome::Changed,
+            took_ms: 0,
+        },
+        _ => RunEvent::Unknown,
+    }
 }
 
 /// Logs what a failing check has found, unless this run has it already.
@@ -300,7 +328,8 @@ pub(crate) fn on_surveyed(cx: &mut Context) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
         let earlier = std::mem::take(&mut cx.live.earlier);
-        (cx.live.exercise, cx.live.history) = Default::default();
+        cx.live.exercise = None;
+        cx.live.history.clear();
         // If the student quit before the first step, the machines are bare, but the lab is not new.
         if earlier.finished.is_empty() {
             cx.live.earlier.first_answers = earlier.first_answers;
@@ -327,13 +356,11 @@ fn end_with(cx: &mut Context, action: &ExerciseAction) -> Vec<Effect> {
 
 /// Moves an exercise that has ended into the history, and cleans up after it.
 fn finish(cx: &mut Context) -> Vec<Effect> {
-    let attempt = cx.live.exercise.take_if(|attempt| attempt.record.end.is_some());
-    let Some(attempt @ Attempt { record: ExerciseRecord { end: Some((ending, time)), .. }, .. }) =
-        attempt
-    else {
-        return Vec::new();
-    };
-    let ms = u64::try_from(time.duration_since(attempt.record.started_at).as_millis());
+    let ended = cx.live.exercise.take_if(|attempt| attempt.record.end.is_some());
+    let Some(attempt) = ended else { return Vec::new() };
+    let Some((ending, ended_at)) = attempt.record.end else { return Vec::new() };
+
+    let ms = u64::try_from(ended_at.duration_since(attempt.record.started_at).as_millis());
     let took = units::elapsed(ms.unwrap_or_default());
     let title = &attempt.exercise.title;
     let (result, subject) = match ending {
@@ -346,16 +373,19 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
     };
     cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
     cx.live.history.push(attempt.record.clone());
+
+    let mut effects = vec![Effect::Send(RunCommand::Bookmark(result))];
     // An exam is cleaned up before it ends.
-    let cleanup = (!attempt.exercise.is_exam()).then_some(ExerciseJob::CleanUp(attempt));
-    let cleanup = cleanup.map(|job| Effect::Job(Job::Exercise(job)));
-    [Effect::Send(RunCommand::Bookmark(result))].into_iter().chain(cleanup).collect()
+    if !attempt.exercise.is_exam() {
+        effects.push(Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt))));
+    }
+    effects
 }
 
 /// Fills in the names and addresses for a shell on `node`.
 pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
     let members: Vec<_> =
-        cx.run.nodes.iter().map(|other| (&other.plan.name, other.plan.address)).collect();
+        cx.run.nodes.iter().map(|member| (&member.plan.name, member.plan.address)).collect();
     Placeholders::new(node, &members, cx.version()).fill(text)
 }
 

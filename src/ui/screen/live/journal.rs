@@ -29,7 +29,7 @@ pub struct State {
 /// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
 pub fn is_available(cx: &Context) -> bool {
     let is_about_etcd =
-        cx.page == PageId::Drill || cx.page == PageId::Cluster && !shows_failure(cx);
+        cx.page == PageId::Drill || (cx.page == PageId::Cluster && !shows_failure(cx));
     is_about_etcd && cx.capabilities.refresh && cx.replay.is_none()
 }
 
@@ -51,6 +51,7 @@ pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
     if state.node.as_ref() != Some(node) {
         return Some(Duration::ZERO);
     }
+
     // New entries would move the lines that the user has scrolled to.
     let is_scrolled = cx.overlay.is_some() && cx.scroll.is_scrolled() && state.tail.is_some();
     let interval = if matches!(state.tail, Some(Err(_))) { RETRY_INTERVAL } else { interval };
@@ -59,7 +60,10 @@ pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
 
 /// Starts a read if one is due.
 pub(super) fn tick(cx: &mut Context) -> Option<Effect> {
-    time_until_read(cx).filter(Duration::is_zero)?;
+    if !time_until_read(cx)?.is_zero() {
+        return None;
+    }
+
     let node = cx.selected()?.plan.name.clone();
     let state = &mut cx.live.journal;
     if state.node.replace(node.clone()).as_ref() != Some(&node) {
@@ -78,7 +82,8 @@ pub(crate) fn on_read(
     let state = &mut cx.live.journal;
     if state.node.as_ref() == Some(node) {
         state.tail = tail.transpose().or(state.tail.take());
-        (state.read_at, state.is_pending) = (cx.now, false);
+        state.read_at = cx.now;
+        state.is_pending = false;
     }
 }
 

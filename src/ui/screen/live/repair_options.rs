@@ -65,7 +65,7 @@ fn up_helps(run: &RunView) -> bool {
 pub(crate) fn has_fault(cx: &Context) -> bool {
     let is_out_of_reach =
         cx.run.status.as_ref().is_some_and(|(_, status)| status.health() == Health::Unknown);
-    super::if_unhealthy(cx).is_some() || is_out_of_reach && super::is_visible(cx)
+    super::if_unhealthy(cx).is_some() || (is_out_of_reach && super::is_visible(cx))
 }
 
 fn member_states(cx: &Context) -> Vec<MemberState> {
@@ -85,42 +85,42 @@ fn needs_check(cx: &Context) -> bool {
 
 /// Starts a check if a poll shows a fault that has not been checked lately.
 pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
-    let fault = member_states(cx);
-    let now = cx.now;
-    let needs_check = needs_check(cx);
-    let failed_check = is_first_poll && cx.run.has_intent(Intent::Check) && !cx.succeeded();
-    let known = failed_check.then(|| RepairOptions::of(&cx.run));
-    let state = &mut cx.live.repair_options;
-    if state.is_pending {
+    if cx.live.repair_options.is_pending {
         return None;
     }
-    if !needs_check {
-        *state = State::default();
+    if !needs_check(cx) {
+        cx.live.repair_options = State::default();
         return None;
-    }
-    if state.fault != fault {
-        *state = State {
-            fault,
-            checked_at: known.is_some().then_some(now),
-            repair_options: known,
-            ..State::default()
-        };
     }
 
-    // The user may have followed the remedy there.
+    let fault = member_states(cx);
+    if cx.live.repair_options.fault != fault {
+        let mut state = State { fault, ..State::default() };
+        // A `check` run that has just failed need not be repeated.
+        if is_first_poll && cx.run.has_intent(Intent::Check) && !cx.succeeded() {
+            state.repair_options = Some(RepairOptions::of(&cx.run));
+            state.checked_at = Some(cx.now);
+        }
+        cx.live.repair_options = state;
+    }
+
+    // The user may have followed the remedy in the shell that was just closed.
+    let state = &mut cx.live.repair_options;
     let has_shell = cx.live.shell.is_some();
-    if std::mem::replace(&mut state.had_shell, has_shell) && !has_shell {
+    if state.had_shell && !has_shell {
         state.checked_at = None;
     }
+    state.had_shell = has_shell;
 
-    state.is_pending = state.checked_at.is_none_or(|last| now >= last + RECHECK_INTERVAL);
+    state.is_pending = state.checked_at.is_none_or(|last| cx.now >= last + RECHECK_INTERVAL);
     state.is_pending.then_some(Effect::Job(Job::CheckRepair))
 }
 
 pub(crate) fn on_checked(cx: &mut Context, repair_options: RepairOptions) {
     let state = &mut cx.live.repair_options;
-    (state.repair_options, state.checked_at, state.is_pending) =
-        (Some(repair_options), Some(cx.now), false);
+    state.repair_options = Some(repair_options);
+    state.checked_at = Some(cx.now);
+    state.is_pending = false;
 }
 
 /// The repair options for the current fault; `None` if there is no fault, or while it is not known.
@@ -144,7 +144,7 @@ pub(crate) fn can_repair(cx: &Context) -> bool {
     if current(cx).is_some_and(|options| options.can_repair) {
         return true;
     }
-    if shows_failure(cx) || cx.succeeded() && !has_fault(cx) {
+    if shows_failure(cx) || (cx.succeeded() && !has_fault(cx)) {
         return up_helps(&cx.run);
     }
     // In a replay of an older version, which offered a repair for any fault outside an exercise.

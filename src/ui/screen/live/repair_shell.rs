@@ -1,6 +1,9 @@
 //! The checklist of a shell that was opened to repair a member, or to do an exercise.
 
-use super::exercise::{self, ExerciseJob};
+use super::{
+    MemberStatus,
+    exercise::{self, ExerciseJob},
+};
 use crate::{
     cluster::MemberName,
     event::state::NodeState,
@@ -74,10 +77,14 @@ pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
     let shell = cx.live.shell.as_mut().filter(|shell| !shell.probe_pending)?;
     let attempt = cx.live.exercise.as_ref();
     let attempt = attempt.filter(|a| !a.hides_cause() && a.record.nodes.contains(&shell.node))?;
+
     // An exam is checked only when it is handed in.
-    (shell.exercise, shell.probe_pending) = (Some(attempt.exercise), !attempt.exercise.is_exam());
-    let check = || ExerciseJob::Check(attempt.clone(), shell.node.clone());
-    shell.probe_pending.then(|| Effect::Job(Job::Exercise(check())))
+    shell.exercise = Some(attempt.exercise);
+    shell.probe_pending = !attempt.exercise.is_exam();
+    if !shell.probe_pending {
+        return None;
+    }
+    Some(Effect::Job(Job::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
 }
 
 /// Returns false if the result is for a shell that has been closed.
@@ -92,13 +99,20 @@ pub(super) fn on_probed(
     else {
         return false;
     };
-    (shell.passed, shell.probe_pending) = (progress.map(|progress| progress.passed), false);
+
+    shell.passed = progress.map(|progress| progress.passed);
+    shell.probe_pending = false;
     shell.finding = progress.and_then(|progress| Some(progress.finding.as_ref()?.1.clone()));
-    if let Some(step) = shell.passed.filter(|_| exercise.is_tutorial()) {
+    if exercise.is_tutorial()
+        && let Some(step) = shell.passed
+    {
         shell.first_result.take_if(|(furthest, _)| *furthest < step);
-        let first = shell.first_result.get_or_insert((step, shell.finding.clone()));
-        // That only says what is still to do.
-        shell.finding.take_if(|finding| first.0 == step && first.1.as_ref() == Some(finding));
+        let (furthest, first_finding) =
+            shell.first_result.get_or_insert((step, shell.finding.clone()));
+        // A check's first result only describes what is still to do, so it is not a mistake.
+        if *furthest == step && *first_finding == shell.finding {
+            shell.finding = None;
+        }
     }
     true
 }
@@ -123,7 +137,7 @@ pub fn guided_repair(cx: &Context) -> Option<Repair> {
 pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
     let member = super::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
     let is_up = |node: &&NodeState| {
-        super::member(cx, node.plan.name.as_str()).is_some_and(super::MemberStatus::is_up)
+        super::member(cx, node.plan.name.as_str()).is_some_and(MemberStatus::is_up)
     };
     let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
     let is_needed = cx.practice() && tutorial(cx).is_none() && member.response.is_err();
@@ -134,27 +148,48 @@ pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
 /// pass.
 pub fn checklist(cx: &Context) -> Vec<Check> {
     let Some(shell) = &cx.live.shell else { return Vec::new() };
+    if tutorial(cx).is_some() {
+        return step_checks(shell, shell.passed);
+    }
+
     let member = super::member(cx, shell.node.as_str());
-    let is_up = member.map(super::MemberStatus::is_up);
-    let is_repair = tutorial(cx).is_none();
     // Once the member is up, all repair steps count as passed, even if the user fixed it another
     // way.
-    let passed = if is_repair && is_up == Some(true) { Some(usize::MAX) } else { shell.passed };
+    let is_up = member.is_some_and(MemberStatus::is_up);
+    let mut checks = step_checks(shell, if is_up { Some(usize::MAX) } else { shell.passed });
+    checks.extend(member_checks(cx, member));
+    checks
+}
+
+/// One check for each step of the shell's exercise. `passed` steps come before the first failure.
+fn step_checks(shell: &RepairShell, passed: Option<usize>) -> Vec<Check> {
     let steps = shell.exercise.iter().flat_map(|exercise| &exercise.steps);
-    let step_checks = steps.enumerate().map(|(index, step)| Check {
-        goal: &step.goal,
-        passed: passed.filter(|passed| index <= *passed).map(|passed| index < passed),
-        problem: shell.finding.clone().filter(|_| passed == Some(index)).unwrap_or_default(),
+    let checks = steps.enumerate().map(|(index, step)| {
+        let finding = if passed == Some(index) { shell.finding.clone() } else { None };
+        Check {
+            goal: &step.goal,
+            passed: passed.filter(|passed| index <= *passed).map(|passed| index < passed),
+            problem: finding.unwrap_or_default(),
+        }
     });
-    let answers = member.map(|member| member.response.is_ok());
+    checks.collect()
+}
+
+/// The checks that every member has to pass.
+fn member_checks(cx: &Context, member: Option<&MemberStatus>) -> [Check; 2] {
+    let responds = member.map(|member| member.response.is_ok());
+    let is_up = member.map(MemberStatus::is_up);
+    let mut connection =
+        Check { goal: "accepts connections", passed: responds, problem: String::new() };
+    let mut quorum = Check { goal: "is part of the quorum", passed: is_up, problem: String::new() };
+
     let problem = member.and_then(|member| super::describe_problem(cx, member)).unwrap_or_default();
-    let (unanswered, isolated) =
-        if answers == Some(true) { (String::new(), problem) } else { (problem, String::new()) };
-    let common = [
-        Check { goal: "accepts connections", passed: answers, problem: unanswered },
-        Check { goal: "is part of the quorum", passed: is_up, problem: isolated },
-    ];
-    if is_repair { step_checks.chain(common).collect() } else { step_checks.collect() }
+    if responds == Some(true) {
+        quorum.problem = problem;
+    } else {
+        connection.problem = problem;
+    }
+    [connection, quorum]
 }
 
 /// The first step of the exercise that fails its check, with its index.

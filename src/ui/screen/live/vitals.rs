@@ -31,25 +31,36 @@ pub struct Sample {
     revision: Option<u64>,
 }
 
-impl Vitals {
-    pub fn add(&mut self, ms: u64, status: &Status) {
+impl Sample {
+    fn new(ms: u64, status: &Status, previous: Option<&Self>) -> Self {
         let up = || status.members.iter().filter(|member| MemberStatus::is_up(member));
         let revision = up().filter_map(|member| member.readings.revision).max();
-        let rate = |last: &Sample| {
-            // A restore can lower the revision.
-            let writes = revision?.checked_sub(last.revision?)?;
-            writes.saturating_mul(60_000).checked_div(ms.checked_sub(last.ms)?)
+        let up_count = match up().count() {
+            0 => status.members.iter().filter(|member| member.response.is_ok()).count(),
+            count => count,
         };
-        let answering = || status.members.iter().filter(|member| member.response.is_ok()).count();
-        let up_count = Some(up().count()).filter(|serving| *serving > 0).unwrap_or_else(answering);
-        let sample = Sample {
+
+        Self {
             ms,
             read_us: up().filter_map(|member| member.readings.read_us).max(),
-            writes_per_minute: self.samples.back().and_then(rate),
+            writes_per_minute: previous.and_then(|sample| sample.write_rate_until(ms, revision?)),
             members: (up_count, status.members.len()),
             can_write: matches!(status.health(), super::Health::Healthy | super::Health::Degraded),
             revision,
-        };
+        }
+    }
+
+    /// The writes per minute between this sample and a later poll.
+    fn write_rate_until(&self, ms: u64, revision: u64) -> Option<u64> {
+        // A restore can lower the revision.
+        let writes = revision.checked_sub(self.revision?)?;
+        writes.saturating_mul(60_000).checked_div(ms.checked_sub(self.ms)?)
+    }
+}
+
+impl Vitals {
+    pub fn add(&mut self, ms: u64, status: &Status) {
+        let sample = Sample::new(ms, status, self.samples.back());
         if self.samples.len() == MAX_SAMPLES {
             self.samples.pop_front();
         }

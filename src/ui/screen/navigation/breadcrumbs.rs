@@ -30,12 +30,14 @@ impl StepStatus {
 pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let has_failed_step = cx.run.nodes.iter().any(NodeState::failed) && cx.run.ended.is_some();
     let awaits_plan = cx.earlier_cluster().is_some() && cx.run.has_intent(Intent::Up);
-    if cx.run.changes.is_empty() && !awaits_plan || has_failed_step {
-        let is_in_review = cx.run.ready && !cx.run.went && cx.run.ended.is_none();
-        for_steps(cx, cx.resumed_step().filter(|_| is_in_review).or_else(|| cx.begun_step()))
-    } else {
-        for_change(cx)
+    let is_change = !cx.run.changes.is_empty() || awaits_plan;
+    if is_change && !has_failed_step {
+        return for_change(cx);
     }
+
+    let is_in_review = cx.run.ready && !cx.run.went && cx.run.ended.is_none();
+    let resumed_step = if is_in_review { cx.resumed_step() } else { None };
+    for_steps(cx, resumed_step.or_else(|| cx.begun_step()))
 }
 
 /// The breadcrumbs for a change to an existing cluster: Preflight, Changes and Verify. Such a
@@ -50,6 +52,7 @@ fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     } else {
         1 + usize::from(is_changed)
     };
+
     let status = |index| match StepStatus::for_index(index, current) {
         StepStatus::Current if cx.run.ended.is_some() && !cx.was_stopped() => StepStatus::Failed,
         status => status,
@@ -68,6 +71,7 @@ fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
     if cx.run.ended == Some(Ended::Refused) {
         return if step == Step::Preflight { StepStatus::Failed } else { StepStatus::Pending };
     }
+
     let is_failure = |outcome| matches!(outcome, StepOutcome::Failed | StepOutcome::Differs);
     let stopped = cx.run.ended.is_some() && !cx.succeeded();
     let failed = |step| cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(is_failure));

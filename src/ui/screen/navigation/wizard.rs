@@ -84,11 +84,13 @@ pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let mut pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
     pages.retain(|(page, _)| *page != PageId::Clients || cx.page == *page || clients::is_asked(cx));
     let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
+
     // Whether the Access page needs input is unknown until one login has succeeded.
     let any_logged_in =
         cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
     let has_failed = !any_logged_in
         && cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::Failed { .. }));
+
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
         StepStatus::Pending if any_logged_in && !needs_input(cx, page) => StepStatus::Done,
         StepStatus::Done if page == PageId::Access && has_failed => StepStatus::Pending,

@@ -99,16 +99,19 @@ fn observe_writes(cx: &Context, drill: Option<&DrillState>, down: usize) -> Opti
     let Some(drill) = drill.filter(is_down) else {
         return Some(unobserved("The members did not stay down"));
     };
+
     let stop_ms = drill.stop_ms?;
     let (now_ms, latest) = drill.pulses.back()?;
     let written_after = |from_ms: u64| -> u64 {
         let pulses = drill.pulses.iter().filter(|(ms, _)| *ms > from_ms);
         pulses.map(|(_, pulse)| pulse.written).sum()
     };
+
     let elected = drill.leads.as_ref().filter(|(_, ms, ..)| *ms > stop_ms);
     if let Some((leader, ..)) = elected.filter(|(_, ms, ..)| written_after(*ms) > 0) {
         return Some(yes_or_no(true, format!("{leader} took over, and writes work")));
     }
+
     let since_ms = now_ms.checked_sub(STALL_MS).filter(|ms| *ms > stop_ms)?;
     let is_stalled = cx.cluster().health == ClusterHealth::NoQuorum && written_after(since_ms) == 0;
     let waiting = count(usize::try_from(latest.waiting).ok()?, "write");

@@ -23,6 +23,7 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
     if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }
+
     let mut parent = std::mem::take(model);
     let nested = Model::from(Context {
         now: parent.now,
@@ -43,40 +44,43 @@ pub(crate) fn leave(model: &mut Model) {
     let now = model.now;
     let window = model.window;
     *model = *parent;
-    (model.now, model.window) = (now, window);
+    model.now = now;
+    model.window = window;
 }
 
 /// Passes events of the covered run to its own screen. A question to the user closes the replay.
 pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<Effect>, Msg> {
-    match msg {
-        Msg::Run(_)
-        | Msg::EngineExited
-        | Msg::Progress(JobProgress::Transfer { .. })
-        | Msg::Done(
-            JobResult::Refreshed(_)
-            | JobResult::JournalRead { .. }
-            | JobResult::RepairChecked(_)
-            | JobResult::Observed(_)
-            | JobResult::Backup(_)
-            | JobResult::ApplicationsChecked(_)
-            | JobResult::Exercise(_),
-        )
-        | Msg::Shell(_)
-        | Msg::ShellEnded(_)
-        | Msg::SudoPassword(_) => {
-            let now = model.now;
-            match &mut model.parent {
-                Some(parent) => {
-                    parent.now = now;
-                    ControlFlow::Break(update(parent, msg))
-                }
-                None => ControlFlow::Continue(msg),
-            }
-        }
-        Msg::Prompt { .. } | Msg::Terminate => {
-            leave(model);
-            ControlFlow::Continue(msg)
-        }
-        msg => ControlFlow::Continue(msg),
+    let now = model.now;
+    if is_for_parent(&msg)
+        && let Some(parent) = &mut model.parent
+    {
+        parent.now = now;
+        return ControlFlow::Break(update(parent, msg));
     }
+
+    if matches!(msg, Msg::Prompt { .. } | Msg::Terminate) {
+        leave(model);
+    }
+    ControlFlow::Continue(msg)
+}
+
+fn is_for_parent(msg: &Msg) -> bool {
+    matches!(
+        msg,
+        Msg::Run(_)
+            | Msg::EngineExited
+            | Msg::Progress(JobProgress::Transfer { .. })
+            | Msg::Done(
+                JobResult::Refreshed(_)
+                    | JobResult::JournalRead { .. }
+                    | JobResult::RepairChecked(_)
+                    | JobResult::Observed(_)
+                    | JobResult::Backup(_)
+                    | JobResult::ApplicationsChecked(_)
+                    | JobResult::Exercise(_),
+            )
+            | Msg::Shell(_)
+            | Msg::ShellEnded(_)
+            | Msg::SudoPassword(_)
+    )
 }

@@ -19,35 +19,45 @@ use crate::{
 
 /// One entry for each page, to begin the log with.
 pub fn entries(cx: &Context) -> Vec<Entry> {
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
-    let nodes = members.into_iter().zip(etcd::machines(cx)).map(|((name, address), machine)| {
-        let login = match cx.answers.nodes.logins.get(&address) {
-            Some(LoginResult::LoggedIn { user, root, took_ms, .. }) => {
-                let uses_sudo = *root != RootAccess::Login;
-                Some(WizardLogin { user: user.clone(), uses_sudo, took_ms: *took_ms })
-            }
-            _ => None,
-        };
+    let nodes = logged_nodes(cx);
+    let mut etcd = Draft::capture(cx, 0).etcd;
+    // A mirror's URL can have a password.
+    etcd.values_mut().for_each(strip_credentials);
+
+    let answers = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
+    WizardPage::ALL.map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page)))).into()
+}
+
+fn logged_nodes(cx: &Context) -> Vec<WizardNode> {
+    let answers = &cx.answers.nodes;
+    let members = nodes::members(&answers.form).unwrap_or_default();
+
+    let mut nodes = Vec::new();
+    for ((name, address), machine) in members.into_iter().zip(etcd::machines(cx)) {
+        let via = answers.routes.get(&name).map(|route| route.via.clone()).unwrap_or_default();
+        let login = answers.logins.get(&address).and_then(logged_login);
         let survey = match machine.survey {
             SurveyState::Done(survey) => Some(*survey),
             SurveyState::Pending | SurveyState::Unknown(_) => None,
         };
-        let via =
-            cx.answers.nodes.routes.get(&name).map(|route| route.via.clone()).unwrap_or_default();
-        WizardNode { name, address, via, login, survey }
-    });
-    let nodes = nodes.collect::<Vec<_>>();
-    let mut etcd = Draft::capture(cx, 0).etcd;
-    for answer in etcd.values_mut() {
-        // A mirror's URL can have a password.
-        if let Some(((scheme, _), (_, host))) =
-            answer.split_once("://").zip(answer.rsplit_once('@'))
-        {
-            *answer = format!("{scheme}://{host}");
-        }
+        nodes.push(WizardNode { name, address, via, login, survey });
     }
-    let answers = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
-    WizardPage::ALL.map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page)))).into()
+    nodes
+}
+
+fn logged_login(login: &LoginResult) -> Option<WizardLogin> {
+    let LoginResult::LoggedIn { user, root, took_ms, .. } = login else { return None };
+    let uses_sudo = *root != RootAccess::Login;
+    Some(WizardLogin { user: user.clone(), uses_sudo, took_ms: *took_ms })
+}
+
+/// Removes the user and password from `answer`, if it is a URL.
+fn strip_credentials(answer: &mut String) {
+    if let Some((scheme, _)) = answer.split_once("://")
+        && let Some((_, host)) = answer.rsplit_once('@')
+    {
+        *answer = format!("{scheme}://{host}");
+    }
 }
 
 /// Opens the wizard's page, if the recording is at one.
@@ -56,21 +66,28 @@ pub(crate) fn follow_recording(cx: &mut Context) {
     let rows = nodes.iter().map(|node| (node.name.to_string(), node.address.to_string())).collect();
     Draft { rows, etcd, ..Draft::default() }.fill_in(cx);
     cx.answers.etcd.form.focus = cx.answers.etcd.form.fields.len();
+
     for WizardNode { name, address, via, login, .. } in nodes {
         cx.answers.nodes.routes.insert(name, SshRoute { via, ..SshRoute::default() });
-        let login = login.map(|WizardLogin { user, uses_sudo, took_ms }| LoginResult::LoggedIn {
-            user,
-            root: if uses_sudo { RootAccess::Sudo } else { RootAccess::Login },
-            took_ms,
-            // The log does not have these values, and the replayed pages do not show them.
-            auth_method: AuthMethod::NotRequired,
-            caller: None,
-            facts: None,
-        });
-        cx.answers.nodes.logins.extend(login.map(|login| (address, login)));
+        if let Some(login) = login {
+            cx.answers.nodes.logins.insert(address, replayed_login(login));
+        }
     }
+
     cx.page = match page {
         WizardPage::Nodes => PageId::Nodes,
         WizardPage::Etcd => PageId::Etcd,
     };
+}
+
+fn replayed_login(WizardLogin { user, uses_sudo, took_ms }: WizardLogin) -> LoginResult {
+    LoginResult::LoggedIn {
+        user,
+        root: if uses_sudo { RootAccess::Sudo } else { RootAccess::Login },
+        took_ms,
+        // The log does not have these values, and the replayed pages do not show them.
+        auth_method: AuthMethod::NotRequired,
+        caller: None,
+        facts: None,
+    }
 }

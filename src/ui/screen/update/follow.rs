@@ -2,7 +2,7 @@
 
 use crate::{
     event::{Looked, Step},
-    logic::record::shell::ShellPurpose,
+    logic::{record::shell::ShellPurpose, run_view::RunView},
     ui::screen::{Capabilities, Model, Page, PageId, live, pages::by_hand::ByHand, replay},
 };
 
@@ -12,27 +12,9 @@ pub fn follow_replay(model: &mut Model) {
     let intent = model.run.started.as_ref().map(|started| started.intent);
     model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
     live::follow_recording(model);
-    let run = &model.run;
-    let has_moved_on = run.over || !run.exercise_events.is_empty();
-    let view = run.looked.clone();
-    // The first question of a drill comes before the drill begins.
-    let awaits_drill =
-        run.predictions.all().last().is_some_and(|last| last.question.step == Step::Drill);
-    model.page = match (run.ended, &view) {
-        // The result of a drill stays visible until an exercise or the next run begins.
-        _ if run
-            .drill
-            .as_ref()
-            .is_some_and(|drill| !drill.ended || run.exercise_events.is_empty()) =>
-        {
-            PageId::Drill
-        }
-        (Some(_), _) if awaits_drill && !has_moved_on && !run.was_unhealthy => PageId::Drill,
-        (Some(_), _) => PageId::Cluster,
-        (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
-        (None, Some(Looked { guided: true, .. })) => PageId::Guided,
-        (None, _) => PageId::Run,
-    };
+
+    let view = model.run.looked.clone();
+    model.page = recorded_page(&model.run);
     model.pages.guided.step = view.as_ref().map(|view| view.step);
     show_by_hand(model, view.as_ref());
     replay::wizard::follow_recording(model);
@@ -41,16 +23,47 @@ pub fn follow_replay(model: &mut Model) {
         model.overlay = None;
         drop(model.pages.review.on_open(&mut model.cx));
     }
-    (model.pages.cluster.choice, model.pages.cluster.failure.choice) = (None, None);
+
+    model.pages.cluster.choice = None;
+    model.pages.cluster.failure.choice = None;
     model.pages.cluster.select_default(&mut model.cx);
-    if model.is_node_picked {
-        return;
+    if !model.is_node_picked {
+        select_recorded_node(model, view.as_ref());
     }
-    let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
+}
+
+fn recorded_page(run: &RunView) -> PageId {
+    // The result of a drill stays visible until an exercise or the next run begins.
+    if run.drill.as_ref().is_some_and(|drill| !drill.ended || run.exercise_events.is_empty()) {
+        return PageId::Drill;
+    }
+
+    if run.ended.is_some() {
+        // The first question of a drill comes before the drill begins.
+        let awaits_drill =
+            run.predictions.all().last().is_some_and(|last| last.question.step == Step::Drill);
+        let has_moved_on = run.over || !run.exercise_events.is_empty() || run.was_unhealthy;
+        return if awaits_drill && !has_moved_on { PageId::Drill } else { PageId::Cluster };
+    }
+
+    match run.looked {
+        Some(Looked { by_hand: true, .. }) => PageId::ByHand,
+        Some(Looked { guided: true, .. }) => PageId::Guided,
+        _ => PageId::Run,
+    }
+}
+
+fn select_recorded_node(model: &mut Model, view: Option<&Looked>) {
+    let index =
+        view.and_then(|view| model.run.nodes.iter().position(|node| node.plan.name == view.node));
     model.node = index.unwrap_or_default();
-    if matches!(model.page, PageId::Run | PageId::Review)
-        || model.page == PageId::Guided && model.run.guidance.pause().is_none()
-    {
+
+    let follows_run = match model.page {
+        PageId::Run | PageId::Review => true,
+        PageId::Guided => model.run.guidance.pause().is_none(),
+        _ => false,
+    };
+    if follows_run {
         model.select_busy_node();
     }
     if model.page == PageId::Cluster && !model.succeeded() {
@@ -62,17 +75,18 @@ pub fn follow_replay(model: &mut Model) {
 /// Shows a recorded shell or a step done by hand, and the hints that the user got for it.
 fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     model.pages.by_hand = ByHand::default();
-    let recorded_node = model.run.shell_screen.as_ref().map(|(node, _)| node.clone());
-    let (node, purpose) = match (recorded_node.zip(model.run.shell_purpose.clone()), view) {
-        (Some(recorded), _) => {
-            model.page = PageId::ByHand;
-            recorded
-        }
-        (None, Some(Looked { node, step, by_hand: true, .. })) => {
-            (node.clone(), ShellPurpose::Step { step: *step })
-        }
-        (None, _) => return,
+    let (node, purpose) = if let Some((node, _)) = model.run.shell_screen.as_ref()
+        && let Some(purpose) = &model.run.shell_purpose
+    {
+        let recorded = (node.clone(), purpose.clone());
+        model.page = PageId::ByHand;
+        recorded
+    } else if let Some(Looked { node, step, by_hand: true, .. }) = view {
+        (node.clone(), ShellPurpose::Step { step: *step })
+    } else {
+        return;
     };
+
     match purpose {
         ShellPurpose::Step { step } => model.pages.by_hand.step = Some(step),
         ShellPurpose::Exercise(progress) => {
@@ -82,12 +96,16 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     }
     model.pages.by_hand.node = Some(node.clone());
     model.pages.by_hand.is_replay = true;
-    let recorded = model.cx.run.shell_screen.as_ref();
-    if let Some((_, rows)) = recorded.filter(|(on, rows)| *on == node && !rows.is_empty()) {
+
+    if let Some((shell_node, rows)) = &model.cx.run.shell_screen
+        && *shell_node == node
+        && !rows.is_empty()
+    {
         model.pages.by_hand.show_recorded(&model.cx, rows);
     }
+
     let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
     let hints = model.run.node(&node).map(|n| n.hints.as_slice()).unwrap_or_default();
     model.pages.by_hand.hint =
-        hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|h| h.1);
+        hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|(_, hint)| *hint);
 }

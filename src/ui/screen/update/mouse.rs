@@ -42,9 +42,11 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
         // A click takes effect on release. If it quit on the press, the terminal would send the
         // release's escape sequence to the user's shell.
         MouseEventKind::Up(MouseButton::Left) => {
-            let effects = on_drag(model, position);
-            let clicked = model.mouse.held_at.take().map(|start| on_click(model, start));
-            return effects.into_iter().chain(clicked.into_iter().flatten()).collect();
+            let mut effects = on_drag(model, position);
+            if let Some(start) = model.mouse.held_at.take() {
+                effects.extend(on_click(model, start));
+            }
+            return effects;
         }
         _ => {}
     }
@@ -69,6 +71,7 @@ fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
         let ms = state.length().saturating_mul(cell.into()).div_ceil(last.into());
         return replay::seek(model, ms);
     }
+
     if to.y != start.y || to.x.abs_diff(start.x) > 1 {
         model.mouse.held_at = None;
         model.notice = Some("To select text, hold Shift, or press F5 or Ctrl-O first.".to_owned());
@@ -84,9 +87,11 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
     if is_double {
         return Vec::new();
     }
+
     let Some((_, target)) = model.target_at(position) else { return Vec::new() };
     model.notice = None;
     let mut effects = Vec::new();
+
     match target {
         Target::Key(command) => return click_key(model, command, position),
         Target::Chapter(ms) => return replay::seek(model, ms),
@@ -96,7 +101,8 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
             page.select_node(cx, index);
         }
         Target::Entry(entry) => {
-            if select(model, entry, &mut effects).is_some_and(|again| again || entry == BUTTON) {
+            let was_selected = select(model, entry, &mut effects);
+            if was_selected.is_some_and(|was_selected| was_selected || entry == BUTTON) {
                 effects.extend(click_key(model, Command::Enter, position));
             }
         }
@@ -119,13 +125,19 @@ fn select(model: &mut Model, entry: usize, effects: &mut Vec<Effect>) -> Option<
     if model.replay.is_some() || model.overlay.is_some() {
         return None;
     }
+
     let (page, cx) = model.current_page_mut();
     let was_editing = page.form(cx).is_some_and(|form| form.editing());
     if was_editing {
         effects.extend(press(model, Command::Enter));
     }
+
+    // Committing the field may have opened a dialog.
+    if !model.dialogs.is_empty() {
+        return None;
+    }
     let (page, cx) = model.current_page_mut();
-    cx.dialogs.is_empty().then(|| page.select(cx, entry) && !was_editing)
+    Some(page.select(cx, entry) && !was_editing)
 }
 
 fn click_key(model: &mut Model, command: Command, position: Position) -> Vec<Effect> {

@@ -30,23 +30,10 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
         Destination::Previous => return wizard::go_back(cx),
         Destination::ByHand { node, step } => return model.pages.by_hand.open(cx, node, step),
         Destination::BackTo { page, step } => {
-            cx.page = page;
-            if page == PageId::Guided {
-                model.pages.guided.step = step.or(model.pages.guided.step);
-                model.pages.guided.choice = 0;
-            } else if page == PageId::Cluster {
-                model.pages.cluster.follow_down_member(cx);
-            }
+            return_to(model, page, step);
             return Vec::new();
         }
-        Destination::Shell if needs_repair_shell(cx) => return model.pages.by_hand.open_repair(cx),
-        Destination::Shell => {
-            let current = cx.step().unwrap_or(Step::Verify);
-            let node = cx.selected().map(|n| (n.plan.name.clone(), n.step.unwrap_or(current)));
-            return node
-                .map(|(node, step)| model.pages.by_hand.open(cx, node, step))
-                .unwrap_or_default();
-        }
+        Destination::Shell => return open_shell(model),
         Destination::Edit(kind) => {
             model.pages.edit = Edit::new(kind, cx.page);
             PageId::Edit
@@ -56,6 +43,31 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             PageId::Drill
         }
     };
-    (cx.page, cx.overlay, cx.is_node_picked) = (id, None, false);
+
+    cx.page = id;
+    cx.overlay = None;
+    cx.is_node_picked = false;
     model.pages.get_mut(id).on_open(cx)
+}
+
+/// Shows `page` again, without the reset that opening it would cause.
+fn return_to(Model { cx, pages, .. }: &mut Model, page: PageId, step: Option<Step>) {
+    cx.page = page;
+    if page == PageId::Guided {
+        pages.guided.step = step.or(pages.guided.step);
+        pages.guided.choice = 0;
+    } else if page == PageId::Cluster {
+        pages.cluster.follow_down_member(cx);
+    }
+}
+
+fn open_shell(Model { cx, pages, .. }: &mut Model) -> Vec<Effect> {
+    if needs_repair_shell(cx) {
+        return pages.by_hand.open_repair(cx);
+    }
+
+    let Some(node) = cx.selected() else { return Vec::new() };
+    let name = node.plan.name.clone();
+    let step = node.step.or_else(|| cx.step()).unwrap_or(Step::Verify);
+    pages.by_hand.open(cx, name, step)
 }

@@ -15,12 +15,14 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     let now = Duration::from_millis(record.ms);
     let started_at = model.now.saturating_sub(now);
     model.run_started_at.get_or_insert(started_at);
+
     // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
     model.run.apply(record);
     if let Some(Detail::Prediction(event)) = record.detail.as_deref() {
         predictions::on_recorded(model, event);
     }
+
     match &record.event {
         // The progress of a check would give the fault of an exercise away.
         RunEvent::RunStarted(started)
@@ -32,15 +34,8 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
             return vec![Effect::Open(Destination::Page(PageId::Guided))];
         }
         RunEvent::Ready => {
-            exercise::on_surveyed(model);
-            model.select_busy_node();
-            if plan_would_reveal_fault(model) {
-                return vec![Effect::Exit(Exit::Check)];
-            }
-            if model.page == PageId::Run && model.needs_review() {
-                return vec![
-                    continue_lab(model).unwrap_or(Effect::Open(Destination::Page(PageId::Review))),
-                ];
+            if let Some(effect) = on_ready(model) {
+                return vec![effect];
             }
         }
         RunEvent::RunStarted(_) | RunEvent::TaskStarted { .. }
@@ -50,21 +45,41 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
         RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(),
-        RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
-            return vec![Effect::Exit(Exit::Rerun)];
-        }
-        RunEvent::Judged { .. } if plan_would_reveal_fault(model) && !model.succeeded() => {
-            return vec![Effect::Exit(Exit::Check)];
-        }
-        RunEvent::Judged { .. } => {
-            model.finished_ms = Some(record.ms);
-            return exercise::on_verdict(model).into_iter().chain(show_result(model)).collect();
-        }
+        RunEvent::Judged { ended } => return on_verdict(model, *ended, record.ms),
         RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }
+
     let shell = model.pages.guided.on_record(&mut model.cx, record);
     model.pages.by_hand.on_event(&mut model.cx, &record.event).into_iter().chain(shell).collect()
+}
+
+/// Preflight is done. Returns the effect that leaves the Run page, if there is one.
+fn on_ready(model: &mut Model) -> Option<Effect> {
+    exercise::on_surveyed(model);
+    model.select_busy_node();
+
+    if plan_would_reveal_fault(model) {
+        Some(Effect::Exit(Exit::Check))
+    } else if model.page == PageId::Run && model.needs_review() {
+        Some(continue_lab(model).unwrap_or(Effect::Open(Destination::Page(PageId::Review))))
+    } else {
+        None
+    }
+}
+
+fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
+    if ended == Ended::Well && is_reset(model) {
+        return vec![Effect::Exit(Exit::Rerun)];
+    }
+    if plan_would_reveal_fault(model) && !model.succeeded() {
+        return vec![Effect::Exit(Exit::Check)];
+    }
+
+    model.finished_ms = Some(ms);
+    let mut effects = exercise::on_verdict(model);
+    effects.extend(show_result(model));
+    effects
 }
 
 /// Takes a student who returns to a lab past the review: to the cluster if it is set up, or to

@@ -38,6 +38,7 @@ fn ready_model_in(context: Context) -> Model {
         address: format!("192.0.2.{}", &name[1..]).parse().unwrap(),
         id: MemberId(1),
     });
+
     let started = RunStarted {
         format: 1,
         quorate: "0.1.0".to_owned(),
@@ -52,6 +53,7 @@ fn ready_model_in(context: Context) -> Model {
         frame: String::new(),
     };
     send_event(&mut model, 0, RunEvent::RunStarted(started));
+
     for node in ["n1", "n2"] {
         let node = node.parse().unwrap();
         let outcome = StepOutcome::Done;
@@ -195,12 +197,14 @@ fn a_password_is_hidden_and_sent_once() {
         is_retry: false,
     };
     update(&mut model, Msg::Prompt { id: 7, prompt });
+
     for ch in "q?s3cret".chars() {
         assert!(press(&mut model, KeyCode::Char(ch)).is_empty());
     }
     press(&mut model, KeyCode::Backspace);
     update(&mut model, Msg::Paste("T\n".to_owned()));
     assert!(!format!("{model:?}").contains("s3cre"), "not in any debug output");
+
     let effects = press(&mut model, KeyCode::Enter);
     let [Effect::Reply { id: 7, reply: Reply::Secret(secret) }] = effects.as_slice() else {
         panic!("an answer");
@@ -316,6 +320,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     };
     let by = By::Quorate;
     let outcome = StepOutcome::Failed;
+
     for run_event in [
         RunEvent::StepStarted { node: node.clone(), step },
         RunEvent::Planned { node: node.clone(), step, tasks: vec![task] },
@@ -325,6 +330,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         send_event(&mut model, 9, run_event);
     }
     assert_eq!(model.page, PageId::Cluster);
+
     let effects = press(&mut model, KeyCode::Char('s'));
     let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { nodes, step: Step::Install })] =
         effects.as_slice()
@@ -332,12 +338,14 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         panic!("expected OpenShell and Watch");
     };
     assert_eq!(nodes.as_slice(), std::slice::from_ref(&node));
+
     send_event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
     send_event(&mut model, 11, RunEvent::Watched { node, step, wrong: None });
     press(&mut model, KeyCode::F(2));
     let effects = press(&mut model, KeyCode::Char('h'));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
     assert!(press(&mut model, KeyCode::Char('h')).is_empty(), "it is tried again, not done twice");
+
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Send(RunCommand::Unwatch)]));
     assert_eq!(model.page, PageId::Cluster);
@@ -374,8 +382,10 @@ fn u_undoes_a_step_after_confirmation() {
         by: By::Person,
     };
     send_event(&mut model, 5, ended("n2"));
+
     press(&mut model, KeyCode::Char('u'));
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
+
     press(&mut model, KeyCode::Char('u'));
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);

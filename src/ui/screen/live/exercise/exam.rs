@@ -90,7 +90,9 @@ pub(super) fn is_bringing_back(cx: &Context) -> bool {
 
 pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, JobError>) -> Vec<Effect> {
     let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
-    (attempt.phase, attempt.grade) = (Phase::Running, result.as_ref().ok().cloned());
+    attempt.phase = Phase::Running;
+    attempt.grade = result.as_ref().ok().cloned();
+
     let total = attempt.exercise.steps.len();
     match result {
         Ok(grade) if grade.passed < total => record(cx, &ExerciseAction::NotPassed)

@@ -37,16 +37,16 @@ pub fn next_label(cx: &Context) -> Option<&'static str> {
 }
 
 pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
-    let help = next(cx).zip(step_and_help_level(cx));
-    let action = help.map(|(hint, (step, _))| ExerciseAction::Helped { hint, step });
-    action.and_then(|action| record(cx, &action)).into_iter().collect()
+    let Some(hint) = next(cx) else { return Vec::new() };
+    let Some((step, _)) = step_and_help_level(cx) else { return Vec::new() };
+    record(cx, &ExerciseAction::Helped { hint, step }).into_iter().collect()
 }
 
 /// Counts the command that quorate has typed for the user as help.
 pub(crate) fn on_command_typed(cx: &mut Context) -> Option<Effect> {
     let step = Some(repair_shell::open_step(cx)?.0);
     let is_new = cx.live.exercise.as_ref()?.record.help_for(step) < Some(Hint::Line);
-    is_new.then(|| record(cx, &ExerciseAction::Helped { hint: Hint::Line, step }))?
+    if is_new { record(cx, &ExerciseAction::Helped { hint: Hint::Line, step }) } else { None }
 }
 
 /// The highest level of help that the user has opened for the current step of a tutorial.
