@@ -47,22 +47,17 @@ fn next_action(
     name: &MemberName,
     progress: &NodeProgress,
 ) -> Option<NextAction> {
-    let job = || Job::Survey {
-        delay: run.survey_delay,
-        unreachable: run.unreachable_at_survey.clone(),
-        hash_revision: run.hash_revision,
-    };
-    let survey = || progress.surveyed.is_none().then(|| NextAction::Job(job()));
     if run.observing {
-        return survey();
+        return survey_if_needed(run, progress);
     }
     if !run.takes_part(name) {
         return None;
     }
+
     if let Some((_, undo)) = &progress.undo {
         let undo_next =
             || undo.front().map(|task| NextAction::Job(Job::Undo(Box::new(task.clone()))));
-        return survey().or_else(undo_next);
+        return survey_if_needed(run, progress).or_else(undo_next);
     }
     if let Some(copy) = &progress.peer_copies.pending {
         return peer_copy::abort_wait(run, copy);
@@ -70,27 +65,58 @@ fn next_action(
     if progress.failed() {
         return manual_step::next_action(run, progress);
     }
-    if let Some(outcome) = progress.ended.get(&progress.step) {
-        let next_step =
-            step_after(config, run, progress.step).filter(|_| *outcome != StepOutcome::Stopped);
-        let advance = next_step.and_then(|step| {
-            let enters = may_enter(config, run, name, step);
-            let begin_manual = || {
-                manual_step::may_begin(config, run, progress, step)
-                    .then_some(NextAction::BeginManualStep(step))
-            };
-            enters.then_some(NextAction::GoTo(step)).or_else(begin_manual)
-        });
-        return advance.or_else(|| manual_step::next_action(run, progress));
+
+    match progress.ended.get(&progress.step) {
+        None => action_in_step(config, run, name, progress),
+        Some(StepOutcome::Stopped) => manual_step::next_action(run, progress),
+        Some(_) => enter_next_step(config, run, name, progress)
+            .or_else(|| manual_step::next_action(run, progress)),
     }
+}
+
+fn survey_if_needed(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
+    if progress.surveyed.is_some() {
+        return None;
+    }
+    Some(NextAction::Job(Job::Survey {
+        delay: run.survey_delay,
+        unreachable: run.unreachable_at_survey.clone(),
+        hash_revision: run.hash_revision,
+    }))
+}
+
+fn enter_next_step(
+    config: &RunConfig,
+    run: &RunProgress,
+    name: &MemberName,
+    progress: &NodeProgress,
+) -> Option<NextAction> {
+    let step = step_after(config, run, progress.step)?;
+    if may_enter(config, run, name, step) {
+        Some(NextAction::GoTo(step))
+    } else if manual_step::may_begin(config, run, progress, step) {
+        Some(NextAction::BeginManualStep(step))
+    } else {
+        None
+    }
+}
+
+/// The next action of a node whose current step has not ended.
+fn action_in_step(
+    config: &RunConfig,
+    run: &RunProgress,
+    name: &MemberName,
+    progress: &NodeProgress,
+) -> Option<NextAction> {
     // Take over a manual step once the user allows it.
     let is_allowed = run.allows(name, progress.step);
     if progress.is_manual && is_allowed && may_enter(config, run, name, progress.step) {
         return Some(NextAction::GoTo(progress.step));
     }
     if progress.surveyed.is_none() {
-        return survey();
+        return survey_if_needed(run, progress);
     }
+
     match progress.step {
         Step::Preflight => Some(NextAction::EndStep(StepOutcome::Unchanged)),
         _ if progress.is_manual => manual_step::next_action(run, progress),
@@ -99,10 +125,12 @@ fn next_action(
         _ if !progress.tasks.probed => {
             Some(NextAction::Job(Job::Probe(progress.tasks.todo.iter().cloned().collect())))
         }
-        _ if run.is_held(name, progress) => {
-            let begins = manual_step::may_begin(config, run, progress, progress.step);
-            let begin = begins.then_some(NextAction::BeginManualStep(progress.step));
-            begin.or_else(|| manual_step::next_action(run, progress))
+        step if run.is_held(name, progress) => {
+            if manual_step::may_begin(config, run, progress, step) {
+                Some(NextAction::BeginManualStep(step))
+            } else {
+                manual_step::next_action(run, progress)
+            }
         }
         _ if waits_for_another(config, run, progress) => None,
         _ => Some(next_task_action(config, run, progress)),
@@ -119,14 +147,15 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
     let Some((first, other)) = task.after.as_ref().and_then(|n| run.nodes.get_key_value(n)) else {
         return false;
     };
+
     let step = task.id.step;
     let will_run = run.takes_part(first)
         && run.allows(first, step)
         && !other.failed()
         && !other.is_manual
         && !other.ended.contains_key(&step);
-    let same = |other: &Task| other.id == task.id;
-    let has_run = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(same);
+    let is_same = |open: &Task| open.id == task.id;
+    let has_run = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(is_same);
     will_run && !has_run
 }
 
@@ -156,15 +185,27 @@ fn verify(
         let check = VerifyCheck::Member(run.hash_request(config, name));
         return Some(NextAction::Job(Job::Verify(check)));
     }
+
     // The write check starts once all members have been verified.
-    if !run.nodes.iter().all(|(name, s)| s.verified || s.failed() || run.is_outside(name)) {
+    if !run.nodes.iter().all(|(name, node)| node.verified || node.failed() || run.is_outside(name))
+    {
         return None;
     }
     if config.intent != Intent::Up || run.nodes.values().any(NodeProgress::failed) {
         return Some(NextAction::EndStep(StepOutcome::Unchanged));
     }
+    write_check_action(config, run, name)
+}
+
+/// The node's part in the final check, in which one member writes a value and another reads it.
+fn write_check_action(
+    config: &RunConfig,
+    run: &RunProgress,
+    name: &MemberName,
+) -> Option<NextAction> {
     let members = config.cluster.members.iter().filter(|member| !run.is_outside(&member.name));
     let members: Vec<_> = members.collect();
+
     match run.write_check {
         WriteCheck::Pending if run.stopping => Some(NextAction::EndStep(StepOutcome::Stopped)),
         WriteCheck::Pending => {

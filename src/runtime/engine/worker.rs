@@ -51,10 +51,10 @@ use crate::{
         },
         script::{Script, Task, task::probe_passed, task_name},
         steps::{
-            self, NodeContext, install::tarball::RelayedArchive, start,
+            self, NodeContext, SurveyedNode, install::tarball::RelayedArchive, start,
             verify::measurement::Measurement,
         },
-        survey::{Facts, readiness::Readiness},
+        survey::{Facts, ParseFactsError, readiness::Readiness},
         training::feedback::Feedback,
     },
     runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
@@ -133,25 +133,27 @@ impl Worker {
             probes: None,
             lock,
         };
-        thread::Builder::new().name(format!("node-{}", worker.member.name)).spawn(move || {
-            while let Some(job) = worker.next_job(&jobs) {
-                worker.job_started_at = Instant::now();
-                let work = interruptions::describe(&job);
-                let result = catch_unwind(AssertUnwindSafe(|| worker.run_job(job)));
-                let result =
-                    worker
-                        .track_disconnects(result.unwrap_or_else(|panic| {
-                            connection_lost(panic_message(panic.as_ref()))
-                        }));
-                let result = worker.interruptions.limit(work, result);
-                let node = worker.member.name.clone();
-                // A closed channel means that the program is ending.
-                let took_ms = millis(worker.job_started_at.elapsed());
-                if worker.reports.send(Message::JobFinished(node, result, took_ms)).is_err() {
-                    return;
-                }
+
+        let name = format!("node-{}", worker.member.name);
+        thread::Builder::new().name(name).spawn(move || worker.run_jobs(&jobs))
+    }
+
+    fn run_jobs(&mut self, jobs: &Receiver<Job>) {
+        while let Some(job) = self.next_job(jobs) {
+            self.job_started_at = Instant::now();
+            let work = interruptions::describe(&job);
+            let result = catch_unwind(AssertUnwindSafe(|| self.run_job(job)))
+                .unwrap_or_else(|panic| connection_lost(panic_message(panic.as_ref())));
+            let result = self.track_disconnects(result);
+            let result = self.interruptions.limit(work, result);
+
+            let node = self.member.name.clone();
+            let took_ms = millis(self.job_started_at.elapsed());
+            // A closed channel means that the program is ending.
+            if self.reports.send(Message::JobFinished(node, result, took_ms)).is_err() {
+                return;
             }
-        })
+        }
     }
 
     /// Waits for the next job, sending keepalives meanwhile: hardened servers close idle
@@ -176,6 +178,7 @@ impl Worker {
             self.disconnects = 0;
             return result;
         };
+
         self.disconnects += 1;
         let will_retry = self.disconnects < MAX_DISCONNECTS;
         if !will_retry {
@@ -193,6 +196,7 @@ impl Worker {
         if let Some(failed) = failed {
             return failed;
         }
+
         if job.is_mutating() || matches!(job, Job::CheckManualStep(..)) {
             self.probes = None;
         }
@@ -211,7 +215,11 @@ impl Worker {
             Job::Verify(check) => self.verify(&check),
             Job::CollectEvidence { errors } => Ok(self.collect_evidence(&errors)),
         };
-        result.unwrap_or_else(|error| match error {
+        result.unwrap_or_else(|error| self.report_host_error(error))
+    }
+
+    fn report_host_error(&self, error: HostError) -> JobResult {
+        match error {
             HostError::Cancelled => JobResult::Cancelled,
             HostError::Flooded => {
                 let reason = HostError::Flooded.to_string();
@@ -224,7 +232,7 @@ impl Worker {
                 JobResult::Refused
             }
             other => connection_lost(other.to_string()),
-        })
+        }
     }
 
     fn emit(&self, entry: impl Into<Entry>) {
@@ -242,23 +250,12 @@ impl Worker {
         if connected {
             return None;
         }
-        let node = self.member.name.clone();
+
         let started_at = Instant::now();
-        self.emit(RunEvent::Connecting { node: node.clone() });
+        self.emit(RunEvent::Connecting { node: self.member.name.clone() });
         match self.connector.connect(&self.member, &self.cancel) {
-            Ok(Connection { host, user, root, .. }) => {
-                self.host = Some(if self.config.practice {
-                    patience::adapt(host, started_at.elapsed())
-                } else {
-                    host
-                });
-                self.lock.held = false;
-                self.ever_connected = true;
-                let host = self.member.host();
-                let took_ms = millis(started_at.elapsed());
-                let root = root.to_string();
-                self.emit(RunEvent::Connected { node, user, root, host, took_ms });
-                self.job_started_at = Instant::now();
+            Ok(connection) => {
+                self.use_connection(connection, started_at);
                 None
             }
             Err(_) if self.cancel.is_cancelled() => Some(JobResult::Cancelled),
@@ -273,99 +270,140 @@ impl Worker {
         }
     }
 
+    fn use_connection(&mut self, connection: Connection, login_started_at: Instant) {
+        let Connection { host, user, root, .. } = connection;
+        self.host = Some(if self.config.practice {
+            patience::adapt(host, login_started_at.elapsed())
+        } else {
+            host
+        });
+        self.lock.held = false;
+        self.ever_connected = true;
+
+        self.emit(RunEvent::Connected {
+            node: self.member.name.clone(),
+            user,
+            root: root.to_string(),
+            host: self.member.host(),
+            took_ms: millis(login_started_at.elapsed()),
+        });
+        self.job_started_at = Instant::now();
+    }
+
     fn survey(
         &mut self,
         unreachable: &[MemberName],
         hash_revision: Option<u64>,
     ) -> Result<JobResult, HostError> {
-        let host = self.host.as_mut().ok_or_else(not_connected)?;
         let lock = self.lock.script_for_survey();
-        let cluster = &self.config.cluster;
-        let member = &self.member;
-        let etcd = self.config.vault.etcd();
-        let (locked, surveyed) =
-            observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
-        if let Some(locked) = &locked
-            && let Some(conflict) = self.wait_for_lock(locked)?
-        {
-            return Ok(conflict);
+        let (locked, mut surveyed) = self.survey_after(lock.as_ref())?;
+        if let Some(locked) = &locked {
+            if let Some(conflict) = self.wait_for_lock(locked)? {
+                return Ok(conflict);
+            }
+            // A survey taken while another run held the lock is stale.
+            if locked.status != 0 {
+                (_, surveyed) = self.survey_after(None)?;
+            }
         }
-        // A survey taken while another run held the lock is stale.
-        let surveyed = if locked.is_some_and(|locked| locked.status != 0) {
-            let host = self.host.as_mut().ok_or_else(not_connected)?;
-            let etcd = self.config.vault.etcd();
-            observe::survey_after(None, host.as_mut(), &self.config.cluster, &self.member, etcd)?.1
-        } else {
-            surveyed
-        };
+
         let client_address = self.config.vault.spec().client_addresses.get(&self.member.name);
-        let surveyed = surveyed.map(|node| node.with_client_address(client_address.copied()));
         let mut surveyed = match surveyed {
-            Ok(surveyed) => surveyed,
+            Ok(surveyed) => surveyed.with_client_address(client_address.copied()),
             Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
         };
         surveyed.inputs.request = Arc::clone(&self.config.request);
-        if let Some((host, files)) =
-            self.host.as_mut().zip(self.config.vault.files_for(&self.member.name))
-        {
-            let known = self.config.known_cluster();
-            let examination = Examination {
-                cluster: &self.config.cluster,
-                member: &self.member,
-                files,
-                vault: Some(&self.config.vault),
-                known: known.as_ref(),
-                unreachable,
-                intent: self.config.intent,
-            };
-            examination.run(host.as_mut(), &mut surveyed, &mut self.probes)?;
-            if let Some(revision) = hash_revision {
-                examination.hash_data(host.as_mut(), &mut surveyed.facts, revision);
-            }
-        }
+
+        self.examine(&mut surveyed, unreachable, hash_revision)?;
         if matches!(self.config.intent, Intent::Up | Intent::Check) {
             surveyed.facts.obstacles.readiness = self.probe_readiness(&surveyed.facts)?;
         }
-        // Test the download only before the first change. Later, the install step reports failures.
+        self.check_release_download(&mut surveyed)?;
+
+        self.version = surveyed.facts.installed;
+        let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
+        self.foreign_pid = process.map(|process| process.pid);
+        // The tasks will be new, and have not been checked.
+        self.last_probe = manual_step::LastProbe::default();
+
+        self.report_survey(&surveyed);
+        Ok(JobResult::Surveyed(Box::new(surveyed)))
+    }
+
+    /// See [`observe::survey_after`].
+    fn survey_after(
+        &mut self,
+        first: Option<&Script>,
+    ) -> Result<(Option<ScriptOutput>, Result<SurveyedNode, ParseFactsError>), HostError> {
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let etcd = self.config.vault.etcd();
+        observe::survey_after(first, host.as_mut(), &self.config.cluster, &self.member, etcd)
+    }
+
+    fn examine(
+        &mut self,
+        surveyed: &mut SurveyedNode,
+        unreachable: &[MemberName],
+        hash_revision: Option<u64>,
+    ) -> Result<(), HostError> {
+        let Some(host) = &mut self.host else { return Ok(()) };
+        let Some(files) = self.config.vault.files_for(&self.member.name) else { return Ok(()) };
+        let known = self.config.known_cluster();
+        let examination = Examination {
+            cluster: &self.config.cluster,
+            member: &self.member,
+            files,
+            vault: Some(&self.config.vault),
+            known: known.as_ref(),
+            unreachable,
+            intent: self.config.intent,
+        };
+
+        examination.run(host.as_mut(), surveyed, &mut self.probes)?;
+        if let Some(revision) = hash_revision {
+            examination.hash_data(host.as_mut(), &mut surveyed.facts, revision);
+        }
+        Ok(())
+    }
+
+    /// Tests the download only before the first change. Later, the install step reports failures.
+    fn check_release_download(&mut self, surveyed: &mut SurveyedNode) -> Result<(), HostError> {
         if self.config.intent == Intent::Up && !self.tried_release {
             let host = self.host.as_mut().ok_or_else(not_connected)?;
             observe::check_release_download(
                 host.as_mut(),
                 &self.config.cluster,
                 &self.member,
-                &mut surveyed,
+                surveyed,
                 &self.stopping,
             )?;
             self.tried_release = true;
             self.relayed_archive = surveyed.inputs.relayed_archive.take();
         }
+
         surveyed.inputs.relayed_archive.clone_from(&self.relayed_archive);
-        self.version = surveyed.facts.installed;
-        let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
-        self.foreign_pid = process.map(|process| process.pid);
-        // The tasks will be new, and have not been checked.
-        self.last_probe = manual_step::LastProbe::default();
+        Ok(())
+    }
+
+    fn report_survey(&self, surveyed: &SurveyedNode) {
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
-            let cluster = &self.config.cluster;
-            let member = &self.member;
-            let node = NodeContext::new(cluster, member, files, &surveyed);
+            let node = NodeContext::new(&self.config.cluster, &self.member, files, surveyed);
             let what = Observation::Node(steps::preflight::summarize(&node));
-            let running = surveyed.facts.running.as_ref();
-            let detail = running.map(|etcd| Detail::Leadership {
+            let detail = surveyed.facts.running.as_ref().map(|etcd| Detail::Leadership {
                 id: etcd.id,
                 leader: etcd.leader,
                 version: etcd.version,
             });
             self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
         }
-        if let Some((count, ms)) =
-            surveyed.facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES)
+
+        if let Some((count, ms)) = surveyed.facts.flushes
+            && count >= MIN_FLUSH_SAMPLES
         {
             let node = self.member.name.clone();
             let average_us = ms * 1000 / count;
             self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
         }
-        Ok(JobResult::Surveyed(Box::new(surveyed)))
     }
 
     fn probe_readiness(&mut self, facts: &Facts) -> Result<Readiness, HostError> {
@@ -386,20 +424,13 @@ impl Worker {
 
     fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {
         let tasks: Vec<_> = tasks.iter().filter(|task| task.former_member.is_none()).collect();
-        // The survey may have just run the same probes.
-        let recent = |task: &Task| self.probes.as_ref()?.recent_output(task);
-        let recent: Vec<_> = tasks.iter().copied().map(recent).collect();
-        let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
-        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
-        let fresh =
-            if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
-        let mut fresh = fresh.into_iter();
-        let answers = recent.into_iter().map_while(|answer| answer.or_else(|| fresh.next()));
+        let answers = self.run_probes(&tasks)?;
+
         let mut completed = Vec::new();
         let node = &self.member.name;
+        let is_mutating = self.config.is_mutating();
         for (task, answer) in tasks.iter().zip(answers) {
-            let passed =
-                answer.status == 0 || !self.config.is_mutating() && probe_passed(answer.status);
+            let passed = answer.status == 0 || (!is_mutating && probe_passed(answer.status));
             let task = task.id.clone();
             let probe_output = output_lines(&answer);
             self.emit(RunEvent::Probed {
@@ -408,10 +439,11 @@ impl Worker {
                 holds: passed,
                 says: probe_output.clone(),
             });
+
             let outcome = if passed {
                 completed.push(task.clone());
                 TaskOutcome::Unchanged
-            } else if self.config.is_mutating() {
+            } else if is_mutating {
                 continue;
             } else {
                 TaskOutcome::Differs { says: probe_output }
@@ -420,6 +452,20 @@ impl Worker {
             self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
         Ok(JobResult::Probed(completed))
+    }
+
+    /// Returns the output of each task's probe. Those that the survey has just run do not run again.
+    fn run_probes(&mut self, tasks: &[&Task]) -> Result<Vec<ScriptOutput>, HostError> {
+        let cached: Vec<_> =
+            tasks.iter().map(|task| self.probes.as_ref()?.recent_output(task)).collect();
+
+        let uncached = tasks.iter().zip(&cached).filter(|(_, answer)| answer.is_none());
+        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
+        let fresh =
+            if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
+
+        let mut fresh = fresh.into_iter();
+        Ok(cached.into_iter().map_while(|answer| answer.or_else(|| fresh.next())).collect())
     }
 
     fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
@@ -431,41 +477,13 @@ impl Worker {
         if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }
+
         let node = self.member.name.clone();
         let id = task.id.clone();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
-        let reports = self.reports.clone();
         let started_at = Instant::now();
-        let mut filter = ProgressFilter::default();
-        let mut output = TaskOutput::new(node.clone(), id.clone(), reports.clone());
-        // Run the change and its probe in one round trip.
-        let answers = self.upload(task).and_then(|()| {
-            self.run(&[&task.change, &task.probe], &mut |index, _, line| {
-                match steps::install::parse_progress(line) {
-                    _ if index > 0 => {}
-                    Some((percent, doing)) if filter.should_emit(percent, &doing) => {
-                        let node = node.clone();
-                        let task = id.clone();
-                        let event = RunEvent::Progress { node, task, percent, doing };
-                        let _ = reports.send(Message::Event(event.into()));
-                    }
-                    Some(_) => {}
-                    None => output.push(line),
-                }
-            })
-        });
-        output.finish();
-        let answers = answers.and_then(|mut answers| {
-            if let [change, probe] = answers.as_mut_slice()
-                && change.status == 0
-                && probe.status != 0
-                && task.id.name == task_name::STARTED
-            {
-                let scripts = [&start::await_environment(), &task.probe];
-                *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;
-            }
-            Ok(answers)
-        });
+        let answers = self.run_task(task).and_then(|answers| self.reprobe_start(task, answers));
+
         let outcome = match answers.as_deref() {
             Ok([change, probe]) if change.status == 0 && probe.status == 0 => {
                 self.fetch_snapshot(task)
@@ -486,12 +504,55 @@ impl Worker {
             Err(HostError::Cancelled) => TaskOutcome::Stopped,
             Err(error) => return Err(error.clone()),
         };
+
         if id.name == task_name::FIREWALL {
             self.firewall_changed_at = Some(Instant::now());
         }
         let took_ms = millis(started_at.elapsed());
         self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
         Ok(JobResult::Applied(outcome))
+    }
+
+    /// Runs a task's change and its probe in one round trip, and reports the change's output.
+    fn run_task(&mut self, task: &Task) -> Result<Vec<ScriptOutput>, HostError> {
+        self.upload(task)?;
+
+        let node = self.member.name.clone();
+        let reports = self.reports.clone();
+        let mut filter = ProgressFilter::default();
+        let mut output = TaskOutput::new(node.clone(), task.id.clone(), reports.clone());
+        let answers = self.run(&[&task.change, &task.probe], &mut |index, _, line| {
+            let is_probe = index > 0;
+            match steps::install::parse_progress(line) {
+                _ if is_probe => {}
+                Some((percent, doing)) if filter.should_emit(percent, &doing) => {
+                    let node = node.clone();
+                    let event = RunEvent::Progress { node, task: task.id.clone(), percent, doing };
+                    let _ = reports.send(Message::Event(event.into()));
+                }
+                Some(_) => {}
+                None => output.push(line),
+            }
+        });
+        output.finish();
+        answers
+    }
+
+    /// If etcd was started but its probe has failed, waits for the process and probes it again.
+    fn reprobe_start(
+        &mut self,
+        task: &Task,
+        mut answers: Vec<ScriptOutput>,
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        if let [change, probe] = answers.as_mut_slice()
+            && change.status == 0
+            && probe.status != 0
+            && task.id.name == task_name::STARTED
+        {
+            let scripts = [&start::await_environment(), &task.probe];
+            *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;
+        }
+        Ok(answers)
     }
 
     /// Builds a failed task's outcome, and emits findings for any known errors in its output.
@@ -510,11 +571,13 @@ impl Worker {
         } else {
             format!("the command failed with status {}", change.status)
         };
+
         if let Some(finding) = diagnose::task_output::announced_failure(&self.member.name, &output)
         {
             self.emit(finding);
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
+
         if task.id.step == Step::Start {
             let journal = diagnose::failed_start_log();
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
@@ -522,9 +585,8 @@ impl Worker {
                 let at = if change.status == 0 { 0 } else { output.len() };
                 output.splice(at..at, answers.iter().flat_map(output_lines));
             }
-        }
-        // A failed start is explained once all nodes can be compared.
-        if task.id.step != Step::Start {
+        } else {
+            // A failed start is explained later, once all nodes can be compared.
             let texts: Vec<_> = output.iter().map(String::as_str).collect();
             for finding in findings::journal(&self.member.name, &texts) {
                 self.emit(finding);
@@ -533,6 +595,7 @@ impl Worker {
         if task.id.step == Step::Install {
             self.resurvey();
         }
+
         // The diagnosis of a start reads its whole log.
         let kept = if task.id.step == Step::Start { 100 } else { 20 };
         let tail = output.split_off(output.len().saturating_sub(kept));
@@ -544,52 +607,75 @@ impl Worker {
         let mistake_probe = diagnose::common_mistakes::probe(step);
         let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
-        let node = self.member.name.clone();
+
         let mut first_open = None;
         let mut output = Vec::new();
         for (task, answer) in tasks.iter().zip(&answers) {
             let passed = answer.status == 0;
-            let probe_output = output_lines(answer);
-            first_open = first_open.or((!passed).then(|| task.id.clone()));
-            let known = Feedback(self.last_probe.output(&task.id)).mistakes();
-            if self.last_probe.update_task(&task.id, passed, &probe_output) {
-                let id = task.id.clone();
-                let says = probe_output.clone();
-                self.emit(RunEvent::Probed { node: node.clone(), task: id, holds: passed, says });
-                // One edit is one mistake, however many lines it gets wrong.
-                let mut reasons = Feedback(&probe_output).mistakes().into_iter();
-                if let Some(reason) = reasons.find(|reason| !known.contains(reason)) {
-                    let work = Work::Step { step, task: Some(task.id.name.clone()) };
-                    self.emit(Mistake { node: node.clone(), work, reason });
-                }
+            if !passed && first_open.is_none() {
+                first_open = Some(task.id.clone());
             }
+            let probe_output = output_lines(answer);
+            self.report_manual_task(step, task, passed, &probe_output);
             output.extend(probe_output);
         }
-        let mistake_probe = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
-        let mistakes = diagnose::common_mistakes::find(
-            &self.config.cluster,
-            &self.member,
-            &output,
-            &mistake_probe,
-        );
+
+        let mistake_output = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
+        self.report_common_mistakes(step, &output, &mistake_output);
+        Ok(JobResult::ManualStepChecked(first_open))
+    }
+
+    /// Reports a probe's result, if it has changed since the last check.
+    fn report_manual_task(&mut self, step: Step, task: &Task, passed: bool, output: &[String]) {
+        let earlier_mistakes = Feedback(self.last_probe.output(&task.id)).mistakes();
+        if !self.last_probe.update_task(&task.id, passed, output) {
+            return;
+        }
+
+        let node = &self.member.name;
+        self.emit(RunEvent::Probed {
+            node: node.clone(),
+            task: task.id.clone(),
+            holds: passed,
+            says: output.to_vec(),
+        });
+
+        // One edit is one mistake, however many lines it gets wrong.
+        let mut reasons = Feedback(output).mistakes().into_iter();
+        if let Some(reason) = reasons.find(|reason| !earlier_mistakes.contains(reason)) {
+            let work = Work::Step { step, task: Some(task.id.name.clone()) };
+            self.emit(Mistake { node: node.clone(), work, reason });
+        }
+    }
+
+    /// Ends a check of a manual step. The event lists the mistakes only if they have changed.
+    fn report_common_mistakes(
+        &mut self,
+        step: Step,
+        probe_output: &[String],
+        mistake_output: &[String],
+    ) {
+        let cluster = &self.config.cluster;
+        let mistakes =
+            diagnose::common_mistakes::find(cluster, &self.member, probe_output, mistake_output);
         let mistakes = mistakes.into_iter().map(|found| found.for_cluster(&self.config.argument));
         let mistakes = self.last_probe.update_findings(step, mistakes.collect());
+
+        let node = self.member.name.clone();
         // In the other steps, the probes themselves tell a mistake from a task that is still open.
         if step == Step::Start {
-            for found in mistakes.iter().flatten() {
-                if found.is_blocker() {
-                    let work = Work::Step { step, task: None };
-                    self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
-                }
+            for found in mistakes.iter().flatten().filter(|found| found.is_blocker()) {
+                let work = Work::Step { step, task: None };
+                self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
             }
         }
+
         let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
         let detail = mistakes.map(|diagnoses| {
             let local_headlines = diagnoses.iter().map(Diagnosis::local_headline).collect();
             Box::new(Detail::Mistakes { diagnoses, local_headlines })
         });
         self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
-        Ok(JobResult::ManualStepChecked(first_open))
     }
 
     fn undo(&mut self, task: &Task) -> Result<JobResult, HostError> {
@@ -600,9 +686,11 @@ impl Worker {
         if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }
+
         let mut output = TaskOutput::new(node.clone(), id.clone(), self.reports.clone());
         let answers = self.run(&[undo], &mut |_, _, line| output.push(line));
         output.finish();
+
         let answers = answers?;
         let answer = answers.first().ok_or_else(not_connected)?;
         let outcome = if answer.status == 0 {
@@ -627,6 +715,7 @@ impl Worker {
                 }
             }
         }
+
         let surveyed_pid = self.probes.as_ref().and_then(ProbeCache::active_pid);
         let active_pid = self.foreign_pid.or(surveyed_pid);
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
@@ -637,6 +726,7 @@ impl Worker {
         let firewall_changed_at = self.firewall_changed_at;
         let node =
             verify::NodeConnection { host, reconnect: &connect, active_pid, firewall_changed_at };
+
         let mut measurement = Measurement::default();
         let result = verifier.run_check(
             check,
@@ -648,6 +738,7 @@ impl Worker {
                 let _ = self.reports.send(Message::Event(event));
             },
         )?;
+
         if matches!(check, VerifyCheck::Member(_)) || measurement.failure.is_some() {
             let _ = self.reports.send(Message::Measured(self.member.name.clone(), measurement));
         }
@@ -677,6 +768,7 @@ impl Worker {
                 timeout: script.timeout(),
             })
             .collect();
+
         let answers = self.host.as_mut().ok_or_else(not_connected)?.run(&calls, sink);
         // After an error the shell is discarded, which releases the lock.
         self.lock.held &= answers.is_ok();

@@ -41,7 +41,7 @@ pub fn may_begin(
 
 /// What a node does next for the step that the user does there, or still watches.
 pub fn next_action(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
-    let open = progress.open_manual_step().filter(|_| !run.stopping);
+    let open = if run.stopping { None } else { progress.open_manual_step() };
     let watch = open.or(progress.kept_manual_step()).filter(|watch| watch.due)?;
     Some(match (&progress.surveyed, &watch.tasks, &watch.automatic) {
         (None, ..) => NextAction::Job(Job::SURVEY),
@@ -74,13 +74,16 @@ impl RunProgress {
         if !is_possible {
             return Vec::new();
         }
+
         let mut events = Vec::new();
         for node in nodes {
             let Some(progress) = self.nodes.get_mut(node) else { continue };
             let has_ended = progress.ended.contains_key(&step);
-            if progress.step > step && !has_ended || has_ended && mode == ManualMode::Probe {
+            let was_skipped = progress.step > step && !has_ended;
+            if was_skipped || (has_ended && mode == ManualMode::Probe) {
                 continue;
             }
+
             // If the step is already in progress, an earlier check found it incomplete.
             let is_begun = progress.is_manual && progress.step == step;
             let was_incomplete = is_begun && progress.tasks.announced;
@@ -138,19 +141,19 @@ impl RunProgress {
         if step == Step::Verify && has_listed_members {
             tasks = tasks.into_iter().map(verify::after_member_list).collect();
         }
-        let command = |task: &Task| Some((task.id.name.clone(), task.command.clone()?));
-        let checklist =
-            Detail::Checklist { commands: tasks.iter().filter_map(command).collect(), mode };
-        let plans = tasks.iter().map(Task::plan).collect();
-        let planned =
-            Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, checklist);
+
+        let planned = checklist_entry(node, step, mode, &tasks);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         if let Some(watch) = &mut progress.manual_step {
             watch.tasks = Some(tasks);
         }
-        let is_first = is_open && !std::mem::replace(&mut progress.tasks.announced, true);
-        let started = is_first.then(|| RunEvent::StepStarted { node: node.clone(), step }.into());
-        started.into_iter().chain([planned]).collect()
+
+        if is_open && !progress.tasks.announced {
+            progress.tasks.announced = true;
+            vec![RunEvent::StepStarted { node: node.clone(), step }.into(), planned]
+        } else {
+            vec![planned]
+        }
     }
 
     /// Stops polling on all nodes.
@@ -189,9 +192,24 @@ impl RunProgress {
         if progress.step != step {
             progress.go_to(step);
         }
-        (progress.manual_step, progress.is_manual, progress.surveyed) = (watch, true, None);
+        progress.manual_step = watch;
+        progress.is_manual = true;
+        progress.surveyed = None;
         vec![watch_event(node, step)]
     }
+}
+
+fn checklist_entry(node: &MemberName, step: Step, mode: ManualMode, tasks: &[Task]) -> Entry {
+    let commands =
+        tasks.iter().filter_map(|task| Some((task.id.name.clone(), task.command.clone()?)));
+    let checklist = Detail::Checklist { commands: commands.collect(), mode };
+    let plans = tasks.iter().map(Task::plan).collect();
+    Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, checklist)
+}
+
+fn task_done_entry(node: &MemberName, task: &Task) -> Entry {
+    let outcome = TaskOutcome::Unchanged;
+    RunEvent::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms: 0 }.into()
 }
 
 fn watch_event(node: &MemberName, step: Step) -> Entry {
@@ -212,8 +230,10 @@ impl NodeProgress {
 
     /// The manual step, if the node is in it.
     fn open_manual_step(&self) -> Option<&ManualStep> {
-        let watch = self.manual_step.as_ref().filter(|watch| watch.step == self.step);
-        watch.filter(|_| self.is_manual && self.has_open_manual_step())
+        if !self.is_manual || !self.has_open_manual_step() {
+            return None;
+        }
+        self.manual_step.as_ref().filter(|watch| watch.step == self.step)
     }
 
     /// The finished step that the user keeps watching while the node does the next one.
@@ -230,7 +250,8 @@ impl NodeProgress {
 
     pub(super) fn finish_automatic_task(&mut self) {
         if let Some(watch) = &mut self.manual_step {
-            (watch.automatic, watch.due) = (None, true);
+            watch.automatic = None;
+            watch.due = true;
         }
     }
 
@@ -245,50 +266,55 @@ impl NodeProgress {
         if !is_in_step {
             return Vec::new();
         }
+
         let tasks = watch.tasks.iter().flatten();
         if let Some(task) = tasks.clone().find(|task| Some(&task.id) == open) {
             let is_automatic = task_name::is_extra(&task.id.name)
-                || watch.mode == ManualMode::Assist && task.command.is_none();
+                || (watch.mode == ManualMode::Assist && task.command.is_none());
             match watch.mode {
                 ManualMode::Probe => self.manual_step = None,
                 _ if is_automatic => {
-                    (watch.automatic, watch.due) = (Some(task.clone()), true);
+                    watch.automatic = Some(task.clone());
+                    watch.due = true;
                 }
                 ManualMode::Watch | ManualMode::Assist => watch.was_incomplete = true,
             }
             return Vec::new();
         }
-        let ended = |task: &Task| RunEvent::TaskEnded {
-            node: node.clone(),
-            task: task.id.clone(),
-            outcome: TaskOutcome::Unchanged,
-            took_ms: 0,
-        };
-        let tasks: Vec<_> = tasks.map(|task| ended(task).into()).collect();
+
+        let ended_tasks: Vec<_> = tasks.map(|task| task_done_entry(node, task)).collect();
         let was_incomplete = watch.was_incomplete;
         if watch.mode == ManualMode::Probe {
             let next = self.step.next().filter(|step| step.has_tasks());
             self.manual_step = next.map(|step| ManualStep::new(step, ManualMode::Probe));
         }
+
         if self.step == Step::Verify {
             // quorate verifies the cluster itself, and then ends the step.
             let first_time =
                 was_incomplete && !std::mem::replace(&mut self.verified_manually, true);
-            return if first_time { tasks } else { Vec::new() };
+            return if first_time { ended_tasks } else { Vec::new() };
         }
+        ended_tasks.into_iter().chain(self.end_manual_step(node, was_incomplete)).collect()
+    }
+
+    /// The step is credited to the user if an earlier check has found it incomplete.
+    fn end_manual_step(&mut self, node: &MemberName, was_incomplete: bool) -> Vec<Entry> {
         let (outcome, by) = match (was_incomplete, self.tasks.changed) {
             (true, _) => (StepOutcome::Done, By::Person),
             (false, true) => (StepOutcome::Done, By::Quorate),
             (false, false) => (StepOutcome::Unchanged, By::Quorate),
         };
-        (self.is_manual, self.surveyed) = (false, None);
+        self.is_manual = false;
+        self.surveyed = None;
+
         let end = self.end_step(node, outcome).into_iter().map(|entry| match entry.event {
             RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
                 RunEvent::StepEnded { node, step, outcome, took_ms, by }.into()
             }
             _ => entry,
         });
-        tasks.into_iter().chain(end).collect()
+        end.collect()
     }
 }
 

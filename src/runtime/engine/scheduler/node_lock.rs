@@ -26,26 +26,37 @@ pub(crate) fn lock_before_changes(
     if !config.is_mutating() {
         return next;
     }
-    let idle = |progress: &NodeProgress| progress.takes_jobs() && progress.undo.is_none();
-    let jobs = |next: &[(MemberName, NextAction)], job: &Job, held: bool| -> Vec<_> {
-        let has_job = |name| next.iter().any(|(node, _)| node == name);
-        let nodes = run.nodes.iter().filter(|(name, progress)| {
-            idle(progress) && run.locks.held.contains(*name) == held && !has_job(*name)
-        });
-        nodes.map(|(name, _)| (name.clone(), NextAction::Job(job.clone()))).collect()
-    };
+
     let refused = run.stopping && !run.preflight_passed();
     if run.has_lock_conflict() || refused {
         next.retain(|(_, next)| !is_mutating(next));
         // The TUI may stay open for hours. Other runs release their locks by disconnecting.
         if config.keep_open {
-            next.extend(jobs(&next, &Job::Unlock, true));
+            let locked = idle_nodes(run, &next).filter(|name| run.locks.held.contains(*name));
+            next.extend(assign(&Job::Unlock, locked));
         }
     } else if !run.holds_all_locks() && next.iter().any(|(_, next)| is_mutating(next)) {
         next.retain(|(_, next)| !is_mutating(next));
-        next.extend(jobs(&next, &Job::Lock, false));
+        let unlocked = idle_nodes(run, &next).filter(|name| !run.locks.held.contains(*name));
+        next.extend(assign(&Job::Lock, unlocked));
     }
     next
+}
+
+/// The nodes that can take a job, and have no action in `next`.
+fn idle_nodes<'a>(
+    run: &'a RunProgress,
+    next: &'a [(MemberName, NextAction)],
+) -> impl Iterator<Item = &'a MemberName> {
+    let idle = run.nodes.iter().filter(|(_, node)| node.takes_jobs() && node.undo.is_none());
+    idle.map(|(name, _)| name).filter(|name| next.iter().all(|(node, _)| node != *name))
+}
+
+fn assign<'a>(
+    job: &Job,
+    nodes: impl Iterator<Item = &'a MemberName>,
+) -> Vec<(MemberName, NextAction)> {
+    nodes.map(|name| (name.clone(), NextAction::Job(job.clone()))).collect()
 }
 
 fn is_mutating(next: &NextAction) -> bool {

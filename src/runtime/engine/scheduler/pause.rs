@@ -32,7 +32,7 @@ impl ChangeLimit {
 impl RunProgress {
     /// Whether the user has allowed quorate to run the tasks of `step` on this node.
     pub fn allows(&self, node: &MemberName, step: Step) -> bool {
-        self.is_changing() && !self.is_changing_by_hand()
+        (self.is_changing() && !self.is_changing_by_hand())
             || self.run_until.get(node).is_some_and(|last| step <= *last)
     }
 
@@ -79,14 +79,14 @@ impl RunProgress {
 
     /// Where the changes wait for the user.
     pub fn pause(&self) -> Option<Pause> {
+        let runs_all_changes = self.change_limit == ChangeLimit::All && !self.is_before_change;
+        if self.stopping || runs_all_changes {
+            return None;
+        }
+
         let change = self.paused_change.clone();
         match &self.phase {
-            _ if self.stopping
-                || self.change_limit == ChangeLimit::All && !self.is_before_change =>
-            {
-                None
-            }
-            Phase::Deciding => change.filter(|_| self.is_before_change).map(Pause::Change),
+            Phase::Deciding if self.is_before_change => change.map(Pause::Change),
             Phase::Round(_) => {
                 Some(Pause::Change(PausedChange { part: Some(self.part()?), ..change? }))
             }
@@ -95,7 +95,7 @@ impl RunProgress {
                 .keys()
                 .any(|name| !self.allows(name, Step::Verify))
                 .then_some(Pause::Verify),
-            Phase::Preflight | Phase::Steps => None,
+            Phase::Preflight | Phase::Steps | Phase::Deciding => None,
         }
     }
 
@@ -109,6 +109,7 @@ impl RunProgress {
         if nodes().any(is_working) {
             return None;
         }
+
         let held = || nodes().filter(|(name, node)| self.is_held(name, node));
         let step = held().map(|(_, node)| node.step).min()?;
         let held = || held().filter(|(_, node)| node.step == step);
@@ -118,6 +119,7 @@ impl RunProgress {
                 tasks.push(task.title.clone());
             }
         }
+
         let is_begun = nodes().any(|(_, node)| node.ended.contains_key(&step));
         Some(Part { step, nodes: held().map(|(name, _)| name.clone()).collect(), tasks, is_begun })
     }

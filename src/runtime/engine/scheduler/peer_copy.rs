@@ -57,11 +57,13 @@ impl RunProgress {
         let Some(progress) = self.nodes.get(node) else { return false };
         let offers =
             progress.peer_copies.searches.iter().filter_map(|search| search.offered.as_ref());
-        let copy = offers.filter(|(_, known)| known == remedy).map(|(copy, _)| copy.clone()).next();
+        let copy =
+            offers.filter(|(_, offered)| offered == remedy).map(|(copy, _)| copy.clone()).next();
         let Some(copy) = copy else { return false };
         if !self.retry(node) {
             return false;
         }
+
         if let Some(progress) = self.nodes.get_mut(node) {
             progress.peer_copies.pending =
                 matches!(copy, PeerCopy::Packages { .. }).then(|| copy.clone());
@@ -143,16 +145,18 @@ fn donor_job(run: &RunProgress, name: &MemberName) -> Option<Job> {
             return Some(Job::Fetch { to: recipient.clone(), debs: debs.clone() });
         }
     }
-    let (recipient, search) =
-        others().filter(|(_, other)| other.failed()).find_map(|(recipient, other)| {
-            let search = other
-                .peer_copies
-                .searches
-                .iter()
-                .find(|search| next_candidate(run, search, recipient) == Some(name))?;
-            Some((recipient, search))
-        })?;
-    Some(Job::FindCopy { to: recipient.clone(), missing: search.missing.clone() })
+
+    for (recipient, other) in others().filter(|(_, other)| other.failed()) {
+        for search in &other.peer_copies.searches {
+            if next_candidate(run, search, recipient) == Some(name) {
+                return Some(Job::FindCopy {
+                    to: recipient.clone(),
+                    missing: search.missing.clone(),
+                });
+            }
+        }
+    }
+    None
 }
 
 /// The first idle peer that could have the missing item. Peers are checked one at a time.
@@ -165,6 +169,7 @@ fn next_candidate<'d>(
     if search.offered.is_some() || search.checked_peers.iter().any(busy) {
         return None;
     }
+
     let is_candidate = |progress: &NodeProgress| match (&search.missing, &progress.surveyed) {
         (MissingItem::Packages, Some(SurveyedNode { facts, .. })) => {
             facts.installed.is_some() && search.platform == platform(facts)

@@ -46,7 +46,7 @@ pub struct RunProgress {
     pub change_limit: ChangeLimit,
     /// The change that the run last paused before.
     pub paused_change: Option<PausedChange>,
-    /// The run waits there.
+    /// The run is waiting before `paused_change`.
     pub is_before_change: bool,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<ExistingCluster>>,
@@ -250,17 +250,18 @@ impl RunProgress {
     pub fn let_all_run(&mut self, config: &RunConfig) {
         let last = config.steps().last().copied().unwrap_or(Step::Verify);
         self.run_until = self.nodes.keys().map(|name| (name.clone(), last)).collect();
-        (self.change_limit, self.is_before_change) = (ChangeLimit::All, false);
+        self.change_limit = ChangeLimit::All;
+        self.is_before_change = false;
     }
 
     /// Whether all participating nodes have finished `step` without failing.
     pub fn all_ended(&self, step: Step) -> bool {
-        self.participants().all(|s| s.ended.contains_key(&step) && !s.failed())
+        self.participants().all(|node| node.ended.contains_key(&step) && !node.failed())
     }
 
     /// Whether each participating node has finished `step` or failed.
     pub fn all_past(&self, step: Step) -> bool {
-        self.participants().all(|s| s.ended.contains_key(&step) || s.failed())
+        self.participants().all(|node| node.ended.contains_key(&step) || node.failed())
     }
 
     pub fn unreachable(&self) -> Vec<MemberName> {
@@ -289,7 +290,8 @@ impl RunProgress {
             surveyed.inputs.existing.clone_from(existing);
             surveyed.inputs.firewalls = Arc::clone(firewalls);
         }
-        (self.existing, self.firewalls) = (existing.clone(), Arc::clone(firewalls));
+        self.existing.clone_from(existing);
+        self.firewalls = Arc::clone(firewalls);
     }
 
     /// Surveys all nodes again if an election seems to be in progress: enough members run for a
@@ -299,13 +301,16 @@ impl RunProgress {
         let serves =
             |node: &SurveyedNode| node.facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
         let none_serves = !self.nodes.values().filter_map(|p| p.surveyed.as_ref()).any(serves);
-        let lacks_quorum =
-            |existing: &Arc<ExistingCluster>| existing.members.is_none() || none_serves;
+        let lacks_quorum = self
+            .existing
+            .as_ref()
+            .is_some_and(|existing| existing.members.is_none() || none_serves);
+
         let is_running = |node: &SurveyedNode| node.facts.is_unit_started();
         let nodes = self.nodes.iter().filter(|(_, p)| p.surveyed.as_ref().is_some_and(is_running));
         let voters = nodes.filter(|(name, _)| !self.has_moved(config, name)).count();
-        let is_electing =
-            self.existing.as_ref().is_some_and(lacks_quorum) && voters >= config.cluster.quorum();
+
+        let is_electing = lacks_quorum && voters >= config.cluster.quorum();
         if is_electing {
             self.observe();
         }
@@ -314,11 +319,9 @@ impl RunProgress {
 
     /// Whether a member's address in the cluster differs from the one in the cluster file.
     pub fn has_moved(&self, config: &RunConfig, node: &MemberName) -> bool {
+        let Some(member) = config.cluster.member(node) else { return false };
         let surveyed = self.nodes.get(node).and_then(|progress| progress.surveyed.as_ref());
-        let member = config.cluster.member(node);
-        surveyed
-            .zip(member)
-            .is_some_and(|(node, member)| old_address(member, &node.facts).is_some())
+        surveyed.is_some_and(|surveyed| old_address(member, &surveyed.facts).is_some())
     }
 
     /// Schedules another survey of members that are still starting. Returns `false` if there are
@@ -331,6 +334,7 @@ impl RunProgress {
         let names = self.nodes.keys();
         let moved: BTreeSet<_> =
             names.filter(|name| self.has_moved(config, name)).cloned().collect();
+
         // A member whose address has changed cannot respond until it is restarted.
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
             let is_starting = |SurveyedNode { facts, .. }: &mut SurveyedNode| {
@@ -367,21 +371,17 @@ impl RunProgress {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
         progress.busy_ms += took_ms;
+
         match result {
             JobResult::Refused => {
                 progress.given_up = true;
                 progress.end_step(node, StepOutcome::Failed)
             }
-            JobResult::Disconnected { reason, will_retry: again } => {
-                (progress.surveyed, progress.given_up) = (None, !again);
+            JobResult::Disconnected { reason, will_retry } => {
                 if self.write_check == WriteCheck::Write {
                     self.write_check = WriteCheck::Pending;
                 }
-                let mut events = vec![RunEvent::Lost { node: node.clone(), reason, again }.into()];
-                if !again {
-                    events.extend(progress.end_step(node, StepOutcome::Failed));
-                }
-                events
+                progress.record_disconnect(node, reason, will_retry)
             }
             JobResult::Surveyed(mut surveyed) => {
                 surveyed.inputs.may_move_aside = config.request.consents.move_aside.contains(node);
@@ -389,7 +389,8 @@ impl RunProgress {
                 surveyed.inputs.existing.clone_from(&self.existing);
                 surveyed.inputs.firewalls = Arc::clone(&self.firewalls);
                 progress.surveyed = Some(*surveyed);
-                (progress.tasks.planned, progress.tasks.probed) = (false, false);
+                progress.tasks.planned = false;
+                progress.tasks.probed = false;
                 Vec::new()
             }
             JobResult::Probed(completed) => {
@@ -425,13 +426,10 @@ impl RunProgress {
                 self.write_check = WriteCheck::Finished;
                 Vec::new()
             }
-            JobResult::Failed
-                if self.write_check == WriteCheck::Pending || progress.step != Step::Verify =>
-            {
-                progress.end_step(node, StepOutcome::Failed)
-            }
             JobResult::Failed => {
-                self.write_check = WriteCheck::Finished;
+                if progress.step == Step::Verify && self.write_check != WriteCheck::Pending {
+                    self.write_check = WriteCheck::Finished;
+                }
                 progress.end_step(node, StepOutcome::Failed)
             }
             JobResult::Cancelled => {
@@ -443,14 +441,19 @@ impl RunProgress {
 
     /// Fails the step before its first task, if the node has changed since the review.
     fn refuse_unreviewed_tasks(&mut self, node: &MemberName) -> Vec<Entry> {
-        let in_round = self.nodes.get(node).filter(|_| self.round().is_some());
-        let tasks = in_round.iter().flat_map(|progress| &progress.tasks.todo);
+        if self.round().is_none() {
+            return Vec::new();
+        }
+        let Some(progress) = self.nodes.get(node) else { return Vec::new() };
+
+        let tasks = progress.tasks.todo.iter();
         let unreviewed = tasks.filter(|task| !self.approval.covers(node, &task.id));
         let evidence: Vec<_> =
             unreviewed.map(|task| format!("needed now on {node}: {}", task.title)).collect();
         if evidence.is_empty() {
             return Vec::new();
         }
+
         let finding = found(Key::NOT_REVIEWED, None, values!());
         let finding = Entry::from(Diagnosis { evidence, ..finding });
         [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
@@ -476,6 +479,7 @@ impl RunProgress {
         let Some(step) = self.nodes.get(node).map(|progress| progress.step) else {
             return Vec::new();
         };
+
         let mut settings = None;
         let tasks = self.build_tasks(config, node, |context| {
             if step == Step::Configure {
@@ -489,9 +493,8 @@ impl RunProgress {
             }
             tasks(step, context)
         });
-        let Some((tasks, progress)) = tasks.zip(self.nodes.get_mut(node)) else {
-            return Vec::new();
-        };
+        let Some(tasks) = tasks else { return Vec::new() };
+        let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
 
         let command = |task: &Task| {
             let shown = task.caption.as_ref().or(task.command.as_ref())?;
@@ -503,7 +506,9 @@ impl RunProgress {
         let first = !progress.tasks.announced;
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
-        (progress.tasks.announced, progress.tasks.planned) = (true, true);
+        progress.tasks.announced = true;
+        progress.tasks.planned = true;
+
         let node = node.clone();
         let planned =
             Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, detail);
@@ -530,9 +535,11 @@ impl RunProgress {
             |progress: &&mut NodeProgress| progress.failed() && progress.undo.is_none() && !absent;
         let Some(progress) = self.nodes.get_mut(node).filter(can_retry) else { return false };
         progress.forget_failure();
+
         for progress in self.nodes.values_mut() {
             if progress.ended.remove(&Step::Verify).is_some() || progress.step == Step::Verify {
-                (progress.verified, progress.tasks.planned) = (false, false);
+                progress.verified = false;
+                progress.tasks.planned = false;
             }
         }
         self.write_check = WriteCheck::Pending;
@@ -556,6 +563,23 @@ impl RunProgress {
 }
 
 impl NodeProgress {
+    fn record_disconnect(
+        &mut self,
+        node: &MemberName,
+        reason: String,
+        will_retry: bool,
+    ) -> Vec<Entry> {
+        self.surveyed = None;
+        self.given_up = !will_retry;
+
+        let lost = RunEvent::Lost { node: node.clone(), reason, again: will_retry };
+        let mut events = vec![lost.into()];
+        if !will_retry {
+            events.extend(self.end_step(node, StepOutcome::Failed));
+        }
+        events
+    }
+
     fn record_task_outcome(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<Entry> {
         match outcome {
             TaskOutcome::Failed { .. } => return self.end_step(node, StepOutcome::Failed),
@@ -579,6 +603,7 @@ impl NodeProgress {
         let step = self.step;
         self.busy_ms = 0;
         self.tasks.todo.clear();
+
         let by =
             if self.verified_manually && step == Step::Verify { By::Person } else { By::Quorate };
         let ended = RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms, by }.into();
@@ -600,7 +625,8 @@ impl NodeProgress {
         self.ended.retain(|_, outcome| *outcome != StepOutcome::Failed);
         self.surveyed = None;
         // Copied files stay on the node. Packages are used only if the user accepts them again.
-        (self.peer_copies.searches, self.peer_copies.pending) = (Vec::new(), None);
+        self.peer_copies.searches.clear();
+        self.peer_copies.pending = None;
         self.peer_copies.accepted.retain(|copy| matches!(copy, PeerCopy::File { .. }));
         self.given_up = false;
     }
@@ -612,6 +638,7 @@ impl NodeProgress {
         if self.is_manual || self.manual_step.is_some() {
             self.surveyed = None;
         }
-        (self.is_manual, self.manual_step) = (false, self.kept_manual_step().cloned());
+        self.is_manual = false;
+        self.manual_step = self.kept_manual_step().cloned();
     }
 }

@@ -72,10 +72,10 @@ impl RunProgress {
         if self.change_limit != ChangeLimit::All {
             self.run_until.clear();
         }
+
         for node in round.nodes.keys() {
-            let Some((progress, first)) = self.nodes.get_mut(node).zip(round.steps.first()) else {
-                continue;
-            };
+            let Some(progress) = self.nodes.get_mut(node) else { continue };
+            let Some(first) = round.steps.first() else { continue };
             progress.ended.retain(|step, _| !round.steps.contains(step));
             progress.go_to(*first);
         }

@@ -27,24 +27,29 @@ impl RunProgress {
         else {
             return false;
         };
-        let steps = config.steps().iter().rev();
         let is_setup = config.is_mutating() && matches!(self.phase, Phase::Steps) && !self.stopping;
         let Some(progress) = self.nodes.get_mut(node) else { return false };
         if !is_setup || progress.given_up {
             return false;
         }
+
         // No undo script depends on the facts.
         let assumed = SurveyedNode::new(Facts::assumed(Release::Bookworm), &files.etcd);
         let surveyed = progress.surveyed.as_ref().unwrap_or(&assumed);
         let context = NodeContext::new(&config.cluster, member, files, surveyed);
-        let undo: VecDeque<Task> = steps
+        let undo: VecDeque<Task> = config
+            .steps()
+            .iter()
+            .rev()
             .filter(|s| (step..=progress.step).contains(s))
             .flat_map(|s| tasks(*s, &context).into_iter().rev())
             .filter(|task| task.undo.is_some())
             .collect();
+
         let has_undo = !undo.is_empty();
         if has_undo {
-            (progress.undo, progress.manual_step) = (Some((step, undo)), None);
+            progress.undo = Some((step, undo));
+            progress.manual_step = None;
         }
         has_undo
     }
@@ -68,9 +73,12 @@ impl RunProgress {
         if !undo.is_empty() {
             return Vec::new();
         }
+
         let previous = config.steps().iter().take_while(|s| **s != step).last().copied();
         progress.ended.retain(|ended, _| *ended < step);
-        (progress.undo, progress.surveyed, progress.verified) = (None, None, false);
+        progress.undo = None;
+        progress.surveyed = None;
+        progress.verified = false;
         progress.tasks.todo.clear();
         progress.go_to(previous.unwrap_or(step));
         if let Some(previous) = previous {

@@ -23,6 +23,7 @@ impl Worker {
         let id = task.id.clone();
         let started_at = Instant::now();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+
         let (outcome, finding) = match self.run_on(former, task) {
             Ok(()) => (
                 TaskOutcome::Changed,
@@ -37,6 +38,7 @@ impl Worker {
                 ),
             ),
         };
+
         let took_ms = millis(started_at.elapsed());
         self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
         self.emit(finding);
@@ -49,8 +51,8 @@ impl Worker {
         let mut host = connection.map_err(|failure| failure.reason)?.host;
         let calls = [root_call(&task.change), root_call(&task.probe)];
         let answers = host.run(&calls, &mut |_, _, _| {}).map_err(|error| error.to_string())?;
-        answers.iter().find(|answer| answer.status != 0).map_or(Ok(()), |failed| {
-            Err(output_lines(failed).pop().unwrap_or_else(|| format!("status {}", failed.status)))
-        })
+
+        let Some(failed) = answers.iter().find(|answer| answer.status != 0) else { return Ok(()) };
+        Err(output_lines(failed).pop().unwrap_or_else(|| format!("status {}", failed.status)))
     }
 }

@@ -57,9 +57,16 @@ fn identity(config: &RunConfig) -> NodeLock {
 fn timeout_for(lock: &NodeLock, holder: &Holder) -> Duration {
     match holder {
         Holder { disconnected: true, .. } => INTERRUPTED_RUN_TIMEOUT,
-        Holder { owner: by, .. } if lock.run < by.run => EARLIER_RUN_TIMEOUT,
+        Holder { owner, .. } if lock.run < owner.run => EARLIER_RUN_TIMEOUT,
         Holder { .. } => LOCK_TIMEOUT,
     }
+}
+
+fn waiting_activity(holder: &Holder) -> String {
+    let NodeLock { user, host, .. } = &holder.owner;
+    let programs: String =
+        holder.program.iter().map(|name| format!("; its {name} is still running")).collect();
+    format!("waiting for the run that {user} began on {host}{programs}")
 }
 
 impl Worker {
@@ -109,6 +116,7 @@ impl Worker {
         let node = self.member.name.clone();
         let lock = self.lock.lock.clone();
         let started_at = Instant::now();
+
         let mut output = first.clone();
         let mut announced = None;
         while output.status != 0 {
@@ -121,20 +129,19 @@ impl Worker {
                 let since = utc_time(jiff::Timestamp::now() - holder.held_for, TimeStyle::Minute);
                 return conflict(failures::node_locked(&node, &holder, &format!("{since} UTC")));
             }
-            let NodeLock { user, host, .. } = &holder.owner;
-            let program =
-                holder.program.iter().map(|name| format!("; its {name} is still running"));
-            let activity = format!("waiting for the run that {user} began on {host}")
-                + &program.collect::<String>();
+
+            let activity = waiting_activity(&holder);
             if announced.replace(activity.clone()).as_ref() != Some(&activity) {
                 self.emit(RunEvent::Waiting { node: node.clone(), doing: activity });
             }
+
             if self.cancel.sleep(RETRY_INTERVAL) {
                 return Err(HostError::Cancelled);
             }
             let mut outputs = self.run(&[&lock.acquire()], &mut |_, _, _| {})?;
             output = outputs.pop().ok_or_else(not_connected)?;
         }
+
         self.lock.held = true;
         Ok(None)
     }

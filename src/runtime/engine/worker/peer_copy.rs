@@ -6,14 +6,20 @@ use super::{Worker, millis, not_connected};
 use crate::{
     base::sanitize,
     cluster::{Digest, MemberName, Secret},
-    event::{RunEvent, Step, TaskOutcome},
+    event::{Remedy, RunEvent, Step, TaskOutcome},
     logic::{
         diagnose,
-        steps::install::peer_copy::{self, Deb, MissingItem},
+        script::Task,
+        steps::install::peer_copy::{self, Deb, MissingItem, PeerCopy},
     },
     runtime::{
-        engine::{exec::output_lines, job::JobResult, message::Message, observe},
-        ssh::{Call, HostError, transfer},
+        engine::{
+            exec::{output_lines, root_call},
+            job::JobResult,
+            message::Message,
+            observe,
+        },
+        ssh::{HostError, ScriptOutput, transfer},
     },
 };
 
@@ -25,6 +31,7 @@ impl Worker {
         let resolved = answers
             .first()
             .and_then(|answer| diagnose::compare_nodes::parse_dns_check(&answer.stdout));
+
         let Some(host) = self.host.as_mut() else { return };
         let cluster = &self.config.cluster;
         let etcd = self.config.vault.etcd();
@@ -43,22 +50,30 @@ impl Worker {
     ) -> Result<JobResult, HostError> {
         let answers = self.run(&[&peer_copy::query_script(&missing)], &mut |_, _, _| {})?;
         let answer = answers.first().ok_or_else(not_connected)?;
-        let copy = peer_copy::parse_offer(&missing, &self.member.name, answer.stdout.trim_end());
-        let copy = copy.filter(|_| answer.status == 0).and_then(|(copy, content)| {
-            let peer_copy::PeerCopy::File { content: file, .. } = &copy else {
-                let remedy = copy.remedy(&[]);
-                return Some((copy, remedy));
-            };
-            let bytes = Secret::new(transfer::decode_base64(&content)?);
-            if Digest::of(bytes.reveal()) != file.digest {
-                return None;
-            }
-            let text: Vec<_> = bytes.reveal().split(|b| *b == b'\n').map(sanitize::line).collect();
-            self.config.vault.store_peer_file(file, transfer::encode_base64(bytes.reveal()).into());
-            let remedy = copy.remedy(&text);
-            Some((copy, remedy))
-        });
+
+        let copy =
+            if answer.status == 0 { self.read_offer(&missing, &answer.stdout) } else { None };
         Ok(JobResult::CopyOffer { to: recipient, missing, copy: copy.map(Box::new) })
+    }
+
+    /// Parses this node's offer. A file comes with its content, which is stored if it is intact.
+    fn read_offer(&self, missing: &MissingItem, output: &str) -> Option<(PeerCopy, Remedy)> {
+        let (copy, content) =
+            peer_copy::parse_offer(missing, &self.member.name, output.trim_end())?;
+        let PeerCopy::File { content: file, .. } = &copy else {
+            let remedy = copy.remedy(&[]);
+            return Some((copy, remedy));
+        };
+
+        let bytes = Secret::new(transfer::decode_base64(&content)?);
+        if Digest::of(bytes.reveal()) != file.digest {
+            return None;
+        }
+        self.config.vault.store_peer_file(file, transfer::encode_base64(bytes.reveal()).into());
+
+        let text: Vec<_> = bytes.reveal().split(|b| *b == b'\n').map(sanitize::line).collect();
+        let remedy = copy.remedy(&text);
+        Some((copy, remedy))
     }
 
     /// Copies packages to this computer, if their checksums match the node's apt lists.
@@ -69,55 +84,18 @@ impl Worker {
     ) -> Result<JobResult, HostError> {
         let task = peer_copy::send_packages(debs, &recipient);
         let node = self.member.name.clone();
-        let id = task.id.clone();
-        let step = Step::Install;
         let tasks = vec![task.plan()];
-        self.emit(RunEvent::Planned { node: node.clone(), step, tasks });
-        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
-        let total_bytes: usize = debs.iter().map(|deb| deb.content.bytes).sum();
-        let reports = self.reports.clone();
+        self.emit(RunEvent::Planned { node: node.clone(), step: Step::Install, tasks });
+        self.emit(RunEvent::TaskStarted { node: node.clone(), task: task.id.clone() });
         let started_at = Instant::now();
-        let mut last_percent = 0;
-        let text = task.change.text.as_bytes();
-        let call = Call { script: text, as_root: true, timeout: task.change.timeout() };
-        let host = self.host.as_mut().ok_or_else(not_connected)?;
-        let fetched =
-            transfer::fetch(host.as_mut(), call, total_bytes + 3 * debs.len(), &mut |received| {
-                let percent =
-                    u8::try_from(received * 100 / total_bytes.max(1)).unwrap_or(100).min(100);
-                if percent > last_percent {
-                    last_percent = percent;
-                    let node = node.clone();
-                    let task = id.clone();
-                    let activity = format!("the packages for {recipient}");
-                    let event = RunEvent::Progress { node, task, percent, doing: activity };
-                    let _ = reports.send(Message::Event(event.into()));
-                }
-            });
         let ended = |outcome| {
-            let node = node.clone();
-            let task = id.clone();
             let took_ms = millis(started_at.elapsed());
-            RunEvent::TaskEnded { node, task, outcome, took_ms }
+            RunEvent::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms }
         };
-        let (answer, files) = match fetched {
-            Ok(fetched) => fetched,
-            Err(error) => {
-                self.emit(ended(TaskOutcome::Stopped));
-                return Err(error);
-            }
-        };
-        let checksums_match = files.len() == debs.len()
-            && files.iter().zip(debs).all(|(file, deb)| Digest::of(file) == deb.content.digest);
-        if answer.status != 0 || !checksums_match {
-            let error = match answer.status {
-                0 => "the packages do not match apt's checksums".to_owned(),
-                status => format!("apt failed there with status {status}"),
-            };
-            let tail = output_lines(&crate::runtime::ssh::ScriptOutput {
-                stdout: String::new(),
-                ..answer
-            });
+
+        let (answer, files) = self.download_packages(&task, debs, &recipient, &ended)?;
+        if let Some(error) = download_error(answer.status, &files, debs) {
+            let tail = output_lines(&ScriptOutput { stdout: String::new(), ..answer });
             let detail = tail.last().map(|line| format!(" ({line})")).unwrap_or_default();
             let failure = Some(format!("{error}{detail}"));
             self.emit(ended(TaskOutcome::Failed { error, tail }));
@@ -126,6 +104,7 @@ impl Worker {
         for (file, deb) in files.iter().zip(debs) {
             self.config.vault.store_peer_file(&deb.content, transfer::encode_base64(file).into());
         }
+
         let probe = self.run(&[&task.probe], &mut |_, _, _| {})?;
         if let Some(probe) = probe.first().filter(|probe| probe.status != 0) {
             let error = "the command succeeded, but the check still fails".to_owned();
@@ -136,4 +115,42 @@ impl Worker {
         self.emit(ended(TaskOutcome::Changed));
         Ok(JobResult::Fetched { to: recipient, error: None })
     }
+
+    /// Runs the task's change, and returns its output and the files that it has sent. If the transfer
+    /// breaks off, the task is reported as stopped, with the event from `ended`.
+    fn download_packages(
+        &mut self,
+        task: &Task,
+        debs: &[Deb],
+        recipient: &MemberName,
+        ended: &dyn Fn(TaskOutcome) -> RunEvent,
+    ) -> Result<(ScriptOutput, Vec<Vec<u8>>), HostError> {
+        let total_bytes: usize = debs.iter().map(|deb| deb.content.bytes).sum();
+        let mut last_percent = 0;
+        let mut report_progress = |received: usize| {
+            let percent = u8::try_from(received * 100 / total_bytes.max(1)).unwrap_or(100).min(100);
+            if percent > last_percent {
+                last_percent = percent;
+                let node = self.member.name.clone();
+                let doing = format!("the packages for {recipient}");
+                let event = RunEvent::Progress { node, task: task.id.clone(), percent, doing };
+                let _ = self.reports.send(Message::Event(event.into()));
+            }
+        };
+
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let limit = total_bytes + 3 * debs.len();
+        transfer::fetch(host.as_mut(), root_call(&task.change), limit, &mut report_progress)
+            .inspect_err(|_| self.emit(ended(TaskOutcome::Stopped)))
+    }
+}
+
+/// Why the downloaded packages cannot be used, as a lower-case clause.
+fn download_error(status: i32, files: &[Vec<u8>], debs: &[Deb]) -> Option<String> {
+    if status != 0 {
+        return Some(format!("apt failed there with status {status}"));
+    }
+    let checksums_match = files.len() == debs.len()
+        && files.iter().zip(debs).all(|(file, deb)| Digest::of(file) == deb.content.digest);
+    (!checksums_match).then(|| "the packages do not match apt's checksums".to_owned())
 }

@@ -12,8 +12,10 @@ impl ProgressFilter {
 
     /// Records an update, and returns whether it is new and within the limit.
     pub(super) fn should_emit(&mut self, percent: u8, activity: &str) -> bool {
-        let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == activity);
-        if same || self.emitted == Self::MAX_EVENTS {
+        let is_repeated = self.last.as_ref().is_some_and(|(last_percent, last_activity)| {
+            *last_percent == percent && last_activity == activity
+        });
+        if is_repeated || self.emitted == Self::MAX_EVENTS {
             return false;
         }
         self.emitted += 1;

@@ -1,5 +1,7 @@
 //! Uploads the file that a task needs, and fetches the snapshot that it has made.
 
+use std::error::Error;
+
 use super::{Worker, not_connected, output::TaskOutput, progress::ProgressFilter};
 use crate::{
     event::{RunEvent, TaskOutcome},
@@ -20,19 +22,12 @@ use crate::{
 
 impl Worker {
     pub(super) fn upload(&mut self, task: &Task) -> Result<(), HostError> {
-        let relayed = match &task.change.relay {
-            Some(Relay::Send { from, to }) => {
-                let file = self.config.backups.as_ref().and_then(|folder| folder.fetched(from));
-                let missing = "the snapshot has not arrived on this computer".to_owned();
-                let file = file.ok_or(HostError::UploadFailed(missing))?;
-                Some(script::Upload { file, to: to.clone() })
-            }
-            _ => None,
-        };
+        let relayed = self.relayed_upload(task)?;
         let Some(upload) = relayed.as_ref().or(task.change.upload.as_ref()) else { return Ok(()) };
         let from = upload.file.path.as_path();
         let bytes = upload.file.bytes as u64;
         let file = Upload { from, bytes, to: &upload.to, stop: &self.stopping };
+
         let activity = format!("uploading {}", upload.file.name);
         let mut filter = ProgressFilter::default();
         let node = &self.member.name;
@@ -52,9 +47,19 @@ impl Worker {
         })
     }
 
+    /// The snapshot from another node that the task sends on, if any.
+    fn relayed_upload(&self, task: &Task) -> Result<Option<script::Upload>, HostError> {
+        let Some(Relay::Send { from, to }) = &task.change.relay else { return Ok(None) };
+        let file = self.config.backups.as_ref().and_then(|folder| folder.fetched(from));
+        let missing = "the snapshot has not arrived on this computer".to_owned();
+        let file = file.ok_or(HostError::UploadFailed(missing))?;
+        Ok(Some(script::Upload { file, to: to.clone() }))
+    }
+
     /// The outcome of a task whose scripts have succeeded.
     pub(super) fn fetch_snapshot(&mut self, task: &Task) -> TaskOutcome {
         let Some(Relay::Fetch { from }) = &task.change.relay else { return TaskOutcome::Changed };
+
         let name = &self.member.name;
         let reports = &self.reports;
         let mut filter = ProgressFilter::default();
@@ -70,6 +75,7 @@ impl Worker {
                 let _ = reports.send(Message::Event(event.into()));
             }
         };
+
         let fetched = self.config.backups.as_ref().and_then(|folder| {
             Node::with_host(name, &mut self.host, |node| folder.fetch(node, from, &mut progress))
         });
@@ -80,17 +86,18 @@ impl Worker {
                 output.finish();
                 TaskOutcome::Changed
             }
-            Err(error) => {
-                // A transfer that breaks off discards the shell, which releases the lock.
-                self.lock.held = false;
-                let failure = error.downcast_ref::<NodeError>().map(|error| &error.failure);
-                if let Some(Failure::Host(HostError::Lost { .. } | HostError::TimedOut { .. })) =
-                    failure
-                {
-                    self.emit(found(Key::CONNECTION_LOST, Some(name), values!()));
-                }
-                TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() }
-            }
+            Err(error) => self.fail_snapshot_transfer(error.as_ref()),
         }
+    }
+
+    fn fail_snapshot_transfer(&mut self, error: &(dyn Error + 'static)) -> TaskOutcome {
+        // A transfer that breaks off discards the shell, which releases the lock.
+        self.lock.held = false;
+
+        let failure = error.downcast_ref::<NodeError>().map(|error| &error.failure);
+        if let Some(Failure::Host(HostError::Lost { .. } | HostError::TimedOut { .. })) = failure {
+            self.emit(found(Key::CONNECTION_LOST, Some(&self.member.name), values!()));
+        }
+        TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() }
     }
 }
