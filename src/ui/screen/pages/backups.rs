@@ -62,7 +62,7 @@ fn entries(cx: &Context) -> &[BackupEntry] {
 fn needs_restore(cx: &Context) -> bool {
     let cluster = cx.cluster();
     fixes::find(cx, FixKind::Restore).is_some_and(|offer| offer.is_advised())
-        || cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0
+        || (cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0)
 }
 
 impl Backups {
@@ -82,7 +82,8 @@ impl Backups {
                 backups::on_listed(cx, status, now_unix);
             }
             BackupReport::Finished(result) => {
-                (self.job, self.result) = (None, Some(result));
+                self.job = None;
+                self.result = Some(result);
                 return vec![Effect::Job(Job::Backup(BackupJob::List))];
             }
             BackupReport::Opened(snapshot) => {
@@ -94,7 +95,8 @@ impl Backups {
 
     fn suggest_restore(&mut self, status: &BackupStatus) {
         if let Some(newest) = status.last_good().or(status.backups.first()) {
-            (self.selected, self.action) = (Some(newest.clone()), BackupAction::Restore);
+            self.selected = Some(newest.clone());
+            self.action = BackupAction::Restore;
         }
     }
 
@@ -108,7 +110,8 @@ impl Backups {
             (Some(entry), BackupAction::Rehearse) => ("Rehearsing", BackupJob::Rehearse(entry)),
             (Some(entry), BackupAction::Restore) => ("Verifying", BackupJob::Open(entry)),
         };
-        (self.job, self.result) = (Some(RunningJob { label, progress: None }), None);
+        self.job = Some(RunningJob { label, progress: None });
+        self.result = None;
         vec![Effect::Job(Job::Backup(job))]
     }
 }
@@ -132,6 +135,7 @@ impl Page for Backups {
             }
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
+
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
@@ -153,6 +157,7 @@ impl Page for Backups {
         self.suggests_restore = false;
         let index = self.selected_index(cx);
         let entry = |index: usize| entries(cx).get(index).cloned();
+
         match command {
             Command::Up => self.selected = index.and_then(|index| entry(index.checked_sub(1)?)),
             Command::Down => {

@@ -29,9 +29,15 @@ enum Entry {
 }
 
 fn entries(cx: &Context) -> Vec<Entry> {
-    let edits = EditKind::ALL.into_iter().filter(|_| cx.capabilities.edit).map(Entry::Edit);
-    let backups = cx.capabilities.backups.then_some(Entry::Backups);
-    edits.chain(backups).chain(operations::menu(cx).into_iter().map(Entry::Operation)).collect()
+    let mut entries = Vec::new();
+    if cx.capabilities.edit {
+        entries.extend(EditKind::ALL.map(Entry::Edit));
+    }
+    if cx.capabilities.backups {
+        entries.push(Entry::Backups);
+    }
+    entries.extend(operations::menu(cx).into_iter().map(Entry::Operation));
+    entries
 }
 
 impl Entry {

@@ -52,8 +52,9 @@ pub struct Cluster {
 
 /// Whether a shell opened now is for a repair or an exercise, and not for a step of the run.
 pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
-    live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.fault().is_some())
-        || exercise::has_tutorial_on_selected(cx)
+    let needs_repair =
+        live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.fault().is_some());
+    needs_repair || exercise::has_tutorial_on_selected(cx)
 }
 
 impl Cluster {
@@ -81,17 +82,21 @@ impl Cluster {
         if cx.running() {
             return live::on_status(cx, status);
         }
+
         let was_failure = shows_failure(cx);
         let was_unhealthy = live::if_unhealthy(cx).is_some();
         let had_selection = self.selected(cx).is_some();
         let had_fault = cx.live.fault().is_some();
+
         let effects = live::on_status(cx, status);
         let is_unhealthy = live::if_unhealthy(cx).is_some();
         let recovered = (was_failure || was_unhealthy) && !shows_failure(cx) && !is_unhealthy;
+
         if is_unhealthy && !was_unhealthy {
             cx.notice = None;
             self.reset_choice_for_fault(cx);
         }
+
         if recovered && had_fault {
             self.choice = Some(ClusterAction::Exercises).filter(|next| choices(cx).contains(next));
         } else if was_failure && !shows_failure(cx) && cx.live.fault().is_none() {
@@ -104,6 +109,7 @@ impl Cluster {
         } else if !had_selection || !self.is_picked {
             self.select_remedy(cx);
         }
+
         self.follow_down_member(cx);
         effects
     }
@@ -156,6 +162,56 @@ impl Cluster {
         let choice = remedy(cx).or(self.choice);
         self.choice = choice.filter(|action| choices(cx).contains(action));
     }
+
+    /// Carries out the choice that Enter was pressed on.
+    fn run_action(&mut self, cx: &mut Context, action: ClusterAction) -> Vec<Effect> {
+        let open = |destination| vec![Effect::Open(destination)];
+        match action {
+            ClusterAction::Fix(kind) => fixes::start(cx, kind),
+            ClusterAction::Backups => open(Destination::Page(PageId::Backups)),
+            ClusterAction::Shell => open(Destination::Shell),
+            ClusterAction::Help => self.give_help(cx),
+            ClusterAction::StartOver => {
+                ask_to_start_over(cx);
+                Vec::new()
+            }
+            ClusterAction::Log => {
+                cx.open_overlay(Overlay::Log);
+                Vec::new()
+            }
+            ClusterAction::Vitals => {
+                cx.open_overlay(Overlay::Vitals);
+                Vec::new()
+            }
+            ClusterAction::Drill if !can_drill(cx) => vec![Effect::Exit(Exit::CheckForDrill)],
+            ClusterAction::Drill => open(Destination::Drill { breaks_quorum: false }),
+            ClusterAction::InjectFault if cx.capabilities.exercises => {
+                let faults = exercise::offered(cx).filter(|exercise| exercise.is_fault());
+                cx.dialogs.push_front(Dialog::faults(faults, can_drill(cx)));
+                Vec::new()
+            }
+            ClusterAction::InjectFault => open(Destination::Drill { breaks_quorum: true }),
+            ClusterAction::Exercises => open(Destination::Page(PageId::Exercises)),
+            ClusterAction::Report => vec![Effect::Job(Job::Report)],
+            ClusterAction::Replay => vec![Effect::OpenReplay(ReplaySource::CurrentRun)],
+            ClusterAction::Connect => open(Destination::Page(PageId::Connect)),
+            ClusterAction::Remove => open(Destination::Edit(EditKind::RemoveMember)),
+            ClusterAction::Change => open(Destination::Page(PageId::Changes)),
+            ClusterAction::CheckAgain => vec![Effect::Exit(Exit::Check)],
+            ClusterAction::Leave => vec![Effect::Exit(Exit::Quit)],
+        }
+    }
+}
+
+fn ask_to_start_over(cx: &mut Context) {
+    // A reset would not undo what the exercise has set up, so the exercise must end first.
+    if cx.live.exercise.is_some() {
+        cx.notice = exercise::obstacle(cx).map(str::to_owned);
+        return;
+    }
+
+    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
+    cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
 }
 
 impl Page for Cluster {
@@ -174,8 +230,11 @@ impl Page for Cluster {
         {
             return line.to_owned();
         }
-        self.selected(cx)
-            .map_or_else(|| menu::NOTHING_SELECTED.to_owned(), |action| action.description(cx))
+
+        match self.selected(cx) {
+            Some(action) => action.description(cx),
+            None => menu::NOTHING_SELECTED.to_owned(),
+        }
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -185,6 +244,7 @@ impl Page for Cluster {
         if self.is_on_member(cx) {
             return Self::member_hints(cx);
         }
+
         let label = self.selected(cx).map_or("select", ClusterAction::enter_label);
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
@@ -192,13 +252,16 @@ impl Page for Cluster {
             KeyHint::new(&[Command::Up], "member"),
             KeyHint::new(&[Command::Down], "").with_help(&["next menu entry"]),
         ];
-        let help = help::next_label(cx).filter(|_| live::if_unhealthy(cx).is_some());
-        key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
-        if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
+
+        let is_unhealthy = live::if_unhealthy(cx).is_some();
+        if is_unhealthy && let Some(label) = help::next_label(cx) {
+            key_hints.push(KeyHint::new(&[Command::Hint], label));
+        }
+        if is_unhealthy && cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
-        let log_label = if live::if_unhealthy(cx).is_some() { "log" } else { "" };
-        key_hints.push(KeyHint::new(&[Command::Log], log_label));
+        key_hints.push(KeyHint::new(&[Command::Log], if is_unhealthy { "log" } else { "" }));
+
         key_hints.push(KeyHint::new(&[Command::Table], ""));
         if cx.capabilities.rerun {
             key_hints.push(KeyHint::new(&[Command::Retry], "").with_help(&["check again"]));
@@ -218,6 +281,7 @@ impl Page for Cluster {
         if let Some(effects) = self.handle_member_command(cx, command) {
             return effects;
         }
+
         let choices = choices(cx);
         let selected = self.selected(cx);
         self.is_picked |= matches!(command, Command::Left | Command::Right | Command::Down);
@@ -230,55 +294,8 @@ impl Page for Cluster {
             Command::Retry => return vec![Effect::Exit(Exit::Check)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match selected {
+                Some(action) => return self.run_action(cx, action),
                 None => self.choice = None,
-                Some(ClusterAction::Fix(kind)) => return fixes::start(cx, kind),
-                Some(ClusterAction::Backups) => {
-                    return vec![Effect::Open(Destination::Page(PageId::Backups))];
-                }
-                Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
-                Some(ClusterAction::Help) => return self.give_help(cx),
-                // A reset would not undo what the exercise has set up, so the exercise must end
-                // first.
-                Some(ClusterAction::StartOver) if cx.live.exercise.is_some() => {
-                    cx.notice = exercise::obstacle(cx).map(str::to_owned);
-                }
-                Some(ClusterAction::StartOver) => {
-                    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
-                    cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
-                }
-                Some(ClusterAction::Log) => cx.open_overlay(Overlay::Log),
-                Some(ClusterAction::Vitals) => cx.open_overlay(Overlay::Vitals),
-                Some(ClusterAction::Drill) if !can_drill(cx) => {
-                    return vec![Effect::Exit(Exit::CheckForDrill)];
-                }
-                Some(ClusterAction::Drill) => {
-                    return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
-                }
-                Some(ClusterAction::InjectFault) if cx.capabilities.exercises => {
-                    let faults = exercise::offered(cx).filter(|exercise| exercise.is_fault());
-                    cx.dialogs.push_front(Dialog::faults(faults, can_drill(cx)));
-                }
-                Some(ClusterAction::Exercises) => {
-                    return vec![Effect::Open(Destination::Page(PageId::Exercises))];
-                }
-                Some(ClusterAction::InjectFault) => {
-                    return vec![Effect::Open(Destination::Drill { breaks_quorum: true })];
-                }
-                Some(ClusterAction::Report) => return vec![Effect::Job(Job::Report)],
-                Some(ClusterAction::Replay) => {
-                    return vec![Effect::OpenReplay(ReplaySource::CurrentRun)];
-                }
-                Some(ClusterAction::Connect) => {
-                    return vec![Effect::Open(Destination::Page(PageId::Connect))];
-                }
-                Some(ClusterAction::Remove) => {
-                    return vec![Effect::Open(Destination::Edit(EditKind::RemoveMember))];
-                }
-                Some(ClusterAction::Change) => {
-                    return vec![Effect::Open(Destination::Page(PageId::Changes))];
-                }
-                Some(ClusterAction::CheckAgain) => return vec![Effect::Exit(Exit::Check)],
-                Some(ClusterAction::Leave) => return vec![Effect::Exit(Exit::Quit)],
             },
             _ => {}
         }
@@ -396,9 +413,13 @@ pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, Jo
     cx.live.report = result.as_ref().ok().map(|saved| saved.path.clone());
     cx.notice = Some(match result {
         Ok(SavedReport { path, unanswered }) => {
-            let to_do = unanswered.filter(|left| *left > 0 && cx.is_lab());
-            let to_do = to_do.map(|left| format!("{} to answer. ", count(left, "question")));
-            format!("{}Report saved: {}", to_do.unwrap_or_default(), cx.path(&path))
+            let to_do = match unanswered {
+                Some(left) if left > 0 && cx.is_lab() => {
+                    format!("{} to answer. ", count(left, "question"))
+                }
+                _ => String::new(),
+            };
+            format!("{to_do}Report saved: {}", cx.path(&path))
         }
         Err(error) => format!("Cannot write the report: {error}."),
     });

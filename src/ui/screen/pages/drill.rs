@@ -88,26 +88,34 @@ fn active_drill(cx: &Context) -> Option<&DrillState> {
 
 /// The actions in display order. On real machines, Leave comes first until a member is stopped.
 pub fn choices(cx: &Context) -> Vec<DrillAction> {
-    let Some(drill) = active_drill(cx) else {
-        let stop = live::leader(cx).map(DrillAction::Stop);
-        let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
-        if !cx.practice() || cx.run.drill.is_some() {
-            choices.reverse();
-        }
-        return choices;
-    };
-    let stopped: Vec<_> = drill.stopped().map(|m| m.node.clone()).collect();
+    match active_drill(cx) {
+        Some(drill) => choices_during(drill, cx),
+        None => idle_choices(cx),
+    }
+}
+
+/// The actions before a drill has begun, and after it has ended.
+fn idle_choices(cx: &Context) -> Vec<DrillAction> {
+    let stop = live::leader(cx).map(DrillAction::Stop);
+    let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
+    if !cx.practice() || cx.run.drill.is_some() {
+        choices.reverse();
+    }
+    choices
+}
+
+fn choices_during(drill: &DrillState, cx: &Context) -> Vec<DrillAction> {
+    let stopped: Vec<_> = drill.stopped().map(|member| member.node.clone()).collect();
     let down = stopped.len();
-    let practice = cx.practice();
-    let permission = may_stop(cx.run.nodes.len(), down, practice);
+    let permission = may_stop(cx.run.nodes.len(), down, cx.practice());
     // Wait for a new leader: stopping another member during the election would teach nothing.
     let next = live::leader(cx)
         .filter(|node| !stopped.contains(node) && permission != StopPermission::Forbidden);
+
     let mut choices = Vec::new();
     if stopped.is_empty() {
+        choices.push(DrillAction::End);
         choices.extend(next.map(DrillAction::Stop));
-        choices.reverse();
-        choices.insert(0, DrillAction::End);
     } else {
         choices.push(DrillAction::Restart(stopped));
         choices.extend(next.map(|node| match permission {
@@ -143,7 +151,21 @@ impl Drill {
     }
 
     pub(crate) fn on_ended(&mut self) {
-        (self.choice, self.is_ending) = (None, false);
+        self.choice = None;
+        self.is_ending = false;
+    }
+
+    fn run_action(&mut self, cx: &mut Context, action: DrillAction) -> Vec<Effect> {
+        match action {
+            DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => stop(node, None),
+            DrillAction::LoseQuorum(node, _) => {
+                cx.dialogs.push_back(Dialog::lose_quorum(node));
+                Vec::new()
+            }
+            DrillAction::Restart(_) => vec![Effect::Send(RunCommand::Drill(DrillStep::RestartAll))],
+            DrillAction::End => vec![Effect::Send(RunCommand::Drill(DrillStep::End))],
+            DrillAction::Leave => self.end(cx),
+        }
     }
 }
 
@@ -174,22 +196,11 @@ impl Page for Drill {
             }
             Command::Back | Command::Quit | Command::Interrupt => return self.end(cx),
             Command::Enter => {
-                let next = self.selected(cx);
+                let action = self.selected(cx);
                 self.choice = None;
-                let Some(next) = next else { return Vec::new() };
-                let step = match next {
-                    DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => {
-                        return stop(node, None);
-                    }
-                    DrillAction::LoseQuorum(node, _) => {
-                        cx.dialogs.push_back(Dialog::lose_quorum(node));
-                        return Vec::new();
-                    }
-                    DrillAction::Restart(_) => DrillStep::RestartAll,
-                    DrillAction::End => DrillStep::End,
-                    DrillAction::Leave => return self.end(cx),
-                };
-                return vec![Effect::Send(RunCommand::Drill(step))];
+                if let Some(action) = action {
+                    return self.run_action(cx, action);
+                }
             }
             _ => {}
         }
@@ -221,9 +232,12 @@ impl Page for Drill {
             return "Restarting all members and checking every write. Then the drill ends."
                 .to_owned();
         }
-        let first =
-            drill.stopped().filter_map(|m| Some((m, m.stopped?.0))).min_by_key(|(_, ms)| *ms);
-        match first {
+
+        let first_stopped = drill
+            .stopped()
+            .filter_map(|member| Some((member, member.stopped?.0)))
+            .min_by_key(|(_, ms)| *ms);
+        match first_stopped {
             Some((member, _)) if member.starting => format!("Starting {}.", member.node),
             Some((member, ms)) => {
                 let elapsed = cx.run_ms().saturating_sub(ms) / 1000;
@@ -305,6 +319,7 @@ fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
         Some(drill) if drill.stop_ms.is_none() => 1,
         Some(_) => 4,
     };
+
     names
         .into_iter()
         .enumerate()

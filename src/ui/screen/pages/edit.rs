@@ -62,7 +62,8 @@ impl Edit {
                 if let (Some(EditJob::Write { before, .. }), Some(file)) =
                     (self.queued.last(), &self.file)
                 {
-                    let (before, after) = (before.clone(), file.text.clone());
+                    let before = before.clone();
+                    let after = file.text.clone();
                     self.undo = Some(EditJob::Write { before, after, new_member: None });
                 }
                 return self.start_next_job();
@@ -82,8 +83,12 @@ impl Edit {
             self.queued.clear();
             return vec![Effect::Job(Job::Edit(undo))];
         }
+
         // Someone may have edited the file meanwhile.
-        self.writing.take().map(|_| Effect::Job(Job::Edit(EditJob::Read))).into_iter().collect()
+        match self.writing.take() {
+            Some(_) => vec![Effect::Job(Job::Edit(EditJob::Read))],
+            None => Vec::new(),
+        }
     }
 
     /// `None` until the file has been read. The error is a sentence.
@@ -101,8 +106,8 @@ impl Edit {
             None => return vec![Effect::Job(Job::Edit(EditJob::Read))],
             Some(Err(message)) => self.error = Some(message),
             Some(Ok(Proposal { jobs, request, .. })) => {
-                (self.writing, self.queued) =
-                    (Some(Arc::new(request)), jobs.into_iter().rev().collect());
+                self.writing = Some(Arc::new(request));
+                self.queued = jobs.into_iter().rev().collect();
                 return self.start_next_job();
             }
         }

@@ -61,7 +61,8 @@ impl Exercises {
             entry => entry,
         };
 
-        match (entry, exercise::obstacle(cx).filter(|_| entry.attempt(cx).is_none())) {
+        let obstacle = if entry.attempt(cx).is_none() { exercise::obstacle(cx) } else { None };
+        match (entry, obstacle) {
             (Entry::Setup(_) | Entry::Predictions, _) => Vec::new(),
             (Entry::Report, _) => vec![Effect::Job(Job::Report)],
             (_, Some(obstacle)) => {
@@ -86,9 +87,42 @@ impl Exercises {
     }
 }
 
+fn enter_label(entry: Entry, cx: &Context) -> &'static str {
+    match entry {
+        Entry::Predictions if missing_predictions::need_drill(cx) => "start the drill",
+        Entry::Setup(_) | Entry::Predictions => "",
+        _ if entry.needs_disposable(cx) => "",
+        Entry::Report => "save the report",
+        _ if exam::activity(cx).is_some() => "",
+        _ if entry.attempt(cx).is_some() => "continue",
+        _ if exercise::obstacle(cx).is_some() => "",
+        _ if entry.is_done(cx) => "do it again",
+        _ => "start",
+    }
+}
+
+/// The status line for an entry that is neither in progress nor blocked.
+fn idle_status(entry: Entry, cx: &Context) -> String {
+    let line = match entry.section() {
+        Section::Setup if entry.is_done(cx) => "This part is done.",
+        Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
+        Section::Setup if !cx.practice() => {
+            return format!("To start over: quorate reset {} --packages", cx.cluster_arg());
+        }
+        Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
+        Section::Tutorials if entry == Entry::Drill => "A stopped member restarts by itself.",
+        Section::Tutorials => "You work in a shell, and quorate checks each step.",
+        Section::Faults => "You see the symptoms first. The cause stays hidden until you ask.",
+        Section::Finish if entry == Entry::Report => "You can save a report at any time.",
+        Section::Finish => "Your lab's cluster is set aside meanwhile. quorate asks first.",
+    };
+    line.to_owned()
+}
+
 fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter().take(exercise.node_count());
     let nodes: Vec<_> = nodes.map(|node| node.plan.name.clone()).collect();
+
     let choices = match cx.live.exam() {
         None => vec![Choice::Cancel, Choice::Exam(ExamChoice::Start)],
         Some(_) if exam::activity(cx).is_some() => return Vec::new(),
@@ -100,6 +134,7 @@ fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
             choices.map(Choice::Exam).collect()
         }
     };
+
     cx.dialogs
         .push_front(Dialog::Choose { kind: DialogKind::Exam { nodes, choices }, selected: 0 });
     Vec::new()
@@ -108,23 +143,14 @@ fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
 impl Page for Exercises {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let entry = self.selected(cx);
-        let enter = match entry {
-            Entry::Predictions if missing_predictions::need_drill(cx) => "start the drill",
-            Entry::Setup(_) | Entry::Predictions => "",
-            _ if entry.needs_disposable(cx) => "",
-            Entry::Report => "save the report",
-            _ if exam::activity(cx).is_some() => "",
-            _ if entry.attempt(cx).is_some() => "continue",
-            _ if exercise::obstacle(cx).is_some() => "",
-            _ if entry.is_done(cx) => "do it again",
-            _ => "start",
-        };
+        let enter = enter_label(entry, cx);
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], enter), KeyHint::arrows_up_down("choose")];
         key_hints.extend(self.open_question(cx).as_ref().and_then(predictions::answer_keys));
         if cx.live.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
             key_hints.push(KeyHint::new(&[Command::Undo], "give up"));
         }
+
         key_hints.push(KeyHint::new(
             &[Command::Last],
             if entry == Entry::Report { "" } else { "report" },
@@ -141,6 +167,7 @@ impl Page for Exercises {
         if let Some(activity) = exam::activity(cx) {
             return activity.to_owned();
         }
+
         let entry = self.selected(cx);
         let line = match (entry.attempt(cx), exercise::obstacle(cx), &cx.live.last_result) {
             _ if entry.needs_disposable(cx) => "It also runs on this computer: quorate practice",
@@ -154,23 +181,7 @@ impl Page for Exercises {
             (Some(_), ..) => "You can quit, and continue another day.",
             (None, Some(obstacle), _) if entry != Entry::Report || cx.live.awaits_check => obstacle,
             (None, None, Some(result)) if self.choice.is_none() => result,
-            _ => match entry.section() {
-                Section::Setup if entry.is_done(cx) => "This part is done.",
-                Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
-                Section::Setup if !cx.practice() => {
-                    return format!("To start over: quorate reset {} --packages", cx.cluster_arg());
-                }
-                Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
-                Section::Tutorials if entry == Entry::Drill => {
-                    "A stopped member restarts by itself."
-                }
-                Section::Tutorials => "You work in a shell, and quorate checks each step.",
-                Section::Faults => {
-                    "You see the symptoms first. The cause stays hidden until you ask."
-                }
-                Section::Finish if entry == Entry::Report => "You can save a report at any time.",
-                Section::Finish => "Your lab's cluster is set aside meanwhile. quorate asks first.",
-            },
+            _ => return idle_status(entry, cx),
         };
         line.to_owned()
     }

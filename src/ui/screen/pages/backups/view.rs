@@ -24,66 +24,81 @@ use crate::{
 const NOTE_WIDTH: usize = 15;
 /// The width of a row without its WHERE column, in cells: pointer, age, size, note and buttons.
 const FIXED_WIDTH: usize = 2 + 10 + 9 + 2 + NOTE_WIDTH + 19;
+
 pub(super) fn draw(page: &Backups, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let listing = backups::listing(cx);
     let headline = listing.map(|(status, now)| status.headline(now));
     writer.wrapped(" ", " ", headline.as_deref().unwrap_or("Looking for backups."), theme.strong);
     if let Some(warning) = listing.and_then(|(status, _)| status.warning()) {
-        let write = |writer: &mut RowWriter<'_>| writer.message(theme.warning(), &warning);
-        let rows = Panel::measure(&mut writer, write);
-        write(&mut Panel::new("Warnings").emphasis(Emphasis::Warning).around(
-            theme,
-            &mut writer,
-            rows,
-        ));
+        draw_warning(&warning, theme, &mut writer);
     }
+
     let footer = footer(page, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
     let rows = 3 + entries(cx).len() + footer.len();
-    let summary = listing.map(|_| count(entries(cx).len(), "backup")).unwrap_or_default();
+    let summary =
+        if listing.is_some() { count(entries(cx).len(), "backup") } else { String::new() };
     let panel = Panel::new("Backups").summary(summary).active(true);
-    draw_list(page, cx, theme, footer, panel.around(theme, &mut writer, rows));
+    let mut list = panel.around(theme, &mut writer, rows);
+    draw_menu(page, cx, theme, &mut list);
+    draw_table(page, cx, theme, footer.len(), &mut list);
+    list.lines(footer);
+
     cluster_overview::draw(cx, theme, &mut writer);
 }
 
-fn draw_list(
-    page: &Backups,
-    cx: &Context,
-    theme: &Theme,
-    footer: Vec<Line<'_>>,
-    mut writer: RowWriter<'_>,
-) {
+fn draw_warning(warning: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let write = |writer: &mut RowWriter<'_>| writer.message(theme.warning(), warning);
+    let rows = Panel::measure(writer, write);
+    let panel = Panel::new("Warnings").emphasis(Emphasis::Warning);
+    write(&mut panel.around(theme, writer, rows));
+}
+
+/// Draws the two rows above the table: *Back up now*, and the schedule.
+fn draw_menu(page: &Backups, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let entry = ("Back up now".to_owned(), "saves a verified snapshot on this computer".to_owned());
     cx.add_target(writer.next_row(), Target::Entry(0));
-    choice(&mut writer, theme, page.selected.is_none(), entry, 19);
+    choice(writer, theme, page.selected.is_none(), entry, 19);
+
     if cx.capabilities.edit {
-        let schedule = backups::policy(cx).map_or_else(
-            || "none; press a to add one".to_owned(),
-            |policy| format!("{}, keeps {}; press a to change it", policy.schedule, policy.keep),
-        );
+        let schedule = match backups::policy(cx) {
+            Some(policy) => {
+                format!("{}, keeps {}; press a to change it", policy.schedule, policy.keep)
+            }
+            None => "none; press a to add one".to_owned(),
+        };
         cx.add_target(writer.next_row(), Target::Key(Command::Add));
         writer.line(theme.muted(format!("  {:<19}{schedule}", "Schedule")));
     } else {
         writer.take(1);
     }
-    if let Some((_, now)) = backups::listing(cx)
-        && !entries(cx).is_empty()
-    {
-        let widest = entries(cx).iter().map(|entry| text::width(entry.place())).max();
-        let place_width =
-            widest.unwrap_or_default().min(writer.width().saturating_sub(FIXED_WIDTH)).max(5);
-        writer.line(theme.muted(format!("  {:>8}  {:>7}  WHERE", "AGE", "SIZE")));
-        let selected = page.selected_index(cx).unwrap_or(0);
-        let visible = writer.visible(entries(cx).len(), selected, footer.len());
-        for (index, entry) in (1..).zip(entries(cx)).take(visible.end).skip(visible.start) {
-            cx.add_target(writer.next_row(), Target::Entry(index));
-            let mut line = row(page, cx, entry, now, place_width, theme);
-            if page.selected.as_ref() == Some(entry) {
-                append_values(cx, &writer, &mut line, index, actions(page, theme));
-            }
-            writer.line(line);
-        }
+}
+
+fn draw_table(
+    page: &Backups,
+    cx: &Context,
+    theme: &Theme,
+    footer_rows: usize,
+    writer: &mut RowWriter<'_>,
+) {
+    let Some((_, now)) = backups::listing(cx) else { return };
+    let entries = entries(cx);
+    if entries.is_empty() {
+        return;
     }
-    for line in footer {
+
+    let widest = entries.iter().map(|entry| text::width(entry.place())).max();
+    let place_width =
+        widest.unwrap_or_default().min(writer.width().saturating_sub(FIXED_WIDTH)).max(5);
+    writer.line(theme.muted(format!("  {:>8}  {:>7}  WHERE", "AGE", "SIZE")));
+
+    let selected = page.selected_index(cx).unwrap_or(0);
+    let visible = writer.visible(entries.len(), selected, footer_rows);
+    for (index, entry) in (1..).zip(entries).take(visible.end).skip(visible.start) {
+        cx.add_target(writer.next_row(), Target::Entry(index));
+        let mut line = row(page, cx, entry, now, place_width, theme);
+        if page.selected.as_ref() == Some(entry) {
+            append_values(cx, writer, &mut line, index, actions(page, theme));
+        }
         writer.line(line);
     }
 }
@@ -95,6 +110,7 @@ fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
         .into_iter()
         .map(|row| Line::from(theme.muted(row)))
         .collect::<Vec<_>>();
+
     lines.extend(page.job.as_ref().map(|job| job_line(job, theme)));
     if let Some(result) = &page.result {
         let (symbol, message) = match result {

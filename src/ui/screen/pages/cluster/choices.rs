@@ -68,10 +68,10 @@ impl ClusterAction {
             Self::Report => "Report".to_owned(),
             Self::InjectFault => "Break something".to_owned(),
             Self::Replay => "Replay".to_owned(),
-            Self::Connect => cx.used_for.map_or_else(
-                || "Connect".to_owned(),
-                |application| format!("Connect {application}"),
-            ),
+            Self::Connect => match cx.used_for {
+                Some(application) => format!("Connect {application}"),
+                None => "Connect".to_owned(),
+            },
             Self::Remove => {
                 let name = unlisted_members(cx).first().map(selector).unwrap_or_default();
                 format!("Remove {name}")
@@ -160,12 +160,18 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         // An exercise has injected a fault, but no poll has seen its symptoms yet.
         return vec![Action::Exercises, Action::Leave];
     }
+    healthy_choices(cx)
+}
+
+fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
+    use ClusterAction as Action;
     let can = cx.capabilities;
     let is_practice = cx.practice();
     let can_connect = can.save && cx.succeeded();
     let can_remove = can.edit && !unlisted_members(cx).is_empty();
     let has_exercises =
         cx.is_lab() && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
+
     let choices = [
         (can_remove, Action::Remove),
         (can_connect && lists_connect_early(cx), Action::Connect),
@@ -250,7 +256,7 @@ pub(super) fn remedy(cx: &Context) -> Option<ClusterAction> {
 /// Whether Connect goes near the start of the menu: the cluster is meant for an application, or it
 /// is a live cluster whose version kubeadm accepts.
 fn lists_connect_early(cx: &Context) -> bool {
-    cx.used_for.is_some() || !cx.is_lab() && cx.version().is_some_and(kubeadm::accepts)
+    cx.used_for.is_some() || (!cx.is_lab() && cx.version().is_some_and(kubeadm::accepts))
 }
 
 /// Whether a drill is possible after a new check: this run found members down, but they have

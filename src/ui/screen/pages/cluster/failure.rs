@@ -55,9 +55,14 @@ impl FailurePanel {
         problems(cx).into_iter().nth(self.problem)
     }
 
+    /// The node of the problem shown, if it concerns a single node.
+    fn failed_node(&self, cx: &Context) -> Option<MemberName> {
+        self.problem(cx)?.node
+    }
+
     /// Fixes for the failed node that copy a file or packages from another node.
     pub fn remedies<'a>(&self, cx: &'a Context) -> &'a [Remedy] {
-        let node = self.problem(cx).and_then(|f| f.node);
+        let node = self.failed_node(cx);
         node.and_then(|node| cx.run.node(&node)).map_or(&[], |node| &node.remedies)
     }
 
@@ -67,13 +72,13 @@ impl FailurePanel {
             return Vec::new();
         }
 
-        let is_up_run = cx.run.has_intent(Intent::Up);
         let action = |offer: &FixOffer| FailureAction::Fix(offer.fix.kind());
         let (first, later): (Vec<_>, Vec<_>) =
             fixes::offers(cx).into_iter().partition(precedes_retry);
 
         let mut actions: Vec<_> = first.iter().map(action).collect();
-        if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
+        let is_running = !cx.engine_exited && cx.run.ended.is_none();
+        if is_running || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
         }
         actions.extend(later.iter().map(action));
@@ -81,18 +86,14 @@ impl FailurePanel {
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
-        if self.problem(cx).and_then(|f| f.node).is_some() && cx.capabilities.shell {
+        if self.failed_node(cx).is_some() && cx.capabilities.shell {
             actions.push(FailureAction::Shell);
         }
         if cx.capabilities.archive && cx.is_lab() {
             actions.push(FailureAction::Watch(cx.step().unwrap_or(Step::Preflight)));
         }
         actions.push(FailureAction::Leave);
-        // Undoing a setup resets the cluster, which would destroy one that existed before the run.
-        let is_setup = !cx.run.has_existing_cluster() && cx.run.final_state().is_none();
-        // The same goes for an earlier attempt that is still there.
-        let has_begun = cx.run.replacement_cost().is_none() || !cx.run.changed_steps().is_empty();
-        if is_up_run && is_setup && has_begun && cx.run.went && cx.capabilities.rerun {
+        if can_undo_all(cx) {
             actions.push(FailureAction::UndoAll);
         }
         actions
@@ -112,7 +113,7 @@ impl FailurePanel {
 
     /// Selects the failed node, so that `l` shows its log.
     pub(crate) fn select_node(&mut self, cx: &mut Context) {
-        let name = self.problem(cx).and_then(|f| f.node);
+        let name = self.failed_node(cx);
         let index = name.and_then(|name| cx.run.nodes.iter().position(|n| n.plan.name == name));
         cx.node = index.unwrap_or(cx.node);
     }
@@ -141,10 +142,9 @@ impl FailurePanel {
     /// Starts the remedy at `index`. Packages are copied at once, because that changes nothing
     /// else. A file is shown for approval before it is written.
     fn remedy(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
-        let node = self.problem(cx).and_then(|f| f.node);
-        let Some((node, remedy)) = node.zip(self.remedies(cx).get(index).cloned()) else {
-            return Vec::new();
-        };
+        let Some(node) = self.failed_node(cx) else { return Vec::new() };
+        let Some(remedy) = self.remedies(cx).get(index).cloned() else { return Vec::new() };
+
         if let Remedy::File { .. } = remedy {
             cx.dialogs.push_front(Dialog::remedy(node, remedy));
             return Vec::new();
@@ -204,8 +204,8 @@ impl FailurePanel {
         format!("{activity} You have all the time you want.")
     }
 
-    pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = match &self.selected(cx) {
+    fn enter_label(&self, cx: &Context) -> &'static str {
+        match &self.selected(cx) {
             Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
@@ -217,12 +217,18 @@ impl FailurePanel {
             Some(FailureAction::UndoAll) => "undo all",
             Some(FailureAction::Leave) => "leave",
             None => "select",
-        };
-        let mut key_hints =
-            vec![KeyHint::new(&[Command::Enter], label), KeyHint::arrows_up_down("choose")];
+        }
+    }
+
+    pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = vec![
+            KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+            KeyHint::arrows_up_down("choose"),
+        ];
         if problems(cx).len() > 1 {
             key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "next problem"));
         }
+
         key_hints.push(KeyHint::new(&[Command::Log], "log"));
         if cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
@@ -230,6 +236,7 @@ impl FailurePanel {
         if cx.capabilities.save {
             key_hints.push(KeyHint::new(&[Command::Bundle], ""));
         }
+
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         if can_go_back(cx) {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
@@ -239,13 +246,13 @@ impl FailurePanel {
     }
 
     pub(super) fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let last = |count: usize| count.saturating_sub(1);
         match command {
             Command::Up => self.choice = menu::previous(&self.actions(cx), self.selected(cx)),
             Command::Down => self.choice = menu::next(&self.actions(cx), self.selected(cx)),
             Command::Left => self.problem = self.problem.saturating_sub(1),
             Command::Right => {
-                self.problem = (self.problem + 1).min(last(problems(cx).len()));
+                let last = problems(cx).len().saturating_sub(1);
+                self.problem = (self.problem + 1).min(last);
             }
             Command::Enter if self.selected(cx).is_none() => self.choice = None,
             Command::Enter => return self.run_selected(cx),
@@ -255,6 +262,7 @@ impl FailurePanel {
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
         }
+
         // Another problem can have other actions.
         self.choice = self.selected(cx);
         self.select_node(cx);
@@ -268,6 +276,14 @@ impl FailurePanel {
             _ => Vec::new(),
         }
     }
+}
+
+fn can_undo_all(cx: &Context) -> bool {
+    // Undoing a setup resets the cluster, which would destroy one that existed before the run.
+    let is_setup = !cx.run.has_existing_cluster() && cx.run.final_state().is_none();
+    // The same goes for an earlier attempt that is still there.
+    let has_begun = cx.run.replacement_cost().is_none() || !cx.run.changed_steps().is_empty();
+    cx.run.has_intent(Intent::Up) && is_setup && has_begun && cx.run.went && cx.capabilities.rerun
 }
 
 /// The user can return to the wizard's answers only if the run has changed nothing.

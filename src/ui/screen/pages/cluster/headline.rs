@@ -23,6 +23,7 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
         ClusterHealth::NoQuorum | ClusterHealth::NoWrites => theme.error(),
         ClusterHealth::Unknown | ClusterHealth::NotStarted | ClusterHealth::Forming => "?".into(),
     };
+
     let [mut event, meaning] = sentences(cx);
     if cx.succeeded() && cx.cluster().health == ClusterHealth::Healthy {
         event.insert_str(0, &cx.run.restore_result());
@@ -42,10 +43,12 @@ pub(super) fn wrap(
     if line.width() <= width {
         return vec![line];
     }
+
     let rows = |sentence: &str| text::wrap(sentence, width.saturating_sub(2), "", "").into_iter();
     let joined = format!("{event} {meaning}");
     let [event, meaning] =
         if rows(event).count() > 1 { [joined.as_str(), ""] } else { [event, meaning] };
+
     let blank = Span::styled(" ", symbol.style);
     let leads = std::iter::once(symbol).chain(std::iter::repeat(blank));
     let event = leads.zip(rows(event)).map(|(lead, row)| theme.headline(lead, &row, ""));
@@ -59,6 +62,7 @@ fn sentences(cx: &Context) -> [String; 2] {
     let is_proved = cx.succeeded() && verification_level(&cx.run) == VerificationLevel::Healthy;
     let unanswered =
         cx.run.status.as_ref().filter(|(_, status)| status.health() == Health::Unknown);
+
     match (cluster.health, live::status(cx).or(unanswered.map(|(_, status)| status))) {
         (ClusterHealth::Healthy, _) if is_proved && cx.run.has_intent(Intent::Up) => {
             ["Your cluster is up.".to_owned(), describe_tolerance(total)]

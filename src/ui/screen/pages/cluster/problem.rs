@@ -29,6 +29,7 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
         let rows = text::wrap(text, width, "", "").into_iter();
         rows.map(move |row| Line::from(Span::styled(row, style)))
     };
+
     let mut lines = Vec::new();
     let findings = main_findings(cx);
     let max_rows = usize::from(cx.window.1 / 4).max(MIN_FINDING_ROWS);
@@ -107,7 +108,8 @@ fn explanation(finding: &Finding) -> String {
 /// The findings that explain the fault, except those for which a row of [`causes`] is enough.
 fn main_findings(cx: &Context) -> Vec<Finding> {
     let is_cause = |found: &Diagnosis| {
-        found.is_blocker() && !found.has_tag(Tag::Consequence) || found.has_tag(Tag::ExplainsOutage)
+        let is_root_fault = found.is_blocker() && !found.has_tag(Tag::Consequence);
+        is_root_fault || found.has_tag(Tag::ExplainsOutage)
     };
     let is_routine =
         |found: &Diagnosis| found.id() == FindingId::NoAnswer && found.fixes() == [Fix::Up];
@@ -119,6 +121,7 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
         all.retain(|found| is_cause(&found.diagnosis) || !found.diagnosis.fixes().is_empty());
     }
     all.retain(|found| !is_routine(&found.diagnosis));
+
     // How to continue without the lost members is more useful than that each is unreachable.
     all.sort_by_key(|found| found.diagnosis.fixes().iter().all(|fix| fix.gone().is_empty()));
     all.into_iter().map(|found| found.finding).collect()
@@ -148,12 +151,13 @@ fn advice(cx: &Context) -> Option<String> {
 /// The members that are down and have none of the `findings`, grouped by cause.
 fn causes(cx: &Context, findings: &[Finding]) -> Vec<(String, String)> {
     let explained: Vec<_> = findings.iter().filter_map(|finding| finding.node.as_ref()).collect();
-    let mut causes: Vec<(Vec<&str>, String)> = Vec::new();
     let mut down = live::down_members(cx);
     down.retain(|member| explained.iter().all(|node| node.as_str() != member.name));
+
+    let mut causes: Vec<(Vec<&str>, String)> = Vec::new();
     for member in &down {
         let Some(cause) = live::describe_problem(cx, member) else { continue };
-        match causes.iter_mut().find(|(_, known)| *known == cause) {
+        match causes.iter_mut().find(|(_, listed_cause)| *listed_cause == cause) {
             Some((members, _)) => members.push(&member.name),
             None => causes.push((vec![&member.name], cause)),
         }

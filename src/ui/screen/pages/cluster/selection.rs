@@ -51,12 +51,16 @@ impl Cluster {
         let last = cx.run.nodes.len().saturating_sub(1);
         if !self.is_on_member(cx) {
             self.in_table = command == Command::Up && has_table(cx);
-            return self.in_table.then(|| {
-                // A member that is down is selected already.
-                cx.node = if live::if_unhealthy(cx).is_some() { cx.node } else { last };
-                Vec::new()
-            });
+            if !self.in_table {
+                return None;
+            }
+            // A member that is down is selected already.
+            if live::if_unhealthy(cx).is_none() {
+                cx.node = last;
+            }
+            return Some(Vec::new());
         }
+
         match command {
             Command::Up => cx.select_previous_node(),
             Command::Down if cx.node < last => cx.select_next_node(),

@@ -96,7 +96,8 @@ impl Dashboard<'_> {
     fn menu(&mut self, area: Rect) -> Rect {
         let choices = choices(self.cx);
         let titles: Vec<_> = choices.iter().map(|action| action.title(self.cx)).collect();
-        let selected = self.page.selected(self.cx).filter(|_| !self.page.is_on_member(self.cx));
+        let selected =
+            if self.page.is_on_member(self.cx) { None } else { self.page.selected(self.cx) };
         let selected = choices.iter().position(|action| Some(*action) == selected);
         let fold = choices.iter().take_while(|action| !action.is_behind_more(self.cx)).count();
         menu::draw_folded(self.cx, self.theme, &titles, fold, selected, area, self.buf)
@@ -196,13 +197,15 @@ impl Dashboard<'_> {
         let mut writer = Panel::new("Vital signs")
             .summary(self.chart_span(area))
             .draw(self.theme, area, self.buf);
-        let charts = charts::with_news(self.cx);
+
+        let charts = charts::with_activity(self.cx);
         let gap = usize::from(writer.rows_left() >= 7);
         // The members need one row, and the others share the rest.
         let member_rows = usize::from(charts.contains(&Chart::Members));
         let shared =
             writer.rows_left().saturating_sub(member_rows + gap * charts.len().saturating_sub(1));
         let tall_rows = shared.checked_div(charts.len() - member_rows).unwrap_or_default();
+
         for chart in charts {
             let rows = if chart == Chart::Members { 1 } else { tall_rows };
             chart.draw(self.cx, self.theme, rows.min(writer.rows_left()), &mut writer);
@@ -211,7 +214,7 @@ impl Dashboard<'_> {
     }
 
     fn is_idle(&self) -> bool {
-        live::has_vitals(self.cx) && charts::with_news(self.cx).is_empty()
+        live::has_vitals(self.cx) && charts::with_activity(self.cx).is_empty()
     }
 
     fn chart_span(&self, area: Rect) -> String {
@@ -236,17 +239,19 @@ fn current_warnings(cx: &Context) -> Vec<String> {
         return Vec::new();
     }
     let mut all = findings::current(cx);
-    all.retain(|found| !cx.is_lab() || !SPEED_FINDINGS.iter().any(|id| found.finding.id == *id));
+    if cx.is_lab() {
+        all.retain(|found| !SPEED_FINDINGS.iter().any(|id| found.finding.id == *id));
+    }
+    all.into_iter().map(describe_warning).collect()
+}
 
-    let describe = |DiagnosedFinding { finding, diagnosis }| {
-        let has_fix = !diagnosis.fixes().is_empty() || !diagnosis.conditional_fixes().is_empty();
-        if has_fix && !diagnosis.has_tag(Tag::Informational) {
-            format!("{} {}", finding.says, finding.remedy)
-        } else {
-            finding.says
-        }
-    };
-    all.into_iter().map(describe).collect()
+fn describe_warning(DiagnosedFinding { finding, diagnosis }: DiagnosedFinding) -> String {
+    let has_fix = !diagnosis.fixes().is_empty() || !diagnosis.conditional_fixes().is_empty();
+    if has_fix && !diagnosis.has_tag(Tag::Informational) {
+        format!("{} {}", finding.says, finding.remedy)
+    } else {
+        finding.says
+    }
 }
 
 /// Commands to try next, each after its purpose.
@@ -269,8 +274,9 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 /// The sidebar: the problem or the warnings in full, and commands to try.
 pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut lines = problem::paragraphs(cx, theme, writer.width());
-    let note = live::status(cx).and_then(live::Status::tunnel_note);
-    lines.extend(note.into_iter().flat_map(|note| [note, String::new()]));
+    if let Some(note) = live::status(cx).and_then(live::Status::tunnel_note) {
+        lines.extend([note, String::new()]);
+    }
     for (purpose, command) in commands(cx) {
         lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
     }

@@ -52,7 +52,6 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
     let rest = menu::draw(cx, theme, &titles, page.selected_index(cx), area, buf);
 
     let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
-
     let side_width = progress::side_width(area.width);
     let is_tall = progress::is_tall(area);
     let top_rows = if is_tall {
@@ -62,12 +61,15 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
     } else {
         member_rows.max(MIN_PICTURE_ROWS).min(rest.height.saturating_sub(MIN_CLIENT_ROWS))
     };
+
     let (top, rest) = split_top(rest, top_rows);
     let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
     let has_lanes = is_tall && members.height >= member_rows + history::lane_rows(cx);
     let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });
+
     draw_members(cx, theme, members, buf);
     cluster_panel::draw(cx, theme, picture, buf);
+
     // Before the drill begins, its graphs would be empty.
     let Some(drill) = &cx.run.drill else { return };
     history::draw_lanes(cx, theme, cx.run.drill_began_ms.unwrap_or(cx.run.ms), lanes, buf);
@@ -130,8 +132,9 @@ fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         let (state, notes) = member_state(cx, node, theme);
         line.extend(state);
         for note in notes {
-            let fits = line.width() + text::width(&note) <= writer.width();
-            line.extend(fits.then(|| theme.muted(note)));
+            if line.width() + text::width(&note) <= writer.width() {
+                line.push_span(theme.muted(note));
+            }
         }
         writer.line(line);
     }
@@ -143,39 +146,57 @@ fn member_state(
     node: &NodeState,
     theme: &Theme,
 ) -> ([Span<'static>; 2], Vec<String>) {
-    let clock = |ms: u64| format!("  at {}.{}", cx.clock(ms).unwrap_or_default(), ms % 1000 / 100);
     let drill = cx.run.drill.as_ref();
-    let state = drill.and_then(|d| d.member(&node.plan.name));
-    if let Some((state, (ms, was_leader))) = state.and_then(|s| Some((s, s.stopped?))) {
-        let label = if state.starting { " starting" } else { " stopped by you" };
-        let role = was_leader.then(|| format!("  was leader, term {}", state.term));
-        let notes = role.into_iter().chain([clock(ms)]).collect();
+    let seen = drill.and_then(|drill| drill.member(&node.plan.name));
+
+    if let Some(seen) = seen
+        && let Some((ms, was_leader)) = seen.stopped
+    {
+        let label = if seen.starting { " starting" } else { " stopped by you" };
+        let mut notes = Vec::new();
+        if was_leader {
+            notes.push(format!("  was leader, term {}", seen.term));
+        }
+        notes.push(time_note(cx, ms));
         return ([theme.error(), Span::styled(label, theme.bad)], notes);
     }
-    let up = |text: &'static str| ([Span::styled("● ", theme.good), text.into()], Vec::new());
-    let is_leader = leader(cx).as_ref() == Some(&node.plan.name);
-    let leading = [Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)];
-    match drill.and_then(|d| d.leads.as_ref()) {
-        _ if has_lost_quorum(cx) => (
-            [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()],
-            Vec::new(),
-        ),
-        Some((name, ms, term, _)) if *name == node.plan.name && is_leader => {
-            let cluster = cx.cluster();
-            let followers =
-                cluster.members.iter().filter(|member| member.role == Some(Role::Follower));
-            let followers = format!(", {}", count(followers.count(), "follower"));
-            (leading, vec![format!("  term {term}"), followers, clock(*ms)])
-        }
-        _ if is_leader => (leading, Vec::new()),
-        _ => up(match state.map(|s| (s.back, s.caught_up)) {
-            Some((Some(_), false)) => "back, catching up",
-            Some((Some(true), true)) => "restarted by its timer, caught up",
-            Some((Some(false), true)) => "back, caught up",
-            _ if leader(cx).is_none() => "electing a leader",
-            _ => "follower",
-        }),
+
+    if has_lost_quorum(cx) {
+        let state = [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()];
+        return (state, Vec::new());
     }
+    if leader(cx).as_ref() == Some(&node.plan.name) {
+        let state = [Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)];
+        return (state, election_notes(cx, node));
+    }
+
+    let label = match seen.map(|seen| (seen.back, seen.caught_up)) {
+        Some((Some(_), false)) => "back, catching up",
+        Some((Some(true), true)) => "restarted by its timer, caught up",
+        Some((Some(false), true)) => "back, caught up",
+        _ if leader(cx).is_none() => "electing a leader",
+        _ => "follower",
+    };
+    ([Span::styled("● ", theme.good), label.into()], Vec::new())
+}
+
+/// The term, the followers and the time of the drill's latest election, if `node` has won it.
+fn election_notes(cx: &Context, node: &NodeState) -> Vec<String> {
+    let election = cx.run.drill.as_ref().and_then(|drill| drill.leads.as_ref());
+    let Some((winner, ms, term, _)) = election else { return Vec::new() };
+    if *winner != node.plan.name {
+        return Vec::new();
+    }
+
+    let cluster = cx.cluster();
+    let followers = cluster.members.iter().filter(|member| member.role == Some(Role::Follower));
+    let followers = format!(", {}", count(followers.count(), "follower"));
+    vec![format!("  term {term}"), followers, time_note(cx, *ms)]
+}
+
+/// The time of day, to a tenth of a second.
+fn time_note(cx: &Context, ms: u64) -> String {
+    format!("  at {}.{}", cx.clock(ms).unwrap_or_default(), ms % 1000 / 100)
 }
 
 fn draw_clients(cx: &Context, drill: &DrillState, theme: &Theme, area: Rect, buf: &mut Buffer) {
@@ -188,19 +209,112 @@ fn draw_clients(cx: &Context, drill: &DrillState, theme: &Theme, area: Rect, buf
     ];
     let mut writer =
         Panel::new("Clients").active(!drill.ended).summary(legend).draw(theme, area, buf);
+
     let width = writer.width().saturating_sub(LABEL_WIDTH + COUNTS_WIDTH);
     let quorum_lost = drill.most > cx.run.nodes.len() - cx.run.quorum();
     draw_bars(drill, quorum_lost, width, theme, &mut writer);
 }
 
-/// Picks the count that a row shows.
-type PulseCounter = fn(&Pulse) -> u64;
+/// The row of one kind of request.
+struct Bar {
+    label: &'static str,
+    /// Picks this row's count from a pulse.
+    answered: fn(&Pulse) -> u64,
+    /// Whether a cell without an answer is drawn as a failure.
+    shows_failures: bool,
+    totals: String,
+}
 
-/// The visible part of the drill: its start in milliseconds, and a cell per tenth of a second.
-fn visible_pulses(drill: &DrillState, width: usize) -> (u64, Vec<Option<Pulse>>) {
+/// The visible part of the drill, with a cell per tenth of a second.
+struct Timeline {
+    cells: Vec<Option<Pulse>>,
+    /// The cell in which the leader was stopped, if that is in view.
+    stop: Option<usize>,
+    /// The cell in which writes worked again, if that is in view.
+    recovery: Option<usize>,
+}
+
+impl Timeline {
+    fn new(drill: &DrillState, width: usize) -> Self {
+        let start_ms = first_visible_ms(drill, width);
+        let cell_of = |ms: u64| {
+            let index = usize::try_from(ms.checked_sub(start_ms)? / 100).ok()?;
+            (index < width).then_some(index)
+        };
+
+        let mut cells: Vec<Option<Pulse>> = vec![None; width];
+        for (ms, pulse) in &drill.pulses {
+            if let Some(cell) = cell_of(*ms).and_then(|index| cells.get_mut(index)) {
+                cell.get_or_insert_default().then(pulse);
+            }
+        }
+        fill_single_gaps(&mut cells);
+
+        let stop = drill.stop_ms.and_then(cell_of);
+        let recovery = drill.gap.and_then(|(.., ms)| cell_of(ms));
+        let recovery = recovery.filter(|recovery| stop.is_none_or(|stop| *recovery > stop));
+        Self { cells, stop, recovery }
+    }
+
+    /// The screen column of a cell. The line at the stop shifts all later cells by one.
+    fn column(&self, index: usize) -> usize {
+        LABEL_WIDTH + index + usize::from(self.stop.is_some_and(|stop| index > stop))
+    }
+
+    /// The labels above the bars.
+    fn marks(&self) -> String {
+        let mut marks = String::new();
+        if let Some(stop) = self.stop {
+            append_at(&mut marks, (LABEL_WIDTH + stop).saturating_sub(8), "stopped │");
+        }
+        if let Some(recovery) = self.recovery {
+            append_at(&mut marks, self.column(recovery), "│ writes work again");
+        }
+        marks
+    }
+
+    /// The times below the bars.
+    fn axis(&self, drill: &DrillState) -> String {
+        let mut axis = String::new();
+        if let Some(stop) = self.stop {
+            append_at(&mut axis, LABEL_WIDTH + stop, "0");
+        }
+        if let (Some(recovery), Some((gap_ms, ..))) = (self.recovery, drill.gap) {
+            append_at(&mut axis, self.column(recovery) + 1, &format!("+{}", seconds(gap_ms)));
+        }
+        axis
+    }
+
+    fn bar_line(&self, bar: &Bar, theme: &Theme) -> Line<'static> {
+        let mut line = theme.labeled(bar.label, LABEL_WIDTH, "");
+        for (index, cell) in self.cells.iter().enumerate() {
+            if self.stop == Some(index) || self.recovery == Some(index) {
+                line.push_span(theme.muted("│"));
+            }
+            line.push_span(match cell {
+                Some(pulse) if (bar.answered)(pulse) > 0 => Span::styled("▆", theme.good),
+                Some(_) if bar.shows_failures => Span::styled("▁", theme.bad),
+                _ => theme.muted("·"),
+            });
+        }
+        line.push_span(format!(" {}", bar.totals));
+        line
+    }
+}
+
+/// Pads `line` up to `column`, and appends `text`.
+fn append_at(line: &mut String, column: usize, text: &str) {
+    let pad = column.saturating_sub(text::width(line));
+    line.push_str(&" ".repeat(pad));
+    line.push_str(text);
+}
+
+/// The time at which a bar of `width` cells begins.
+fn first_visible_ms(drill: &DrillState, width: usize) -> u64 {
     let newest = drill.pulses.back().map_or(0, |(ms, _)| *ms);
     let tenths = |n: usize| u64::try_from(n).unwrap_or_default() * 100;
-    let start = match (drill.stop_ms, drill.gap) {
+
+    match (drill.stop_ms, drill.gap) {
         // Keep the stop in view, and scroll while the outage lasts. After a long one, show its end.
         (Some(stop), Some((.., end)))
             if end > stop + tenths(width.saturating_sub(2 * CELLS_BEFORE_STOP)) =>
@@ -212,26 +326,51 @@ fn visible_pulses(drill: &DrillState, width: usize) -> (u64, Vec<Option<Pulse>>)
             .saturating_sub(tenths(CELLS_BEFORE_STOP))
             .max((newest + 100).saturating_sub(tenths(width))),
         (None, _) => (newest + 100).saturating_sub(tenths(width)),
-    };
-    let mut cells: Vec<Option<Pulse>> = vec![None; width];
-    for (ms, pulse) in &drill.pulses {
-        let index = ms.checked_sub(start).and_then(|d| usize::try_from(d / 100).ok());
-        if let Some(cell) = index.and_then(|index| cells.get_mut(index)) {
-            cell.get_or_insert_default().then(pulse);
-        }
     }
-    // Rounding can leave a cell without a pulse; it repeats the one before.
+}
+
+/// Rounding can leave a cell without a pulse; it repeats the one before.
+fn fill_single_gaps(cells: &mut [Option<Pulse>]) {
     for index in 1..cells.len() {
-        let (before, after) =
-            (cells.get(index - 1).copied().flatten(), cells.get(index + 1).copied());
+        let before = cells.get(index - 1).copied().flatten();
+        let after = cells.get(index + 1).copied().flatten();
         if let Some(cell) = cells.get_mut(index)
             && cell.is_none()
-            && after.flatten().is_some()
+            && after.is_some()
         {
             *cell = before;
         }
     }
-    (start, cells)
+}
+
+fn bars(drill: &DrillState, quorum_lost: bool) -> Vec<Bar> {
+    let total = drill.total;
+    let lost = drill.checked.map_or(0, |(_, lost)| lost);
+    let mut bars = vec![
+        Bar {
+            label: "writes",
+            answered: |pulse| pulse.written,
+            shows_failures: true,
+            totals: format!("{} ok, {lost} lost", total.written),
+        },
+        Bar {
+            label: "reads",
+            answered: |pulse| pulse.read,
+            shows_failures: true,
+            totals: format!("{} ok, {} wrong", total.read, total.wrong),
+        },
+    ];
+
+    // Local reads are only tried while there is no quorum.
+    if quorum_lost {
+        bars.push(Bar {
+            label: "local",
+            answered: |pulse| pulse.plain,
+            shows_failures: false,
+            totals: format!("{} answered", total.plain),
+        });
+    }
+    bars
 }
 
 fn draw_bars(
@@ -241,66 +380,17 @@ fn draw_bars(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
-    let (start, cells) = visible_pulses(drill, width);
-    let cell_of = |ms: u64| {
-        let index = usize::try_from(ms.checked_sub(start)? / 100).ok()?;
-        (index < width).then_some(index)
-    };
-    let stop = drill.stop_ms.and_then(cell_of);
-    let gap = drill.gap.and_then(|(.., ms)| cell_of(ms));
-    let gap = gap.filter(|gap| stop.is_none_or(|stop| *gap > stop));
-    let put = |line: &mut String, column: usize, text: &str| {
-        let pad = column.saturating_sub(text::width(line));
-        line.push_str(&" ".repeat(pad));
-        line.push_str(text);
-    };
-    let lead = LABEL_WIDTH;
-    let column = |index: usize| lead + index + usize::from(stop.is_some_and(|s| index > s));
-    let mut marks = String::new();
-    if let Some(stop) = stop {
-        put(&mut marks, (lead + stop).saturating_sub(8), "stopped │");
+    let timeline = Timeline::new(drill, width);
+    let bars = bars(drill, quorum_lost);
+
+    if writer.rows_left() > bars.len() {
+        writer.line(theme.muted(timeline.marks()));
     }
-    if let Some(gap) = gap {
-        put(&mut marks, column(gap), "│ writes work again");
-    }
-    if writer.rows_left() > 2 + usize::from(quorum_lost) {
-        writer.line(theme.muted(marks));
-    }
-    let total = drill.total;
-    let lost = drill.checked.map_or(0, |(_, lost)| lost);
-    let mut rows: Vec<(&str, PulseCounter, String)> = vec![
-        ("writes", |p| p.written, format!("{} ok, {lost} lost", total.written)),
-        ("reads", |p| p.read, format!("{} ok, {} wrong", total.read, total.wrong)),
-    ];
-    if quorum_lost {
-        // Local reads are only tried while there is no quorum.
-        rows.push(("local", |p| p.plain, format!("{} answered", total.plain)));
-    }
-    for (name, count, text) in rows {
-        let mut line = theme.labeled(name, lead, "");
-        for (index, cell) in cells.iter().enumerate() {
-            if stop == Some(index) || gap == Some(index) {
-                line.push_span(theme.muted("│"));
-            }
-            line.push_span(match cell {
-                Some(pulse) if count(pulse) > 0 => Span::styled("▆", theme.good),
-                Some(_) if name == "local" => theme.muted("·"),
-                Some(_) => Span::styled("▁", theme.bad),
-                None => theme.muted("·"),
-            });
-        }
-        line.push_span(format!(" {text}"));
-        writer.line(line);
-    }
-    let mut axis = String::new();
-    if let Some(stop) = stop {
-        put(&mut axis, lead + stop, "0");
-    }
-    if let (Some(index), Some((ms, ..))) = (gap, drill.gap) {
-        put(&mut axis, column(index) + 1, &format!("+{}", seconds(ms)));
+    for bar in &bars {
+        writer.line(timeline.bar_line(bar, theme));
     }
     if writer.rows_left() > 0 {
-        writer.line(theme.muted(axis));
+        writer.line(theme.muted(timeline.axis(drill)));
     }
 }
 
@@ -317,6 +407,7 @@ fn describe_result(drill: &DrillState, no_quorum: bool) -> Option<String> {
         };
         return Some(format!("No quorum: {waiting} writes waiting. {local_reads}"));
     }
+
     let lost = match drill.checked {
         None => "All are checked at the end".to_owned(),
         Some((_, 0)) => "None was lost".to_owned(),

@@ -32,17 +32,22 @@ pub(super) fn edit(
     cx: &Context,
     file: &ClusterFile,
 ) -> Result<String, String> {
-    let (add, remove) = (addresses::networks(add)?, addresses::networks(remove)?);
+    let add = addresses::networks(add)?;
+    let remove = addresses::networks(remove)?;
     let apply = |edit: Edit<'_>, text: &str| edit.apply(text).map_err(|e| sentence(&e.problem));
+
     let mut text = file.text.clone();
     if port == Port::Metrics && metrics_port(&file.spec.etcd).is_none() {
         let value = &urls_with_metrics_port(&file.spec)?;
         text = apply(Edit::Setting { flag: METRICS_FLAG, value }, &text)?;
     }
     if add.is_empty() && remove.is_empty() {
-        let has_changed = text != file.text;
-        return has_changed.then_some(text).ok_or("Type an address to add or to remove.".into());
+        if text == file.text {
+            return Err("Type an address to add or to remove.".to_owned());
+        }
+        return Ok(text);
     }
+
     let in_file = file.spec.firewall.as_ref();
     let mut policy = cx.firewalls.policy(in_file)?;
     let sources = if port == Port::Client { &mut policy.clients } else { &mut policy.metrics };
@@ -50,6 +55,7 @@ pub(super) fn edit(
         return Err(format!("{unknown} is not in the list, so it cannot be removed."));
     }
     *sources = &(&*sources | &add) - &remove;
+
     if port == Port::Client || in_file.is_none() {
         text = apply(Edit::Clients(&addresses::join(&policy.clients)), &text)?;
     }
@@ -113,11 +119,12 @@ fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, cx: &Context)
         Ok(sources) if sources.is_empty() => format!("quorate opens port {port} to none so far."),
         Ok(sources) => format!("quorate opens port {port} to {}.", addresses::join(&sources)),
     };
-    let callers = Some(cx.firewalls.callers()).filter(|callers| !callers.is_empty());
-    let login_note =
-        callers.map(|all| format!(" Your SSH login comes from {}.", addresses::join(&all)));
-    format!(
-        "Separate addresses and subnets with commas. {admitted}{}",
-        login_note.unwrap_or_default()
-    )
+
+    let callers = cx.firewalls.callers();
+    let login_note = if callers.is_empty() {
+        String::new()
+    } else {
+        format!(" Your SSH login comes from {}.", addresses::join(&callers))
+    };
+    format!("Separate addresses and subnets with commas. {admitted}{login_note}")
 }

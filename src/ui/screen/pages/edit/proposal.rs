@@ -2,6 +2,7 @@
 
 use std::{num::NonZeroU32, path::Path};
 
+use itertools::Itertools;
 use jiff::SignedDuration;
 
 use super::firewall::{self, Port};
@@ -37,39 +38,9 @@ pub(super) struct Proposal {
 
 pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Questions {
     match kind {
-        EditKind::AddMember => {
-            let name = file
-                .spec
-                .cluster
-                .members
-                .last()
-                .and_then(|last| next_name(last.name.as_str(), file));
-            let name = name.unwrap_or_default();
-            let has_hosts =
-                file.spec.cluster.members.iter().any(|member| member.ssh_host.is_some());
-            let ssh_host = has_hosts.then_some(("SSH host", ""));
-            Questions::new([("Name", name.as_str()), ("Address", "")].into_iter().chain(ssh_host))
-        }
+        EditKind::AddMember => add_member_questions(file),
         EditKind::RemoveMember => Questions::new([("Type its name", "")]),
-        EditKind::Upgrade => {
-            let version =
-                cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string());
-            let version = version.unwrap_or_default();
-            let mut source = written_source(&file.text).unwrap_or_default();
-            // A folder that is named after the running release does not have the next one.
-            if let Some(running) = cx
-                .version()
-                .map(|running| running.to_string())
-                .filter(|running| source.contains(running))
-            {
-                source = if version.is_empty() {
-                    String::new()
-                } else {
-                    source.replace(&running, &version)
-                };
-            }
-            Questions::new([("Version", version.as_str()), ("Release from", source.as_str())])
-        }
+        EditKind::Upgrade => upgrade_questions(cx, file),
         EditKind::Setting => Questions::new([("Setting", ""), ("Value", "")]),
         EditKind::Renew => {
             // The suggestion must not shorten the certificates' life.
@@ -89,6 +60,32 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
     }
 }
 
+fn add_member_questions(file: &ClusterFile) -> Questions {
+    let members = &file.spec.cluster.members;
+    let name = members.last().and_then(|last| next_name(last.name.as_str(), file));
+    let name = name.unwrap_or_default();
+
+    let mut fields = vec![("Name", name.as_str()), ("Address", "")];
+    if members.iter().any(|member| member.ssh_host.is_some()) {
+        fields.push(("SSH host", ""));
+    }
+    Questions::new(fields)
+}
+
+fn upgrade_questions(cx: &Context, file: &ClusterFile) -> Questions {
+    let next = cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string());
+    let next = next.unwrap_or_default();
+
+    let mut source = written_source(&file.text).unwrap_or_default();
+    // A folder that is named after the running release does not have the next one.
+    if let Some(running) = cx.version().map(|running| running.to_string())
+        && source.contains(&running)
+    {
+        source = if next.is_empty() { String::new() } else { source.replace(&running, &next) };
+    }
+    Questions::new([("Version", next.as_str()), ("Release from", source.as_str())])
+}
+
 /// What the user needs to know to answer.
 pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
     match kind {
@@ -100,22 +97,14 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
         EditKind::RemoveMember => {
             let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
             let unlisted = unlisted_names(cx, file).map(|name| name + " (not in the file)");
-            format!("The members are {}.", unlisted.chain(listed).collect::<Vec<_>>().join(", "))
+            format!("The members are {}.", unlisted.chain(listed).join(", "))
         }
         EditKind::Upgrade => format!(
             "{}The release comes from a folder on this computer or a mirror's URL; without either, \
              from etcd's release page.",
             cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
         ),
-        EditKind::Setting => {
-            let set =
-                file.spec.etcd.settings.iter().map(|(flag, value)| format!("{flag} = {value}"));
-            let set = Some(set.collect::<Vec<_>>().join(", ")).filter(|set| !set.is_empty());
-            format!(
-                "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.{}",
-                set.map(|set| format!(" The file has {set}.")).unwrap_or_default()
-            )
-        }
+        EditKind::Setting => setting_help(file),
         EditKind::Renew => format!(
             "{}The new ones keep all names. The old files are renamed, with the date added.",
             cx.certificate_expiry()
@@ -132,6 +121,17 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
     }
 }
 
+fn setting_help(file: &ClusterFile) -> String {
+    let help = "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.";
+    let settings = &file.spec.etcd.settings;
+    if settings.is_empty() {
+        return help.to_owned();
+    }
+
+    let list = settings.iter().map(|(flag, value)| format!("{flag} = {value}")).join(", ");
+    format!("{help} The file has {list}.")
+}
+
 /// Turns the answers into an edit of the cluster file. The error is a sentence.
 pub(super) fn propose(
     kind: EditKind,
@@ -141,6 +141,7 @@ pub(super) fn propose(
 ) -> Result<Proposal, String> {
     let [first, second, third] = [0, 1, 2].map(|index| questions.answer(index));
     let mut request = Request::default();
+
     let edit = match kind {
         EditKind::AddMember => return add_members([first, second, third], file),
         EditKind::RemoveMember => {
@@ -165,21 +166,21 @@ pub(super) fn propose(
             return Err("Type how many backups to keep: 1 or more.".to_owned());
         }
         EditKind::Schedule => Edit::Backup { schedule: first, keep: second },
-        EditKind::Renew => {
-            let days = first.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days));
-            let days = days.ok_or(format!("Type a number of days from 1 to {MAX_DAYS}."))?;
-            return Ok(Proposal {
-                jobs: vec![EditJob::Renew { days }],
-                request,
-                warnings: Vec::new(),
-            });
-        }
+        EditKind::Renew => return renew(first),
     };
+
     let after = edit.apply(&file.text).map_err(|error| sentence(&error.problem))?;
     if kind == EditKind::Setting && second.is_empty() && after == file.text {
         return Err(format!("Type a value: the file does not set {first}, so it has its default."));
     }
     rewrite(file, after, request)
+}
+
+fn renew(days: &str) -> Result<Proposal, String> {
+    let days = days.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days));
+    let days = days.ok_or(format!("Type a number of days from 1 to {MAX_DAYS}."))?;
+    let jobs = vec![EditJob::Renew { days }];
+    Ok(Proposal { jobs, request: Request::default(), warnings: Vec::new() })
 }
 
 fn rewrite(file: &ClusterFile, after: String, request: Request) -> Result<Proposal, String> {
@@ -192,6 +193,7 @@ fn rewrite(file: &ClusterFile, after: String, request: Request) -> Result<Propos
 fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, String> {
     let [names, addresses, ssh_hosts] = answers
         .map(|answer| answer.split([',', ' ']).filter(|word| !word.is_empty()).collect::<Vec<_>>());
+
     let mut text = file.text.clone();
     let mut name = String::new();
     let mut jobs = Vec::new();
@@ -200,6 +202,7 @@ fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, Strin
         name = given.or_else(|| next_name(&name, file)).unwrap_or_default();
         let [address, ssh_host] =
             [&addresses, &ssh_hosts].map(|list| list.get(index).copied().unwrap_or_default());
+
         let edit = Edit::AddMember { name: &name, address, ssh_host };
         let after = edit.apply(&text).map_err(|error| sentence(&error.problem))?;
         let before = std::mem::replace(&mut text, after.clone());
@@ -218,7 +221,8 @@ pub(super) fn outcome(proposal: &Proposal, cx: &Context) -> Option<String> {
 }
 
 fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
-    let (old, new) = (warnings(before)?, warnings(after)?);
+    let old = warnings(before)?;
+    let new = warnings(after)?;
     Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
 }
 

@@ -31,13 +31,19 @@ pub(super) enum Section {
 
 pub(super) fn entries(cx: &Context) -> Vec<Entry> {
     let steps = Step::BOOTSTRAP.into_iter().filter(|step| *step != Step::Preflight);
-    let has_faults = cx.practice() && exercise::offered(cx).any(Exercise::is_fault);
     let mut entries: Vec<_> = steps.map(Entry::Setup).collect();
-    entries.extend(Entry::Predictions.is_required(cx).then_some(Entry::Predictions));
-    entries.extend((cx.capabilities.drill && cx.run.nodes.len() > 2).then_some(Entry::Drill));
+    if Entry::Predictions.is_required(cx) {
+        entries.push(Entry::Predictions);
+    }
+    if cx.capabilities.drill && cx.run.nodes.len() > 2 {
+        entries.push(Entry::Drill);
+    }
     entries.extend(exercise::offered(cx).map(Entry::Exercise));
-    entries.extend(has_faults.then_some(Entry::Surprise));
+    if cx.practice() && exercise::offered(cx).any(Exercise::is_fault) {
+        entries.push(Entry::Surprise);
+    }
     entries.push(Entry::Report);
+
     entries.sort_by_key(|entry| entry.section());
     entries
 }
@@ -45,17 +51,20 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
 /// The exercise in progress, or else the first open entry that can be done from here. What the
 /// course requires comes first.
 pub(super) fn next(cx: &Context) -> Entry {
+    if let Some(attempt) = &cx.live.exercise {
+        return Entry::of(attempt);
+    }
+    if cx.live.awaits_check {
+        return Entry::Report;
+    }
+
     let is_open = |entry: &Entry| {
         matches!(entry, Entry::Predictions | Entry::Drill | Entry::Exercise(_))
             && !entry.is_done(cx)
             && !entry.needs_disposable(cx)
     };
     let rank = |entry: &Entry| (!entry.is_required(cx), *entry == Entry::Predictions);
-    let open = || {
-        let open = entries(cx).into_iter().filter(is_open);
-        open.min_by_key(rank).filter(|_| !cx.live.awaits_check)
-    };
-    cx.live.exercise.as_ref().map(Entry::of).or_else(open).unwrap_or(Entry::Report)
+    entries(cx).into_iter().filter(is_open).min_by_key(rank).unwrap_or(Entry::Report)
 }
 
 impl Entry {

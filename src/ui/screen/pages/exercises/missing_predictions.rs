@@ -3,6 +3,8 @@
 //! The drill's questions come first, because the cluster answers them. Any other is answered on the
 //! Exercises page, so that no requirement is out of reach.
 
+use itertools::Itertools;
+
 use crate::{
     event::{Step, words::count},
     logic::{
@@ -15,15 +17,15 @@ use crate::{
 /// As many open questions as the course still requires, in the order in which to answer them.
 fn list(cx: &Context) -> Vec<AskedQuestion> {
     let members = cx.run.nodes.len();
-    let mut known = cx.lab_work().predictions;
-    let missing = cx.course.syllabus.required.predictions.saturating_sub(known.len());
+    let mut asked = cx.lab_work().predictions;
+    let missing = cx.course.syllabus.required.predictions.saturating_sub(asked.len());
 
     let steps = Step::BOOTSTRAP.into_iter().map(|step| (step, 0));
     let drills = (1..=members).map(|down| (Step::Drill, down));
     let mut open: Vec<_> = steps
         .chain(drills)
         .filter_map(|(step, down)| Some(cx.course.prediction(step, down)?.ask(down, members)))
-        .filter(|question| known.insert((question.step, question.text.clone())))
+        .filter(|question| asked.insert((question.step, question.text.clone())))
         .collect();
 
     open.sort_by_key(|question| !is_in_drill(cx, question));
@@ -54,11 +56,12 @@ pub(super) fn asked_here(cx: &Context) -> Option<AskedQuestion> {
 /// What to do, and the questions, as paragraphs. Empty if no prediction is missing.
 pub(super) fn describe(cx: &Context) -> Vec<String> {
     if let Some(question) = asked_here(cx) {
-        let answers = (1..).zip(&question.answers).map(|(key, text)| format!("*{key}* {text}"));
+        let answers =
+            (1..).zip(&question.answers).map(|(key, text)| format!("*{key}* {text}")).join(" · ");
         return vec![
             format!("This question from {} is still open:", question.step.title()),
             format!("*{}*", question.text),
-            answers.collect::<Vec<_>>().join(" · "),
+            answers,
         ];
     }
 

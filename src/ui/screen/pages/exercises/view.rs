@@ -43,6 +43,7 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     } else {
         steps(selected, cx, theme)
     };
+
     // After an exam is handed in, the results of its checks matter more than the list.
     let grade = selected.attempt(cx).and_then(|attempt| attempt.grade.as_ref());
     let text_rows = if grade.is_some() {
@@ -51,37 +52,15 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
         description.len().max(TEXT_ROWS).min(writer.rows_left() / 2)
     };
     let room = writer.rows_left().saturating_sub(usize::from(FRAME_ROWS) + text_rows + 1);
-    let (mut rows, pointer) = rows(selected, cx, theme);
-    let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
-    let height = rows.len().min(room);
-    let end = (pointer + ROWS_AHEAD.min(room / 2) + 1).clamp(height, rows.len());
-    let visible = end - height..end;
-    // The last visible row gives way to the count of the entries below.
-    let hidden =
-        rows.iter().skip(end.saturating_sub(1)).filter(|(entry, _)| entry.is_some()).count();
-    let has_more = end < rows.len() && pointer + 1 < end;
-    if let Some(last) = rows.get_mut(end.saturating_sub(1)).filter(|_| has_more) {
-        *last = (None, theme.muted(format!("  ↓ {hidden} more")).into());
-    }
-    let mut list = panel.around(theme, &mut writer, height);
-    for (entry, line) in rows.into_iter().take(visible.end).skip(visible.start) {
-        if let Some(index) = entry {
-            cx.add_target(list.next_row(), Target::Entry(index));
-        }
-        list.line(line);
-    }
+    draw_list(selected, cx, theme, room, &mut writer);
 
     let table_rows = usize::from(member_table::live::height(cx));
     let has_cluster = !cx.live.is_set_aside_for_exam();
     let has_table = has_cluster && writer.rows_left() > table_rows + text_rows + 1;
     let below = if has_table { table_rows } else { 0 };
-    let mut edge = Line::default();
-    if has_cluster && !has_table {
-        edge.extend(picture::dots(&cx.cluster(), theme));
-        edge.push_span("· ");
-    }
-    edge.push_span(progress(cx, theme));
-    let panel = Panel::new(title(selected)).summary(edge).joined(true).active(true);
+
+    let summary = details_summary(cx, theme, has_cluster && !has_table);
+    let panel = Panel::new(title(selected)).summary(summary).joined(true).active(true);
     let mut details = panel.fill(theme, &mut writer, below);
     details.lines(description);
     if details.rows_left() > steps.len() {
@@ -93,8 +72,50 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
         let hidden = (grade.passed + 1).saturating_sub(room);
         details.lines(steps.into_iter().skip(hidden).take(room));
     }
+
     let (area, buf) = writer.take(below);
     member_table::live::draw(cx, theme, None, area, buf);
+}
+
+/// Draws the list in at most `max_rows`, scrolled to the selected entry.
+fn draw_list(
+    selected: Entry,
+    cx: &Context,
+    theme: &Theme,
+    max_rows: usize,
+    writer: &mut RowWriter<'_>,
+) {
+    let (mut rows, pointer) = rows(selected, cx, theme);
+    let height = rows.len().min(max_rows);
+    let end = (pointer + ROWS_AHEAD.min(max_rows / 2) + 1).clamp(height, rows.len());
+
+    // The last visible row gives way to the count of the entries below.
+    let bottom = end.saturating_sub(1);
+    let hidden = rows.iter().skip(bottom).filter(|(entry, _)| entry.is_some()).count();
+    let has_more = end < rows.len() && pointer + 1 < end;
+    if has_more && let Some(row) = rows.get_mut(bottom) {
+        *row = (None, theme.muted(format!("  ↓ {hidden} more")).into());
+    }
+
+    let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
+    let mut list = panel.around(theme, writer, height);
+    for (entry, line) in rows.into_iter().take(end).skip(end - height) {
+        if let Some(index) = entry {
+            cx.add_target(list.next_row(), Target::Entry(index));
+        }
+        list.line(line);
+    }
+}
+
+/// The text on the frame of the details: the progress, after a dot for each member if `has_dots`.
+fn details_summary(cx: &Context, theme: &Theme, has_dots: bool) -> Line<'static> {
+    let mut summary = Line::default();
+    if has_dots {
+        summary.extend(picture::dots(&cx.cluster(), theme));
+        summary.push_span("· ");
+    }
+    summary.push_span(progress(cx, theme));
+    summary
 }
 
 fn title(entry: Entry) -> &'static str {
@@ -116,28 +137,33 @@ fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Row>, usize) {
     let entries = entries(cx);
     let next = next(cx);
     let column = entries.iter().map(|entry| text::width(title(*entry))).max().unwrap_or_default();
+
     let mut rows = Vec::new();
     let mut pointer = 0;
     let mut section = None;
     for (index, entry) in entries.into_iter().enumerate() {
         if section.replace(entry.section()) != Some(entry.section()) {
-            let heading = match entry.section() {
-                Section::Setup => "SET IT UP",
-                Section::Tutorials => "USE THE CLUSTER",
-                Section::Faults => "FIND THE FAULT",
-                Section::Finish => "SHOW WHAT YOU KNOW",
-            };
-            rows.push((None, theme.muted(heading).into()));
+            rows.push((None, theme.muted(heading(entry.section())).into()));
         }
         if entry == selected {
             pointer = rows.len();
         }
+
         let (arrow, style) = theme.pointer(entry == selected);
         let (symbol, note) = state(entry, entry == next, cx, theme);
         let title = format!(" {}  ", text::pad_to_width(title(entry), column));
         rows.push((Some(index), Line::from(vec![arrow, symbol, Span::styled(title, style), note])));
     }
     (rows, pointer)
+}
+
+fn heading(section: Section) -> &'static str {
+    match section {
+        Section::Setup => "SET IT UP",
+        Section::Tutorials => "USE THE CLUSTER",
+        Section::Faults => "FIND THE FAULT",
+        Section::Finish => "SHOW WHAT YOU KNOW",
+    }
 }
 
 /// The symbol before an entry, and the note after it.
@@ -148,7 +174,8 @@ fn state(
     theme: &Theme,
 ) -> (Span<'static>, Span<'static>) {
     if let Some(attempt) = entry.attempt(cx) {
-        let (passed, total) = (attempt.record.steps_passed, attempt.exercise.steps.len());
+        let passed = attempt.record.steps_passed;
+        let total = attempt.exercise.steps.len();
         let note = match entry.section() {
             Section::Faults => "not repaired yet".to_owned(),
             Section::Finish => "in progress".to_owned(),
@@ -157,27 +184,46 @@ fn state(
         return (theme.running(), Span::styled(note, theme.busy));
     }
 
-    let done = match entry {
+    let result = result_note(entry, cx);
+    if entry.is_done(cx) {
+        return (theme.ok(), theme.muted(result.unwrap_or_default()));
+    }
+
+    let mut notes = Vec::new();
+    match result {
+        Some(result) => notes.push(result),
+        None if is_next => notes.push("next".to_owned()),
+        None => {}
+    }
+    if entry.is_required(cx) {
+        notes.push(requirement_note(entry, cx));
+    }
+    if entry.needs_disposable(cx) {
+        notes.push("needs disposable".to_owned());
+    }
+
+    let style = if is_next { theme.busy } else { theme.plain };
+    (theme.muted("·"), Span::styled(notes.join(" · "), style))
+}
+
+/// What the student has done for an entry so far.
+fn result_note(entry: Entry, cx: &Context) -> Option<String> {
+    match entry {
         Entry::Setup(step) if cx.lab_work().has_step(step) => Some("by hand".to_owned()),
         Entry::Setup(_) => Some("by quorate".to_owned()),
         Entry::Predictions => Some(format!("{} answered", cx.lab_work().predictions.len())),
         Entry::Report => cx.live.report.as_ref().map(|_| "saved".to_owned()),
         _ => entry.result(cx).map(|record| describe_result(record, entry, cx)),
-    };
-    if entry.is_done(cx) {
-        return (theme.ok(), theme.muted(done.unwrap_or_default()));
     }
-    let required = entry.is_required(cx).then(|| match entry {
+}
+
+fn requirement_note(entry: Entry, cx: &Context) -> String {
+    match entry {
         Entry::Setup(_) => "required by hand".to_owned(),
         Entry::Predictions => format!("{} required", cx.course.syllabus.required.predictions),
         Entry::Report => "answers required".to_owned(),
         _ => "required".to_owned(),
-    });
-    let next = (is_next && done.is_none()).then(|| "next".to_owned());
-    let need = entry.needs_disposable(cx).then(|| "needs disposable".to_owned());
-    let notes: Vec<_> = [next, done, required, need].into_iter().flatten().collect();
-    let style = if is_next { theme.busy } else { theme.plain };
-    (theme.muted("·"), Span::styled(notes.join(" · "), style))
+    }
 }
 
 /// Such as `26 Dec · by hand · 2 hints`.
@@ -195,8 +241,8 @@ fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
     let mut entries = entries(cx);
     // These two never get a tick.
     entries.retain(|entry| !matches!(entry, Entry::Surprise | Entry::Report));
-    let (done, total) = (entries.iter().filter(|entry| entry.is_done(cx)).count(), entries.len());
-    Span::styled(format!("{done} of {total} done"), theme.plain)
+    let done = entries.iter().filter(|entry| entry.is_done(cx)).count();
+    Span::styled(format!("{done} of {} done", entries.len()), theme.plain)
 }
 
 /// The text about the selected entry: its summary, or its conclusion once it is done. For an exam that has
@@ -209,6 +255,7 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
         let rows = text::wrap(&rejection_reason, width, "", "").into_iter();
         return rows.map(|row| Line::styled(row, theme.warn)).collect();
     }
+
     let text = match entry {
         Entry::Setup(_) => {
             "One step of the setup. In guided mode, you can do it by hand on one node, and let \
@@ -267,16 +314,19 @@ pub(super) fn questions(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'
 /// The steps of a tutorial, or the checks of an exam. A fault lists none, because they would reveal
 /// its cause.
 fn steps(entry: Entry, cx: &Context, theme: &Theme) -> Vec<Line<'static>> {
-    let tutorial = entry.exercise().filter(|exercise| !exercise.is_fault());
-    let steps = tutorial.into_iter().flat_map(|tutorial| &tutorial.steps).enumerate();
-    steps
-        .map(|(index, step)| {
-            let lead = match entry.attempt(cx).and_then(|_| exam::has_met(cx, index)) {
-                Some(true) => Span::styled(" ✓  ", theme.good),
-                Some(false) => Span::styled(" ✗  ", theme.bad),
-                None => theme.muted(format!("{:>2}  ", index + 1)),
-            };
-            Line::from(vec![lead, step.goal.as_str().into()])
-        })
-        .collect()
+    let Some(exercise) = entry.exercise().filter(|exercise| !exercise.is_fault()) else {
+        return Vec::new();
+    };
+    let is_in_progress = entry.attempt(cx).is_some();
+
+    let mut lines = Vec::new();
+    for (index, step) in exercise.steps.iter().enumerate() {
+        let lead = match exam::has_met(cx, index) {
+            Some(true) if is_in_progress => Span::styled(" ✓  ", theme.good),
+            Some(false) if is_in_progress => Span::styled(" ✗  ", theme.bad),
+            _ => theme.muted(format!("{:>2}  ", index + 1)),
+        };
+        lines.push(Line::from(vec![lead, step.goal.as_str().into()]));
+    }
+    lines
 }

@@ -52,59 +52,83 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
         return writer.line("   Asking the members for their current state.");
     }
 
-    let problem = page.problem(cx);
     let actions = if theme.has_keys { page.actions(cx) } else { Vec::new() };
+    let max_rows = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
+    draw_problem(page, cx, theme, max_rows, &mut writer);
+    draw_actions(page, &actions, cx, theme, &mut writer);
 
-    let available = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
+    writer.blank();
+    cluster_overview::draw(cx, theme, &mut writer);
+}
+
+fn draw_problem(
+    page: &FailurePanel,
+    cx: &Context,
+    theme: &Theme,
+    max_rows: usize,
+    writer: &mut RowWriter<'_>,
+) {
+    let problem = page.problem(cx);
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+
     let mut rows = Vec::new();
     // While the cluster is unhealthy, the page's headline shows the impact on it. So the problem's
     // message goes into the panel.
     if live::if_unhealthy(cx).is_some() {
         let message =
             problem.as_ref().map_or_else(|| headline(cx), |problem| problem.message.clone());
-        rows.extend(
-            text::wrap(&message, width, "", "").into_iter().map(|row| (String::new(), row)),
-        );
+        rows.extend(unlabeled(&message, width));
     }
-    rows.extend(describe_problem(
-        problem.as_ref(),
-        cx,
-        width,
-        available.saturating_sub(rows.len()),
-    ));
-    let id = problem.as_ref().map(|f| f.id.as_str()).unwrap_or_default();
-    let mut summary = Line::from(theme.muted(match problems(cx).len() {
-        0 | 1 if id.is_empty() => theme.key_hint("l: log").to_owned(),
-        0 | 1 => format!("quorate explain {id}"),
-        total => format!("problem {} of {total}{}", page.problem + 1, theme.key_hint(" (←→)")),
-    }));
-    summary.extend(
-        cx.capabilities.save.then(|| theme.muted(theme.key_hint(" · b: save logs to one file"))),
-    );
+    let rows_left = max_rows.saturating_sub(rows.len());
+    rows.extend(describe_problem(problem.as_ref(), cx, width, rows_left));
+
     let (title, emphasis) = if problem.is_some() {
         ("Problem", Emphasis::Failed)
     } else {
         ("Stopped", Emphasis::Warning)
     };
-    let mut panel = Panel::new(title).emphasis(emphasis).summary(summary).around(
-        theme,
-        &mut writer,
-        rows.len(),
-    );
+    let summary = panel_summary(page, problem.as_ref(), cx, theme);
+    let panel = Panel::new(title).emphasis(emphasis).summary(summary);
+    let mut inner = panel.around(theme, writer, rows.len());
     for (label, row) in rows {
-        panel.line(vec![theme.muted(label), row.into()]);
+        inner.line(vec![theme.muted(label), row.into()]);
     }
+}
+
+/// The text on the panel's frame: where to learn more, or which problem this is.
+fn panel_summary(
+    page: &FailurePanel,
+    problem: Option<&Problem>,
+    cx: &Context,
+    theme: &Theme,
+) -> Line<'static> {
+    let id = problem.map(|problem| problem.id.as_str()).unwrap_or_default();
+    let mut summary = Line::from(theme.muted(match problems(cx).len() {
+        0 | 1 if id.is_empty() => theme.key_hint("l: log").to_owned(),
+        0 | 1 => format!("quorate explain {id}"),
+        total => format!("problem {} of {total}{}", page.problem + 1, theme.key_hint(" (←→)")),
+    }));
+    if cx.capabilities.save {
+        summary.push_span(theme.muted(theme.key_hint(" · b: save logs to one file")));
+    }
+    summary
+}
+
+fn draw_actions(
+    page: &FailurePanel,
+    actions: &[FailureAction],
+    cx: &Context,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
     let selected = page.selected(cx);
-    for (index, action) in actions.into_iter().enumerate() {
+    for (index, action) in actions.iter().copied().enumerate() {
         cx.add_target(writer.next_row(), Target::Entry(index));
 
         let (area, buf) = writer.take(1);
         let mut row = RowWriter::new(split_left(area, 1).1, buf);
         choice(&mut row, theme, selected == Some(action), describe_action(page, action, cx), 34);
     }
-    writer.blank();
-    cluster_overview::draw(cx, theme, &mut writer);
 }
 
 /// A padded label, and the text beside it.
@@ -113,6 +137,15 @@ type Row = (String, String);
 fn labeled(label: &str, rows: Vec<String>) -> Vec<Row> {
     let labels = std::iter::once(label).chain(std::iter::repeat(""));
     labels.map(|label| text::pad_to_width(label, LABEL_WIDTH)).zip(rows).collect()
+}
+
+fn unlabeled(text: &str, width: usize) -> Vec<Row> {
+    text::wrap(text, width, "", "").into_iter().map(|row| (String::new(), row)).collect()
+}
+
+/// `text` beside its label, wrapped to `cells`; no rows if `text` is empty.
+fn section(label: &str, text: &str, cells: usize) -> Vec<Row> {
+    if text.is_empty() { Vec::new() } else { labeled(label, text::wrap(text, cells, "", "")) }
 }
 
 /// Lays out the problem in at most `available` lines. If space is short, drops the evidence first,
@@ -124,36 +157,15 @@ fn describe_problem(
     available: usize,
 ) -> Vec<Row> {
     let cells = width.saturating_sub(LABEL_WIDTH);
-    let labeled = |label: &str, text: &str| match text {
-        "" => Vec::new(),
-        _ => labeled(label, text::wrap(text, cells, "", "")),
-    };
     let field = |get: fn(&Problem) -> &str| problem.map(get).unwrap_or_default();
-    let cause = labeled("Cause", field(|f| &f.cause));
-    let ruled_out = problem.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
-    let mut ruled_out = labeled("Ruled out", &ruled_out);
-    let mut remedy = labeled("Remedy", field(|f| &f.remedy));
-    let mut changed = labeled("Changed", &describe_changes(cx));
-    let safe_to_leave = if cx.run.is_restore() && cx.run.went {
-        "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
-    } else if cx.run.diagnoses().iter().any(|found| found.id() == FindingId::TlsSwitchUnfinished) {
-        "Safe to leave? The cluster may be down until you run `enable-tls` again.".to_owned()
-    } else if cx.run.has_intent(Intent::Check) {
-        "Safe to leave? Yes. This was only a check.".to_owned()
-    } else {
-        format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
-    };
-    let safe_to_leave = text::wrap(&safe_to_leave, width, "", "").into_iter();
-    let mut safe_to_leave: Vec<_> = safe_to_leave.map(|row| (String::new(), row)).collect();
+    let cause = section("Cause", field(|problem| &problem.cause), cells);
+    let ruled_out = problem.map(|problem| problem.ruled_out.join(" · ")).unwrap_or_default();
+    let mut ruled_out = section("Ruled out", &ruled_out, cells);
+    let mut remedy = section("Remedy", field(|problem| &problem.remedy), cells);
+    let mut changed = section("Changed", &describe_changes(cx), cells);
+    let mut safe_to_leave = unlabeled(&describe_leaving(cx), width);
 
-    // The choices below are the remedy for an earlier attempt.
-    let is_offered = problem.is_some_and(|f| f.id == FindingId::EarlierAttempt)
-        && cx.capabilities.rerun
-        && cx
-            .run
-            .fixes()
-            .iter()
-            .any(|fix| matches!(fix, Fix::StartOver { is_unused: true, .. } | Fix::Keep(_)));
+    let is_offered = problem.is_some_and(|problem| menu_has_remedy(problem, cx));
     if is_offered {
         remedy.clear();
     }
@@ -175,7 +187,9 @@ fn describe_problem(
 
     let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
     let max_rows = available.saturating_sub(others + remedy.len());
-    let evidence = problem.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
+    let evidence =
+        problem.map(|problem| evidence_lines(problem, cells, max_rows)).unwrap_or_default();
+
     let mut lines: Vec<Row> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
         .into_iter()
         .flatten()
@@ -184,30 +198,62 @@ fn describe_problem(
     lines
 }
 
+/// Answers whether it is safe to leave now.
+fn describe_leaving(cx: &Context) -> String {
+    if cx.run.is_restore() && cx.run.went {
+        "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
+    } else if cx.run.diagnoses().iter().any(|found| found.id() == FindingId::TlsSwitchUnfinished) {
+        "Safe to leave? The cluster may be down until you run `enable-tls` again.".to_owned()
+    } else if cx.run.has_intent(Intent::Check) {
+        "Safe to leave? Yes. This was only a check.".to_owned()
+    } else {
+        format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
+    }
+}
+
+/// Whether the problem is an earlier attempt, and the choices below the panel are its remedy.
+fn menu_has_remedy(problem: &Problem, cx: &Context) -> bool {
+    let is_remedy =
+        |fix: &Fix| matches!(fix, Fix::StartOver { is_unused: true, .. } | Fix::Keep(_));
+    problem.id == FindingId::EarlierAttempt
+        && cx.capabilities.rerun
+        && cx.run.fixes().iter().any(is_remedy)
+}
+
 /// Wraps the evidence into at most `max_rows`, leaving out the entries that do not fit. How the
 /// node differs from the others is the best clue, so that gets its rows first.
 fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Row> {
-    let mut rows_left = max_rows;
-    let mut take = |entries: &[String], limit: usize| {
-        let mut rows = Vec::new();
-        for entry in entries.iter().take(limit) {
-            let mut wrapped = text::wrap_code(entry, cells);
-            if wrapped.len() > rows_left {
-                // The start of one overlong entry is better than no evidence.
-                wrapped.truncate(if rows_left == max_rows { rows_left } else { 0 });
-                if let Some(last) = wrapped.last_mut() {
-                    *last = text::fit(&format!("{last} …"), cells);
-                }
-            }
-            rows_left -= wrapped.len();
-            rows.extend(wrapped);
-        }
-        rows
-    };
-    let differences = take(&problem.differences, MAX_DIFFERENCE_LINES);
+    let mut differences = Vec::new();
+    for entry in problem.differences.iter().take(MAX_DIFFERENCE_LINES) {
+        differences.extend(fit_entry(entry, cells, differences.len(), max_rows));
+    }
+
     let limit = MAX_EVIDENCE_LINES - problem.differences.len().min(MAX_DIFFERENCE_LINES);
-    let rows = take(&problem.evidence, limit).into_iter().chain(differences);
-    labeled("Evidence", rows.collect())
+    let mut rows = Vec::new();
+    for entry in problem.evidence.iter().take(limit) {
+        rows.extend(fit_entry(entry, cells, differences.len() + rows.len(), max_rows));
+    }
+
+    rows.extend(differences);
+    labeled("Evidence", rows)
+}
+
+/// Wraps an entry of the evidence. Returns no rows if it does not fit after the `used_rows`.
+fn fit_entry(entry: &str, cells: usize, used_rows: usize, max_rows: usize) -> Vec<String> {
+    let mut rows = text::wrap_code(entry, cells);
+    if used_rows + rows.len() <= max_rows {
+        return rows;
+    }
+    if used_rows > 0 {
+        return Vec::new();
+    }
+
+    // The start of one overlong entry is better than no evidence.
+    rows.truncate(max_rows);
+    if let Some(last) = rows.last_mut() {
+        *last = text::fit(&format!("{last} …"), cells);
+    }
+    rows
 }
 
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
@@ -218,10 +264,7 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
         FailureAction::Retry if cx.was_stopped() => {
             ("Continue".to_owned(), "from where you stopped")
         }
-        FailureAction::Retry => {
-            let text = "once you have fixed it";
-            ("Try again".to_owned(), text)
-        }
+        FailureAction::Retry => ("Try again".to_owned(), "once you have fixed it"),
         FailureAction::Remedy(index) => {
             let remedy = page.remedies(cx).get(index);
             return remedy.map(|remedy| (remedy.title(), remedy.cost())).unwrap_or_default();
@@ -255,6 +298,7 @@ pub(crate) fn ticket_text(page: &FailurePanel, cx: &Context) -> Vec<String> {
         lines.extend(problem.evidence.iter().take(4).map(|line| format!("  {line}")));
         lines.extend(problem.differences.iter().cloned());
         lines.push(String::new());
+
         if !problem.remedy.is_empty() {
             lines.push(format!("Remedy: {}", problem.remedy));
             lines.push(String::new());
@@ -263,6 +307,7 @@ pub(crate) fn ticket_text(page: &FailurePanel, cx: &Context) -> Vec<String> {
             lines.push(format!("More about it: quorate explain {}", problem.id));
         }
     }
+
     lines.push(format!("Changed: {}", describe_changes(cx)));
     if let Some(started) = &cx.run.started {
         let plan = cx.run.plan.as_ref().map(|plan| format!("Plan {plan}, ")).unwrap_or_default();
