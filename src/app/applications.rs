@@ -141,13 +141,17 @@ pub(crate) struct Request<'a> {
 
 pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Result<Outcome> {
     ensure_readable(loaded)?;
-    let (client, now_unix) = (request.client.clone(), jiff::Timestamp::now().as_second());
-    let metrics_hosts = hosts::for_metrics(loaded).filter(|_| client.api() == Api::Metrics);
+    let client = request.client.clone();
+    let now_unix = jiff::Timestamp::now().as_second();
+
+    let metrics_hosts =
+        if client.api() == Api::Metrics { hosts::for_metrics(loaded) } else { None };
     let has_certificate = metrics_hosts.is_none();
     if has_certificate {
         require_tls(loaded, request.ssh.is_none())?;
     }
     let members = metrics_hosts.unwrap_or_else(|| hosts::for_clients(loaded));
+
     let earlier = client_status::known(loaded).map_err(ApplicationError::UnreadableList)?;
     let before = earlier.iter().find(|earlier| earlier.client == client);
     let folder = choose_folder(&request, &earlier)?;
@@ -156,15 +160,15 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     } else {
         None
     };
+
     let tester = Tester::new(loaded, &client, server_name.as_deref(), request.ssh.take());
     let (certified, proof) = if has_certificate {
-        let (certified, proof) = certificate::get(&tester, &request, &folder, before, now_unix)?;
-        (Some(certified), proof)
+        certificate::get(&tester, &request, &folder, before, now_unix)?
     } else {
-        (None, tester.test_metrics_port()?)
+        (Certified::default(), tester.test_metrics_port()?)
     };
-    let answers = proof.iter().flat_map(|proof| &proof.answers);
-    let version = answers.map(|answer| answer.version).min().or_else(|| last_known_version(loaded));
+    let Certified { set, certificate, way_in, mut follow_ups, lacks_pair } = certified;
+    let version = oldest_version(loaded, proof.as_ref());
 
     let hosts = client_status::addresses(&members);
     let install_dir = request.install_dir.or_else(|| before?.install_dir.clone());
@@ -178,20 +182,13 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         folder: &folder,
         install_dir: install_dir.as_deref(),
     };
-    let Certified { set, certificate, way_in, mut follow_ups, lacks_pair } =
-        certified.unwrap_or_default();
     let set = settings.files().into_iter().fold(set, |set, (name, text)| set.with(name, text));
     let files = write(&folder, set)?;
 
-    let mut instructions = if lacks_pair {
-        settings.instructions_without_pair(&loaded.file_argument())
-    } else {
-        settings.instructions(&loaded.file_argument())
-    };
-    let is_unseen = has_certificate && certificate.is_none();
-    if is_unseen || before.is_some_and(|before| is_renewal(before, &settings, &files)) {
-        instructions = only_destinations(&instructions);
-    }
+    let keeps_unseen_certificate = has_certificate && certificate.is_none();
+    let is_set_up = keeps_unseen_certificate
+        || before.is_some_and(|before| is_renewal(before, &settings, &files));
+    let instructions = instructions(loaded, &settings, lacks_pair, is_set_up);
 
     let connection = Connection {
         client: client.clone(),
@@ -200,9 +197,9 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         expires_unix: certificate.as_ref().map(|certificate| certificate.end_unix),
         way_in: ClientAccess { hosts, ..way_in },
     };
-    follow_ups.extend(port_remarks(loaded, &connection, before, proof.as_ref()));
+    follow_ups.extend(port_follow_ups(loaded, &connection, before, proof.as_ref()));
     let unrecorded = connections::remember(&loaded.file, &connection).err();
-    let retention = loaded.etcd.settings.get(AUTO_COMPACTION.0);
+
     Ok(Outcome {
         connection,
         certificate,
@@ -210,7 +207,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         written: files.written,
         proof,
         version,
-        compacts: retention.is_some_and(|retention| retention != "0"),
+        compacts: has_auto_compaction(loaded),
         earlier,
         follow_ups,
         unrecorded: unrecorded.map(|error| error.to_string()),
@@ -218,6 +215,27 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         cluster: loaded.argument(),
         now_unix,
     })
+}
+
+/// An application that is set up only needs to know where the files go.
+fn instructions(
+    loaded: &LoadedCluster,
+    settings: &Settings<'_>,
+    lacks_pair: bool,
+    is_set_up: bool,
+) -> String {
+    let cluster = loaded.file_argument();
+    let instructions = if lacks_pair {
+        settings.instructions_without_pair(&cluster)
+    } else {
+        settings.instructions(&cluster)
+    };
+    if is_set_up { only_destinations(&instructions) } else { instructions }
+}
+
+fn has_auto_compaction(loaded: &LoadedCluster) -> bool {
+    let (flag, _) = AUTO_COMPACTION;
+    loaded.etcd.settings.get(flag).is_some_and(|retention| retention != "0")
 }
 
 /// Whether an application that has had its instructions gets new TLS files, and no new settings.
@@ -230,36 +248,39 @@ fn is_renewal(before: &Connection, settings: &Settings<'_>, files: &RenewedFiles
 
 /// Once the CA exists, an application can get its files ahead of the move to TLS, untested.
 fn require_tls(loaded: &LoadedCluster, is_offline: bool) -> Result<()> {
-    let ca = &loaded.cluster.tls.ca;
-    let Some(member) = hosts::plain_member(loaded).filter(|_| !is_offline || !ca.exists()) else {
+    let Some(member) = hosts::plain_member(loaded) else { return Ok(()) };
+    if is_offline && loaded.cluster.tls.ca.exists() {
         return Ok(());
-    };
-    let (cluster, folder) = (loaded.argument(), loaded.ca_folder_argument());
+    }
+
+    let cluster = loaded.argument();
+    let folder = loaded.ca_folder_argument();
     Err(ApplicationError::NoTls { member: member.clone(), cluster, folder }.into())
 }
 
 /// What to consider about the port that the application uses.
-fn port_remarks(
+fn port_follow_ups(
     loaded: &LoadedCluster,
     connection: &Connection,
     before: Option<&Connection>,
     proof: Option<&Proof>,
 ) -> Vec<FollowUp> {
-    let (client, is_keyless) = (&connection.client, !connection.has_certificate());
+    let is_keyless = !connection.has_certificate();
     let mut follow_ups = Vec::new();
-    if client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
+    if connection.client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
         follow_ups.push(FollowUp::NoMetricsPort { urls: metrics_urls(&loaded.cluster) });
     }
     if is_keyless && before.is_some_and(Connection::has_certificate) {
         follow_ups.push(FollowUp::UnusedKey);
     }
+
     let admitted = loaded.firewall.as_ref();
     let admitted = admitted.map(|rules| if is_keyless { &rules.metrics } else { &rules.clients });
     let is_blocked = proof.is_some_and(|proof| proof.route == Route::Ssh);
     if admitted.is_some_and(BTreeSet::is_empty) {
         follow_ups.push(FollowUp::NotAdmitted { is_certain: is_blocked });
     }
-    if let Some(closed) = client_network::finding(loaded).filter(|_| !is_keyless) {
+    if !is_keyless && let Some(closed) = client_network::finding(loaded) {
         follow_ups.push(FollowUp::ClosedNetwork(Box::new(closed)));
     }
     follow_ups
@@ -267,9 +288,9 @@ fn port_remarks(
 
 /// Stops watching a client's certificate. No file is deleted.
 pub(crate) fn forget(loaded: &LoadedCluster, client: &Client) -> Result<()> {
-    let known = connections::read(&loaded.file).map_err(ApplicationError::UnwritableList)?;
-    if !known.iter().any(|known| known.client == *client) {
-        let others = known.iter().map(|known| known.client.to_string()).collect();
+    let recorded = connections::read(&loaded.file).map_err(ApplicationError::UnwritableList)?;
+    if !recorded.iter().any(|connection| connection.client == *client) {
+        let others = recorded.iter().map(|connection| connection.client.to_string()).collect();
         return Err(ApplicationError::NotConnected { client: client.clone(), others }.into());
     }
     Ok(connections::forget(&loaded.file, client).map_err(ApplicationError::UnwritableList)?)
@@ -285,18 +306,20 @@ fn choose_folder(request: &Request<'_>, earlier: &[Connection]) -> Result<PathBu
     let folder = request.into.or(last);
     let folder = folder.map_or_else(|| request.parent.join(client.label()), Path::to_owned);
     let folder = resolve(&path::absolute(&folder).failed_to("find the folder")?);
+
     if folder.to_str().is_none_or(|text| text.contains(char::is_control)) {
         return Err(ApplicationError::UnusablePath.into());
     }
     if folder.exists() && !folder.is_dir() {
         return Err(ApplicationError::NotAFolder(folder).into());
     }
-    let is_rival = |other: &&Connection| {
-        other.folder == folder && other.client.kind == client.kind && other.client != *client
-    };
-    match earlier.iter().find(is_rival) {
-        Some(other) => {
-            Err(ApplicationError::FolderInUse { folder, owner: other.client.clone() }.into())
+
+    let rival = earlier.iter().find(|earlier| {
+        earlier.folder == folder && earlier.client.kind == client.kind && earlier.client != *client
+    });
+    match rival {
+        Some(rival) => {
+            Err(ApplicationError::FolderInUse { folder, owner: rival.client.clone() }.into())
         }
         None => Ok(folder),
     }
@@ -324,6 +347,7 @@ fn shared_name(loaded: &LoadedCluster, application: Application) -> Result<Strin
             pem::certificates(&files::read(&path).failed_to(format!("read {}", path.display()))?);
         lists.extend(chain.iter().flatten().take(1).map(|leaf| describe::names(leaf).dns));
     }
+
     let is_extra = |name: &str| loaded.extra_names.iter().any(|extra| extra.to_string() == name);
     let shared = lists.iter().flatten().filter(|name| lists.iter().all(|list| list.contains(name)));
     let best = shared
@@ -333,6 +357,11 @@ fn shared_name(loaded: &LoadedCluster, application: Application) -> Result<Strin
         application,
         cluster: loaded.argument(),
     })?)
+}
+
+fn oldest_version(loaded: &LoadedCluster, proof: Option<&Proof>) -> Option<EtcdVersion> {
+    let answers = proof.into_iter().flat_map(|proof| &proof.answers);
+    answers.map(|answer| answer.version).min().or_else(|| last_known_version(loaded))
 }
 
 /// The version in the cluster file, or else the oldest one that the last run has seen.

@@ -11,7 +11,7 @@ use crate::{
     app::{Error, FailedTo, Result, cluster_file::LoadedCluster},
     logic::connect::{
         ClientAccess, Connection, Expiry,
-        client_status::{ClientStatus, Problem},
+        client_status::ClientStatus,
         follow_up::FollowUp,
         outcome::{Certificate, CertificateChange, Proof},
         settings::CA_FILE,
@@ -47,68 +47,94 @@ pub(super) fn get(
 ) -> Result<(Certified, Option<Proof>)> {
     let loaded = tester.loaded;
     let statuses = client_statuses(loaded).map_err(ApplicationError::UnreadableList)?;
-    let client_status =
-        statuses.iter().find(|client_status| client_status.client == request.client);
-    let needs_new_ca = client_status.is_some_and(ClientStatus::needs_new_ca);
-    let is_moving =
-        client_status.is_some_and(|client_status| client_status.problem == Some(Problem::Moving));
+    let status = statuses.iter().find(|status| status.client == request.client);
     let is_own_folder = before.is_some_and(|before| before.folder == folder);
+
     let attempt = obtain(loaded, request, folder, is_own_folder, now_unix).and_then(|new| {
         let proof = tester.test_certificate(&new.ca, &new.pair)?;
         Ok((new, proof))
     });
-    let error = match attempt {
-        Ok((new, proof)) => {
-            let follow_up = match proof {
-                None if needs_new_ca || is_moving => Some(FollowUp::UntestedNewCa),
-                _ => is_moving.then_some(FollowUp::LeftOldCa),
-            };
-            let mut certified = from_file_ca(loaded, request, new, folder, is_own_folder)?;
-            certified.follow_ups.extend(follow_up);
-            return Ok((certified, proof));
-        }
-        Err(error) => error,
-    };
 
-    let is_refused = is_refusal(&error);
-    let unissued = match &error {
+    match attempt {
+        Ok((new, proof)) => {
+            let mut certified = from_file_ca(loaded, request, new, folder, is_own_folder)?;
+            certified.follow_ups.extend(new_ca_follow_up(status, proof.is_some()));
+            Ok((certified, proof))
+        }
+        Err(error) => keep_old(tester, request, folder, before, status, &error, now_unix)
+            .ok_or_else(|| explain_failure(tester, error)),
+    }
+}
+
+/// What is left to do for an application that has got a certificate from a new CA.
+fn new_ca_follow_up(status: Option<&ClientStatus>, is_tested: bool) -> Option<FollowUp> {
+    let status = status?;
+    if !is_tested && (status.needs_new_ca() || status.is_moving()) {
+        Some(FollowUp::UntestedNewCa)
+    } else if status.is_moving() {
+        Some(FollowUp::LeftOldCa)
+    } else {
+        None
+    }
+}
+
+/// Falls back to the application's old certificate, after a new one has failed with `error`.
+fn keep_old(
+    tester: &Tester<'_>,
+    request: &Request<'_>,
+    folder: &Path,
+    before: Option<&Connection>,
+    status: Option<&ClientStatus>,
+    error: &Error,
+    now_unix: i64,
+) -> Option<(Certified, Option<Proof>)> {
+    let needs_new_ca = status.is_some_and(ClientStatus::needs_new_ca);
+    let is_changing_ca = needs_new_ca || status.is_some_and(ClientStatus::is_moving);
+
+    let is_refused = is_refusal(error);
+    let issue_error = match error {
         Error::Application(ApplicationError::NoCertificate { error, .. }) => Some(&**error),
         _ => None,
     };
-    let lacks_ca_key = matches!(unissued, Some(BadAuthority::NoKey { .. }));
-    let old = match before.filter(|before| before.way_in.issuer.is_some()) {
+    let lacks_ca_key = matches!(issue_error, Some(BadAuthority::NoKey { .. }));
+
+    match before.filter(|before| before.way_in.issuer.is_some()) {
         _ if request.renews => None,
-        Some(before) if lacks_ca_key && is_own_folder && !needs_new_ca && !is_moving => {
+        Some(before) if lacks_ca_key && before.folder == folder && !is_changing_ca => {
             unchanged(before, now_unix).map(|certified| (certified, None))
         }
         _ if tester.is_offline() => None,
-        Some(before) if is_refused && (needs_new_ca || is_moving) => {
+        Some(before) if is_refused && is_changing_ca => {
             with_both_cas(tester, before, folder, now_unix)
         }
-        // Trusting the new CA needs no key of it.
-        Some(before) if unissued.is_some() && needs_new_ca => {
+        // Trusting the new CA does not need its key.
+        Some(before) if issue_error.is_some() && needs_new_ca => {
             with_both_cas(tester, before, folder, now_unix)
         }
-        None if is_refused || unissued.is_some() => tester.old_access().and_then(|way_in| {
+        None if is_refused || issue_error.is_some() => {
             let assumed = Connection {
                 client: request.client.clone(),
                 folder: folder.to_owned(),
                 install_dir: None,
                 expires_unix: None,
-                way_in,
+                way_in: tester.old_access()?,
             };
             with_both_cas(tester, &assumed, folder, now_unix)
-        }),
+        }
         _ => None,
-    };
-    old.ok_or_else(|| match &error {
+    }
+}
+
+/// Replaces a failed test with its cause, if that is an outdated copy of the cluster's folder.
+fn explain_failure(tester: &Tester<'_>, error: Error) -> Error {
+    match &error {
         Error::Application(ApplicationError::NotServed { failures, .. })
             if tester.is_behind(failures) =>
         {
             ApplicationError::OlderFolder.into()
         }
         _ => error,
-    })
+    }
 }
 
 /// Whether a member has answered the test, but not accepted its certificates.
@@ -168,6 +194,7 @@ fn from_file_ca(
         issuer: trust::signers(&accepted, &new.pair.cert_pem).pop_first(),
         ..ClientAccess::default()
     };
+
     let mut follow_ups = Vec::new();
     if request.client.profile().needs_root_ca {
         let earlier = files::read(&folder.join(CA_FILE)).unwrap_or_default();
@@ -176,13 +203,18 @@ fn from_file_ca(
             Err(root) => follow_ups.push(FollowUp::MissingRoot { root }),
         }
     }
+
     let change = match new.origin {
         Origin::New if !is_own_folder => CertificateChange::Issued,
         Origin::New | Origin::Renewed => CertificateChange::Renewed,
         Origin::Kept => CertificateChange::Kept,
     };
-    let (user, end_unix, is_due) = (new.common_name(), new.end_unix, new.is_due);
-    let certificate = Some(Certificate { change, end_unix, is_due, user });
+    let certificate = Some(Certificate {
+        change,
+        end_unix: new.end_unix,
+        is_due: new.is_due,
+        user: new.common_name(),
+    });
     let set = new.into_set(request.client.file_stem());
     Ok(Certified { set, certificate, way_in, follow_ups, lacks_pair: false })
 }
@@ -197,6 +229,7 @@ fn with_both_cas(
     if before.expires_unix.is_some_and(|end| end <= now_unix) {
         return None;
     }
+
     let issuer = Some(before.way_in.issuer.clone()?);
     let mut trusted_cas = trust::cas(&files::read(&tester.loaded.cluster.tls.ca).ok()?);
     trusted_cas.extend(before.way_in.trusted_cas.iter().flat_map(|ca| trust::cas(ca.as_bytes())));
@@ -208,7 +241,10 @@ fn with_both_cas(
     // A pull brings a colleague's new certificate without its key.
     let pair = pair.filter(|pair| pem::is_key_of(&pair.key_pem, &pair.cert_pem));
     let lacks_pair = pair.is_none();
-    let (mut set, mut proof, mut user) = (Set::default().with(CA_FILE, bundle.clone()), None, None);
+
+    let mut set = Set::default().with(CA_FILE, bundle.clone());
+    let mut proof = None;
+    let mut user = None;
     if let Some(pair) = pair {
         proof = tester.test_certificate(bundle.as_bytes(), &pair).ok()?;
         user = credentials::common_name(&pair);
@@ -253,11 +289,11 @@ fn obtain(
         now_unix,
         days: request.days,
     };
+
     wanted.obtain().map_err(|error| {
-        let (client, folder) = (client.clone(), folder.to_owned());
         ApplicationError::NoCertificate {
-            client,
-            folder,
+            client: client.clone(),
+            folder: folder.to_owned(),
             error: Box::new(error),
             cluster: loaded.argument(),
         }

@@ -28,11 +28,13 @@ pub(crate) fn with_files(
     if connections.is_empty() {
         return Ok(Vec::new());
     }
-    let (required, cluster) = (requirements(loaded, read), loaded.argument());
+
+    let required = requirements(loaded, read);
+    let cluster = loaded.argument();
     let now_unix = jiff::Timestamp::now().as_second();
     Ok(connections
         .iter()
-        .map(|known| ClientStatus::new(known, &required, &cluster, now_unix))
+        .map(|connection| ClientStatus::new(connection, &required, &cluster, now_unix))
         .collect())
 }
 
@@ -40,20 +42,27 @@ pub(crate) fn with_files(
 /// still there.
 pub(super) fn known(loaded: &LoadedCluster) -> io::Result<Vec<Connection>> {
     let mut connections = connections::read(&loaded.file)?;
-    for known in connections.iter_mut().filter(|known| known.expires_unix.is_some()) {
-        let way_in = &mut known.way_in;
-        if way_in.trusted_cas.is_empty() {
-            let content = |path: &Path| files::read(path).unwrap_or_default();
-            let mut cas = content(&known.folder.join(CA_FILE));
-            way_in.trusted_cas = trust::cas(&cas);
-            cas.extend(loaded.etcd.client_ca.iter().flat_map(|path| content(path)));
-            let chain = content(&known.folder.join(format!("{}.crt", known.client.file_stem())));
-            way_in.issuer = trust::signers(&cas, &chain).pop_first();
+    for connection in connections.iter_mut().filter(|connection| connection.expires_unix.is_some())
+    {
+        if connection.way_in.trusted_cas.is_empty() {
+            read_cas_from_folder(loaded, connection);
         }
+
         // This text can end up in the members' CA file.
-        way_in.issuer = way_in.issuer.as_ref().and_then(|ca| trust::cas(ca.as_bytes()).pop_first());
+        let issuer = &mut connection.way_in.issuer;
+        *issuer = issuer.as_ref().and_then(|ca| trust::cas(ca.as_bytes()).pop_first());
     }
     Ok(connections)
+}
+
+fn read_cas_from_folder(loaded: &LoadedCluster, connection: &mut Connection) {
+    let content = |path: &Path| files::read(path).unwrap_or_default();
+    let mut cas = content(&connection.folder.join(CA_FILE));
+    connection.way_in.trusted_cas = trust::cas(&cas);
+
+    cas.extend(loaded.etcd.client_ca.iter().flat_map(|path| content(path)));
+    let chain = content(&connection.folder.join(format!("{}.crt", connection.client.file_stem())));
+    connection.way_in.issuer = trust::signers(&cas, &chain).pop_first();
 }
 
 pub(super) fn addresses(hosts: &Hosts) -> BTreeSet<String> {
@@ -61,7 +70,8 @@ pub(super) fn addresses(hosts: &Hosts) -> BTreeSet<String> {
 }
 
 fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
-    let (tls, content) = (&loaded.cluster.tls, |path: &Path| read(path).unwrap_or_default());
+    let tls = &loaded.cluster.tls;
+    let content = |path: &Path| read(path).unwrap_or_default();
     let ca = content(&tls.ca);
     let certificates = loaded.cluster.members.iter().map(|member| tls.cert_of(&member.name));
     let certificates: BTreeSet<_> = certificates.collect();
@@ -77,7 +87,10 @@ fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
         hosts: addresses(&hosts::for_clients(loaded)),
         own_hosts: loaded.cluster.members.iter().map(|member| member.address.client()).collect(),
         metrics_hosts: addresses(&hosts::for_metrics(loaded).unwrap_or_default()),
-        member_cas: certificates.iter().flat_map(|p| trust::signers(&ca, &content(p))).collect(),
+        member_cas: certificates
+            .iter()
+            .flat_map(|path| trust::signers(&ca, &content(path)))
+            .collect(),
         client_cas: if is_mistake { BTreeSet::new() } else { trust::cas(&clients_ca) },
     }
 }

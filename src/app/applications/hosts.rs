@@ -17,22 +17,25 @@ pub(super) type Hosts = Vec<(MemberName, String)>;
 
 /// The client ports. For a member without TLS, that is the one it has after the move to TLS.
 pub(super) fn for_clients(loaded: &LoadedCluster) -> Hosts {
-    let Listing { members: listed, client_listeners, .. } = lock_file::listing(loaded);
-    let host = |member: &Member| {
-        let endpoint = Some(Endpoint::listed(member, Port::Client, &listed)).filter(|e| e.has_tls);
-        let Endpoint { address, name, .. } =
-            endpoint.unwrap_or_else(|| Endpoint::standard(member, Port::Client));
-        // A loopback URL leads to the member only on its own node.
-        let is_named =
-            !address.ip().is_loopback() && !loaded.client_addresses.contains_key(&member.name);
-        let host = match (name.filter(|_| is_named), client_listeners.get(&member.name)) {
-            (Some(name), _) => format!("{name}:{}", address.port()),
-            (None, Some(listener)) => SocketAddr::new(*listener, address.port()).to_string(),
-            (None, None) => at_port(loaded, member, address.port()),
-        };
-        (member.name.clone(), host)
-    };
-    loaded.cluster.members.iter().map(host).collect()
+    let listing = lock_file::listing(loaded);
+    let members = loaded.cluster.members.iter();
+    members.map(|member| (member.name.clone(), client_host(loaded, &listing, member))).collect()
+}
+
+fn client_host(loaded: &LoadedCluster, listing: &Listing, member: &Member) -> String {
+    let listed = Endpoint::listed(member, Port::Client, &listing.members);
+    let Endpoint { address, name, .. } =
+        if listed.has_tls { listed } else { Endpoint::standard(member, Port::Client) };
+    let port = address.port();
+
+    // A loopback URL leads to the member only on its own node.
+    let can_use_name =
+        !address.ip().is_loopback() && !loaded.client_addresses.contains_key(&member.name);
+    match (name, listing.client_listeners.get(&member.name)) {
+        (Some(name), _) if can_use_name => format!("{name}:{port}"),
+        (_, Some(listener)) => SocketAddr::new(*listener, port).to_string(),
+        (_, None) => at_port(loaded, member, port),
+    }
 }
 
 /// The ports that serve metrics without a certificate, if the cluster file has them.

@@ -16,22 +16,24 @@ use crate::{
 
 /// `None` unless a member still waits for a new CA from this folder.
 pub(super) fn on_nodes(loaded: &LoadedCluster, reader: &StatusReader) -> Option<ClientAccess> {
-    let (tls, members) = (&loaded.cluster.tls, &loaded.cluster.members);
+    let tls = &loaded.cluster.tls;
     let member_cas = trust::cas(&files::read(&tls.ca).ok()?);
     let client_cas =
         trust::cas(&files::read(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca)).ok()?);
 
-    for member in members {
+    for member in &loaded.cluster.members {
         let Some(member_ca) = signer(reader, &member.name, CA, CERT) else { continue };
-        let client_ca = loaded.etcd.client_ca.as_ref();
-        let client_ca =
-            client_ca.and_then(|_| signer(reader, &member.name, CLIENT_CA, CLIENT_CERT));
+        let client_ca = if loaded.etcd.client_ca.is_some() {
+            signer(reader, &member.name, CLIENT_CA, CLIENT_CERT)
+        } else {
+            None
+        };
         let issuer = client_ca.unwrap_or_else(|| member_ca.clone());
         if member_cas.contains(&member_ca) && client_cas.contains(&issuer) {
             continue;
         }
 
-        // Then the node's CA is the newer one.
+        // If this folder is outdated, the node's CA is the newer one.
         if lock_file::is_behind(loaded, reader, &[member.name.as_str()]) {
             return None;
         }
@@ -49,7 +51,8 @@ fn signer(
     cas: &str,
     certificate: &str,
 ) -> Option<String> {
-    let (cas, chain) = (read(reader, node, cas)?, read(reader, node, certificate)?);
+    let cas = read(reader, node, cas)?;
+    let chain = read(reader, node, certificate)?;
     trust::signers(cas.as_bytes(), chain.as_bytes()).pop_first()
 }
 

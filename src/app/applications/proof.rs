@@ -1,4 +1,4 @@
-//! Tests an application's way in on every member.
+//! Tests an application's access to every member.
 
 use std::sync::Arc;
 
@@ -71,20 +71,24 @@ impl<'a> Tester<'a> {
 
     /// See [`old_ca::on_nodes`].
     pub(super) fn old_access(&self) -> Option<ClientAccess> {
-        let (ssh, vault) = (self.ssh.clone()?, open_vault(self.loaded).ok()?);
+        let ssh = self.ssh.clone()?;
+        let vault = open_vault(self.loaded).ok()?;
         old_ca::on_nodes(self.loaded, &status_reader(self.loaded, vault, Some(ssh)))
     }
 
     fn test(&self, entry: Entry) -> Result<Option<Proof>> {
-        let (loaded, Some(ssh)) = (self.loaded, self.ssh.clone()) else { return Ok(None) };
+        let loaded = self.loaded;
+        let Some(ssh) = self.ssh.clone() else { return Ok(None) };
         // While the practice network is gone, its addresses may route to other hosts.
         if switched_off(loaded).len() == loaded.cluster.members.len() {
             return Err(ApplicationError::SwitchedOff { start: restart_command(loaded) }.into());
         }
+
         let test = ClientTest { entry, api: self.client.api(), server_name: self.server_name };
         let reader = status_reader(loaded, open_vault(loaded)?, Some(ssh));
         reader.test_client(&test).map(Some).map_err(|failures| {
-            let (client, cluster) = (self.client.clone(), loaded.argument());
+            let client = self.client.clone();
+            let cluster = loaded.argument();
             let members = loaded.cluster.members.len();
             ApplicationError::NotServed { client, cluster, members, failures }.into()
         })

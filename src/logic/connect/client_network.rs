@@ -19,23 +19,34 @@ const SUBNET_BITS_V4: u32 = 24;
 const SUBNET_BITS_V6: u32 = 64;
 
 /// A machine on both networks connects to each from its address there. So a rule for its address
-/// beside the members no longer admits it. Clients elsewhere come through a router, and keep theirs.
+/// on the peer network no longer admits it. Clients elsewhere come through a router, and keep their
+/// addresses.
 pub fn finding(spec: &Spec) -> Option<Diagnosis> {
-    let clients = Some(&spec.firewall.as_ref()?.clients).filter(|clients| !clients.is_empty())?;
+    let clients = &spec.firewall.as_ref()?.clients;
+    if clients.is_empty() {
+        return None;
+    }
+
     let mut members = spec.cluster.members.iter();
     let address = members.find_map(|member| {
         let client_address = spec.client_addresses.get(&member.name)?;
-        let is_left_behind =
-            |client: &Network| is_only_beside(*client, member.address.ip(), client_address.ip());
+        let is_left_behind = |client: &Network| {
+            is_only_on_peer_network(*client, member.address.ip(), client_address.ip())
+        };
         clients.iter().all(is_left_behind).then_some(client_address)
     })?;
     Some(found(Key::CLIENT_NETWORK_CLOSED, None, values!(address = address)))
 }
 
-fn is_only_beside(client: Network, member_address: IpAddr, client_address: IpAddr) -> bool {
+fn is_only_on_peer_network(
+    client: Network,
+    member_address: IpAddr,
+    client_address: IpAddr,
+) -> bool {
     let shared = shared_bits(client.first_address(), member_address);
     let needed = if member_address.is_ipv6() { NEIGHBOR_BITS_V6 } else { NEIGHBOR_BITS_V4 };
     let is_neighbor = shared >= needed || client.contains(member_address);
+
     let subnet_bits = if client_address.is_ipv6() { SUBNET_BITS_V6 } else { SUBNET_BITS_V4 };
     is_neighbor
         && !client.contains(client_address)
@@ -55,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_clients_beside_the_members_are_left_behind() {
+    fn only_clients_on_the_peer_network_are_left_behind() {
         for (clients, is_closed) in [
             ("'10.0.0.9'", true),
             ("'10.0.0.0/24'", true),

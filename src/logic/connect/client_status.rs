@@ -20,6 +20,31 @@ pub struct Requirements {
     pub client_cas: BTreeSet<String>,
 }
 
+impl Requirements {
+    fn rejects_issuer(&self, issuer: &str) -> bool {
+        !self.client_cas.is_empty() && !self.client_cas.contains(issuer)
+    }
+
+    /// `false` for an older record, which has no addresses.
+    fn has_other_hosts_than(&self, connection: &Connection) -> bool {
+        let hosts = &connection.way_in.hosts;
+        if hosts.is_empty() {
+            false
+        } else if connection.has_certificate() {
+            !self.hosts.is_empty() && *hosts != self.hosts
+        } else {
+            *hosts != self.metrics_hosts
+        }
+    }
+
+    /// Only an IP address can be known to be gone: a host name may resolve to any member.
+    fn is_host_gone(&self, host: &str) -> bool {
+        host.parse::<SocketAddr>().is_ok()
+            && !self.hosts.contains(host)
+            && !self.own_hosts.contains(host)
+    }
+}
+
 /// The worst thing that is wrong with a client's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Problem {
@@ -53,38 +78,37 @@ pub struct ClientStatus {
 
 impl ClientStatus {
     /// `cluster` is the cluster's argument in a command.
-    pub fn new(known: &Connection, required: &Requirements, cluster: &str, now_unix: i64) -> Self {
-        let way_in = &known.way_in;
-        let is_foreign =
-            |ca: &&String| !required.client_cas.is_empty() && !required.client_cas.contains(*ca);
-        let old_issuer = way_in.issuer.as_ref().filter(is_foreign);
-        let is_valid = known.expires_unix.is_none_or(|end| end > now_unix);
-        let kept_ca = old_issuer.filter(|_| way_in.keeps_issuer && is_valid).cloned();
-        let has_old_hosts = if known.has_certificate() {
-            !required.hosts.is_empty() && way_in.hosts != required.hosts
-        } else {
-            way_in.hosts != required.metrics_hosts
-        };
-        let distrusts =
+    pub fn new(
+        connection: &Connection,
+        required: &Requirements,
+        cluster: &str,
+        now_unix: i64,
+    ) -> Self {
+        let way_in = &connection.way_in;
+        let old_issuer = way_in.issuer.as_ref().filter(|issuer| required.rejects_issuer(issuer));
+        let is_valid = connection.expires_unix.is_none_or(|end| end > now_unix);
+        let kept_ca = if way_in.keeps_issuer && is_valid { old_issuer.cloned() } else { None };
+        let distrusts_members =
             !way_in.trusted_cas.is_empty() && !required.member_cas.is_subset(&way_in.trusted_cas);
-        let problem = match (old_issuer, &kept_ca) {
-            _ if distrusts => Some(Problem::DistrustsMembers),
-            (Some(_), None) => Some(Problem::ForeignCertificate),
-            (_, Some(_)) => Some(Problem::Moving),
-            _ => (has_old_hosts && !way_in.hosts.is_empty()).then_some(Problem::OldHosts),
+        let has_old_hosts = required.has_other_hosts_than(connection);
+
+        let problem = if distrusts_members {
+            Some(Problem::DistrustsMembers)
+        } else if kept_ca.is_some() {
+            Some(Problem::Moving)
+        } else if old_issuer.is_some() {
+            Some(Problem::ForeignCertificate)
+        } else if has_old_hosts {
+            Some(Problem::OldHosts)
+        } else {
+            None
         };
-        // Only an IP address can be known to be gone: a host name may resolve to any member.
-        let is_gone = |host: &String| {
-            host.parse::<SocketAddr>().is_ok()
-                && !required.hosts.contains(host)
-                && !required.own_hosts.contains(host)
-        };
+
         let knows_no_member = has_old_hosts
-            && known.client.kind.keeps_data()
-            && !way_in.hosts.is_empty()
-            && way_in.hosts.iter().all(is_gone);
+            && connection.client.kind.keeps_data()
+            && way_in.hosts.iter().all(|host| required.is_host_gone(host));
         Self {
-            client: known.client.clone(),
+            client: connection.client.clone(),
             problem,
             kept_ca,
             knows_no_member,
@@ -102,6 +126,11 @@ impl ClientStatus {
     /// Whether members with the cluster file's CAs cannot talk to the client.
     pub fn needs_new_ca(&self) -> bool {
         matches!(self.problem, Some(Problem::DistrustsMembers | Problem::ForeignCertificate))
+    }
+
+    /// See [`Problem::Moving`].
+    pub fn is_moving(&self) -> bool {
+        self.problem == Some(Problem::Moving)
     }
 
     /// The state in a few words. `has_file_cas`: the members use the CAs of the cluster file.
@@ -195,17 +224,16 @@ mod tests {
     /// A cluster with the CA `new`, at time 100.
     fn client_status(way_in: ClientAccess, expires_unix: Option<i64>) -> ClientStatus {
         let client = Client { kind: Application::Patroni, name: "db".parse().ok() };
-        let known =
+        let connection =
             Connection { client, folder: "pg".into(), install_dir: None, expires_unix, way_in };
-        let (hosts, metrics_hosts) = (set("a:2379"), set("a:2381"));
         let required = Requirements {
-            hosts,
+            hosts: set("a:2379"),
             own_hosts: set("10.0.0.1:2379"),
-            metrics_hosts,
+            metrics_hosts: set("a:2381"),
             member_cas: set("new"),
             client_cas: set("new"),
         };
-        ClientStatus::new(&known, &required, "'my dir'", 100)
+        ClientStatus::new(&connection, &required, "'my dir'", 100)
     }
 
     fn way_in(hosts: &str, trusted: &str, issuer: &str, keeps_issuer: bool) -> ClientAccess {

@@ -26,13 +26,23 @@ pub enum FollowUp {
 }
 
 impl FollowUp {
+    pub(super) fn level(&self) -> Level {
+        match self {
+            Self::NotAdmitted { is_certain: true }
+            | Self::ClosedNetwork(_)
+            | Self::MissingRoot { .. } => Level::Problem,
+            _ => Level::Advice,
+        }
+    }
+
     /// `cluster` is the cluster's argument in a command.
-    pub(super) fn note(&self, connection: &Connection, cluster: &str) -> (Level, String) {
+    pub(super) fn note(&self, connection: &Connection, cluster: &str) -> String {
         let client = &connection.client;
         let again = client.command(cluster);
         let reload = client.reload_step();
         let up = format!("quorate up {cluster}");
-        let note = match self {
+
+        match self {
             Self::TrustsBothCas => format!(
                 "The members do not have the new CA yet, so {CA_FILE} now has both. Copy it to \
                  each machine, and {reload}. Then run `{up}`, and then `{again}`."
@@ -69,13 +79,6 @@ impl FollowUp {
                 "Delete the old certificate and key of {client} wherever you have put them. etcd \
                  accepts them until they expire."
             ),
-        };
-        let is_problem = matches!(
-            self,
-            Self::NotAdmitted { is_certain: true }
-                | Self::ClosedNetwork(_)
-                | Self::MissingRoot { .. }
-        );
-        (if is_problem { Level::Problem } else { Level::Advice }, note)
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Where the members are in a move to a new CA, and what the user has to do next.
 
-use super::client_status::{ClientStatus, Problem};
+use super::client_status::ClientStatus;
 use crate::logic::findings::{Diagnosis, Key, found, values};
 
 /// The members' CAs, compared with those in the cluster's folder.
@@ -22,18 +22,19 @@ impl MembersCa {
 
     /// An application that is on its way to the new CA comes first: it may still need the old one.
     pub fn findings(self, applications: &[ClientStatus]) -> Vec<Diagnosis> {
-        let is_moving = |application: &ClientStatus| {
-            application.problem == Some(Problem::Moving) || application.needs_new_ca()
-        };
+        let needs_old_ca =
+            |application: &ClientStatus| application.is_moving() || application.needs_new_ca();
         let key = match self {
             // The folder knows nothing about the applications' present files.
             Self::Unseen => return vec![found(Key::OLDER_FILE, None, values!()).look()],
-            _ if applications.iter().any(is_moving) => None,
+            _ if applications.iter().any(needs_old_ca) => None,
             Self::Current => None,
             Self::Old => Some(Key::OLD_CA),
             Self::Both => Some(Key::OLD_CA_ACCEPTED),
         };
-        let applications = applications.iter().filter_map(|known| known.finding(self.is_applied()));
+
+        let applications =
+            applications.iter().filter_map(|status| status.finding(self.is_applied()));
         applications.chain(key.map(|key| found(key, None, values!()))).collect()
     }
 }

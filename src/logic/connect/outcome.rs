@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, path::PathBuf};
 
+use itertools::Itertools;
+
 use super::{
     Client, Connection, Expiry,
     follow_up::FollowUp,
@@ -115,14 +117,22 @@ impl Outcome {
 
     /// What was done and proved, and then what is left to consider.
     pub fn notes(&self) -> Vec<(Level, String)> {
-        let done = self.proof_note().into_iter().map(|note| (Level::Done, note));
-        let problems = self.version_problem().into_iter().chain(self.shared_keys_problem());
-        let problems = problems.chain(self.login_problem()).chain(self.gateway_problem());
-        let problems = problems.map(|note| (Level::Problem, note));
-        let follow_ups = self.follow_ups.iter().map(|r| r.note(&self.connection, &self.cluster));
-        let advice = self.advice().into_iter().map(|note| (Level::Advice, note));
-        let notes = [self.certificate_note()].into_iter().chain(done).chain(problems);
-        notes.chain(follow_ups).chain(advice).collect()
+        let mut notes = vec![self.certificate_note()];
+        notes.extend(self.proof_note().map(|note| (Level::Done, note)));
+
+        let problems = [
+            self.version_problem(),
+            self.shared_keys_problem(),
+            self.login_problem(),
+            self.gateway_problem(),
+        ];
+        notes.extend(problems.into_iter().flatten().map(|note| (Level::Problem, note)));
+
+        for follow_up in &self.follow_ups {
+            notes.push((follow_up.level(), follow_up.note(&self.connection, &self.cluster)));
+        }
+        notes.extend(self.advice().into_iter().map(|note| (Level::Advice, note)));
+        notes
     }
 
     fn client(&self) -> &Client {
@@ -141,6 +151,7 @@ impl Outcome {
             }
             return (Level::Done, format!("{client} needs no certificate, and can read no key."));
         };
+
         let expiry = Expiry { end_unix, now_unix: self.now_unix };
         if is_due {
             let remedy = match change {
@@ -151,6 +162,7 @@ impl Outcome {
             };
             return (Level::Problem, format!("The certificate of {client} {expiry}. {remedy}"));
         }
+
         let note = match change {
             CertificateChange::Issued => format!("{client} has its own certificate. It {expiry}."),
             CertificateChange::Kept => format!("{client} keeps its certificate. It {expiry}."),
@@ -187,6 +199,7 @@ impl Outcome {
             _ => None,
         });
         let users: BTreeSet<_> = users.collect();
+
         let cluster = &self.cluster;
         let remedy = if users.first()?.is_none() {
             format!("For the steps that stop this: quorate check {cluster}")
@@ -198,6 +211,7 @@ impl Outcome {
                 delete_commands(users.into_iter().flatten())
             )
         };
+
         Some(format!(
             "This certificate opens keys without a password: etcd's JSON gateway lends it the roles \
              of the nodes' user. {remedy}"
@@ -205,23 +219,25 @@ impl Outcome {
     }
 
     fn login_problem(&self) -> Option<String> {
-        self.has(&Authentication::IgnoresCertificate).then(|| {
-            let client = self.client();
+        if !self.has(&Authentication::IgnoresCertificate) {
+            return None;
+        }
+
+        let client = self.client();
+        let remedy = if let Some(variable) = client.profile().user_variable {
+            format!("Set {variable} to a user and its password.")
+        } else {
             let variable = "ETCD_CLIENT_CERT_AUTH";
-            let remedy = if let Some(user_variable) = client.profile().user_variable {
-                format!("Set {user_variable} to a user and its password.")
-            } else {
-                format!(
-                    "Once all other clients have certificates, set {variable}=true in /etc/default/etcd \
-                     on each node, and run `quorate restart {}`.",
-                    self.cluster
-                )
-            };
             format!(
-                "{client} cannot log in with its certificate: authentication is on, but \
-                 client-cert-auth is off. {remedy}"
+                "Once all other clients have certificates, set {variable}=true in /etc/default/etcd \
+                 on each node, and run `quorate restart {}`.",
+                self.cluster
             )
-        })
+        };
+        Some(format!(
+            "{client} cannot log in with its certificate: authentication is on, but \
+             client-cert-auth is off. {remedy}"
+        ))
     }
 
     fn proof_note(&self) -> Option<String> {
@@ -259,14 +275,14 @@ impl Outcome {
         if !client.profile().uses_registry_prefix {
             return None;
         }
-        let mut others = self.earlier.iter().map(|earlier| &earlier.client);
-        let other = others.find(|other| *other != client && other.profile().uses_registry_prefix);
-        other.map(|other| {
-            format!(
-                "{other} is connected too. Two Kubernetes clusters overwrite each other's keys in \
-                 /registry, so give each an etcd cluster of its own."
-            )
-        })
+
+        let mut connected = self.earlier.iter().map(|earlier| &earlier.client);
+        let rival =
+            connected.find(|rival| *rival != client && rival.profile().uses_registry_prefix)?;
+        Some(format!(
+            "{rival} is connected too. Two Kubernetes clusters overwrite each other's keys in \
+             /registry, so give each an etcd cluster of its own."
+        ))
     }
 
     /// A way around etcd's authentication that the test has found, or that the release is known for.
@@ -288,71 +304,119 @@ impl Outcome {
     }
 
     fn advice(&self) -> Vec<String> {
-        let client = self.client();
-        let mut advice = Vec::new();
-        if client.kind.uses_kubeadm() && self.version.is_none() {
-            advice.push(format!(
-                "kubeadm needs etcd {} or newer; `quorate status {}` shows the version.",
-                kubeadm::OLDEST,
-                self.cluster
-            ));
+        let advice = [
+            self.unknown_version_advice(),
+            self.route_advice(),
+            self.user_advice(),
+            self.login_requirement_advice(),
+            self.authentication_flaw(),
+            self.compaction_advice(),
+            self.changed_folder_advice(),
+            self.moved_aside_advice(),
+            self.unrecorded_advice(),
+        ];
+        advice.into_iter().flatten().collect()
+    }
+
+    fn unknown_version_advice(&self) -> Option<String> {
+        if !self.client().kind.uses_kubeadm() || self.version.is_some() {
+            return None;
         }
-        advice.extend(match self.proof.as_ref().map(|proof| proof.route) {
-            None => Some("These files were not tested on the members.".to_owned()),
-            Some(Route::Direct) => None,
-            Some(Route::Ssh) => Some(format!(
-                "This computer cannot reach the port on every member, so quorate asked over SSH. That does not show whether the machines of {} reach it.",
-                client.kind
+        Some(format!(
+            "kubeadm needs etcd {} or newer; `quorate status {}` shows the version.",
+            kubeadm::OLDEST,
+            self.cluster
+        ))
+    }
+
+    /// What the test could not prove, because of how it reached the members.
+    fn route_advice(&self) -> Option<String> {
+        let Some(proof) = &self.proof else {
+            return Some("These files were not tested on the members.".to_owned());
+        };
+
+        let application = self.client().kind;
+        match proof.route {
+            Route::Direct => None,
+            Route::Ssh => Some(format!(
+                "This computer cannot reach the port on every member, so quorate asked over SSH. \
+                 That does not show whether the machines of {application} reach it."
             )),
-            Some(Route::Namespace) => Some(format!(
-                "These practice machines have a network of their own. {} reaches them only from one of them.",
-                client.kind
+            Route::Namespace => Some(format!(
+                "These practice machines have a network of their own. {application} reaches them \
+                 only from one of them."
             )),
-        });
-        if self.needs_user() {
-            let user = self.certificate.as_ref().and_then(|certificate| certificate.user.as_ref());
-            advice.push(match user.filter(|_| client.api() == Api::Grpc) {
-                Some(user) => format!("Authentication is on. The etcd user {user} must exist, with a role for its keys."),
-                None => "Authentication is on. Add an etcd user and its password to the settings.".to_owned(),
-            });
-            if let Some(requirement) = client.profile().login_requirement
-                && self.version.is_none_or(|version| version.has(requirement.etcd_feature))
-            {
-                advice.push(format!(
-                    "With authentication, this etcd needs {} {} or newer. An older one can {}.",
-                    client.kind, requirement.oldest_release, requirement.risk
-                ));
+        }
+    }
+
+    fn user_advice(&self) -> Option<String> {
+        if !self.needs_user() {
+            return None;
+        }
+
+        let user = self.certificate.as_ref().and_then(|certificate| certificate.user.as_ref());
+        let advice = match user {
+            Some(user) if self.client().api() == Api::Grpc => {
+                format!("The etcd user {user} must exist, with a role for its keys.")
             }
+            _ => "Add an etcd user and its password to the settings.".to_owned(),
+        };
+        Some(format!("Authentication is on. {advice}"))
+    }
+
+    fn login_requirement_advice(&self) -> Option<String> {
+        let client = self.client();
+        let requirement = client.profile().login_requirement?;
+        let may_apply = self.version.is_none_or(|version| version.has(requirement.etcd_feature));
+        if !self.needs_user() || !may_apply {
+            return None;
         }
-        advice.extend(self.authentication_flaw());
+
+        Some(format!(
+            "With authentication, this etcd needs {} {} or newer. An older one can {}.",
+            client.kind, requirement.oldest_release, requirement.risk
+        ))
+    }
+
+    fn compaction_advice(&self) -> Option<String> {
+        let client = self.client();
         let is_compacted = self.compacts
             || client.profile().compacts_history
             || self.earlier.iter().any(|earlier| earlier.client.profile().compacts_history);
-        if client.kind.keeps_data() && !is_compacted {
-            advice.push(format!(
-                "{} never compacts etcd's history, so the database fills up. Add \
-                 auto-compaction-retention = \"1\" to [etcd.settings].",
-                client.kind
-            ));
+        if is_compacted || !client.kind.keeps_data() {
+            return None;
         }
-        let before = self.earlier.iter().find(|earlier| earlier.client == *client);
-        if let Some(before) = before.filter(|before| before.folder != self.connection.folder) {
-            advice.push(format!(
-                "`quorate status` now watches this certificate instead of the one in {}. A second \
-                 application needs its own name.",
-                before.folder.display()
-            ));
+
+        Some(format!(
+            "{} never compacts etcd's history, so the database fills up. Add \
+             auto-compaction-retention = \"1\" to [etcd.settings].",
+            client.kind
+        ))
+    }
+
+    fn changed_folder_advice(&self) -> Option<String> {
+        let before = self.earlier.iter().find(|earlier| earlier.client == *self.client())?;
+        if before.folder == self.connection.folder {
+            return None;
         }
-        if !self.moved_aside.is_empty() {
-            let names = self.moved_aside.iter().filter_map(|path| path.file_name()?.to_str());
-            advice
-                .push(format!("The old files are kept: {}", names.collect::<Vec<_>>().join(", ")));
+        Some(format!(
+            "`quorate status` now watches this certificate instead of the one in {}. A second \
+             application needs its own name.",
+            before.folder.display()
+        ))
+    }
+
+    fn moved_aside_advice(&self) -> Option<String> {
+        if self.moved_aside.is_empty() {
+            return None;
         }
-        advice.extend(
-            self.unrecorded.iter().map(|reason| {
-                format!("`quorate status` will not watch this application: {reason}.")
-            }),
-        );
-        advice
+        let names =
+            self.moved_aside.iter().filter_map(|path| path.file_name()?.to_str()).join(", ");
+        Some(format!("The old files are kept: {names}"))
+    }
+
+    fn unrecorded_advice(&self) -> Option<String> {
+        let reason = self.unrecorded.as_ref()?;
+        Some(format!("`quorate status` will not watch this application: {reason}."))
     }
 }

@@ -13,6 +13,9 @@ use crate::{
 
 pub const CA_FILE: &str = "ca.crt";
 
+/// Quotes a value for the format of a file.
+type Escape = fn(&str) -> String;
+
 /// Everything that the templates refer to.
 #[derive(Clone, Debug)]
 pub struct Settings<'a> {
@@ -50,33 +53,34 @@ impl Settings<'_> {
         self.instructions_for(vec![CA_FILE.to_owned()], cluster_arg)
     }
 
-    /// `names` are the TLS files to install.
-    fn instructions_for(&self, mut names: Vec<String>, cluster_arg: &str) -> String {
+    fn instructions_for(&self, tls_files: Vec<String>, cluster_arg: &str) -> String {
         let profile = self.client.profile();
-        names.retain(|_| self.has_certificate);
+        let mut names = if self.has_certificate { tls_files } else { Vec::new() };
         names.extend(profile.extra_files.iter().map(|&name| name.to_owned()));
-        let width = names.iter().map(String::len).max().unwrap_or_default();
-        let [.., key] = self.tls_files();
-        let row = |name: &String| {
-            let mode = if *name == key { "  (mode 0600)" } else { "" };
-            let path = self.installed(name);
-            format!("  {name:width$}  {}/{mode}\n", path.parent().unwrap_or(&path).display())
-        };
-        let settings: String = profile
-            .settings
-            .iter()
-            .take(1)
-            .map(|(name, _)| quote_path(&self.folder.join(name)))
-            .collect();
+        let main_file =
+            profile.settings.first().map(|(name, _)| quote_path(&self.folder.join(name)));
+
         fill(
             profile.instructions,
             &[
-                ("FILES", &names.iter().map(row).collect::<String>()),
-                ("SETTINGS", &settings),
+                ("FILES", &self.destinations(&names)),
+                ("SETTINGS", &main_file.unwrap_or_default()),
                 ("CLUSTER", self.cluster),
                 ("CLUSTER_ARG", &cluster_arg),
             ],
         )
+    }
+
+    /// One line for each file, with its folder on the application's machine.
+    fn destinations(&self, names: &[String]) -> String {
+        let width = names.iter().map(String::len).max().unwrap_or_default();
+        let [.., key] = self.tls_files();
+        let rows = names.iter().map(|name| {
+            let mode = if *name == key { "  (mode 0600)" } else { "" };
+            let path = self.installed(name);
+            format!("  {name:width$}  {}/{mode}\n", path.parent().unwrap_or(&path).display())
+        });
+        rows.collect()
     }
 
     fn tls_files(&self) -> [String; 3] {
@@ -96,24 +100,20 @@ impl Settings<'_> {
     }
 
     fn fill(&self, file: &str, template: &str) -> String {
-        let text: fn(&str) -> String = match file.rsplit('.').next() {
+        let escape: Escape = match file.rsplit('.').next() {
             Some("yaml" | "yml") => yaml_string,
             _ => shell_word,
         };
-        let path = |name: &str| text(&self.installed(name).to_string_lossy());
+
+        let hosts: Vec<_> = self.members.iter().map(|(_, host)| host.clone()).collect();
+        let urls: Vec<_> = hosts.iter().map(|host| format!("https://{host}")).collect();
+        let url_items: String =
+            urls.iter().map(|url| format!("      - {}\n", escape(url))).collect();
+        let host_items: String =
+            hosts.iter().map(|host| format!("    - {}\n", escape(host))).collect();
+
+        let path = |name: &str| escape(&self.installed(name).to_string_lossy());
         let [ca, cert, key] = self.tls_files().map(|name| path(&name));
-        let hosts = || self.members.iter().map(|(_, host)| host);
-        let urls: Vec<_> = hosts().map(|host| format!("https://{host}")).collect();
-        let url_items: String = urls.iter().map(|url| format!("      - {}\n", text(url))).collect();
-        let host_items: String = hosts().map(|host| format!("    - {}\n", text(host))).collect();
-        let target = |(member, host): &(MemberName, String)| {
-            let [host, cluster, member] = [host, self.cluster.as_str(), member.as_str()].map(text);
-            format!(
-                "      - targets: [{host}]\n        labels: {{cluster: {cluster}, member: {member}}}\n"
-            )
-        };
-        let is_old =
-            self.version.is_some_and(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
         let scheme = if self.has_certificate {
             format!(
                 "https\n    tls_config:\n      ca_file: {ca}\n      cert_file: {cert}\n      key_file: {key}"
@@ -121,22 +121,36 @@ impl Settings<'_> {
         } else {
             "http".to_owned()
         };
+
+        let needs_api_version =
+            self.version.is_some_and(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
         let values: [(_, &dyn Display); 13] = [
             ("SCHEME", &scheme),
             ("CLUSTER", self.cluster),
             ("CA", &ca),
             ("CERT", &cert),
             ("KEY", &key),
-            ("URLS", &text(&urls.join(","))),
+            ("URLS", &escape(&urls.join(","))),
             ("URL_ITEMS", &url_items),
             ("HOST_ITEMS", &host_items),
-            ("TARGETS", &self.members.iter().map(target).collect::<String>()),
+            ("TARGETS", &self.scrape_targets(escape)),
             ("RULES", &path(ALERTS)),
-            ("PREFIX", &text(&format!("/{}", self.client.label()))),
-            ("SERVER_NAME", &text(self.server_name.as_deref().unwrap_or_default())),
-            ("API_VERSION", &if is_old { "export ETCDCTL_API=3\n" } else { "" }),
+            ("PREFIX", &escape(&format!("/{}", self.client.label()))),
+            ("SERVER_NAME", &escape(self.server_name.as_deref().unwrap_or_default())),
+            ("API_VERSION", &if needs_api_version { "export ETCDCTL_API=3\n" } else { "" }),
         ];
         fill(template, &values)
+    }
+
+    /// The items of Prometheus's `static_configs`.
+    fn scrape_targets(&self, escape: Escape) -> String {
+        let targets = self.members.iter().map(|(member, host)| {
+            let [host, cluster, member] = [host, self.cluster.as_str(), member.as_str()].map(escape);
+            format!(
+                "      - targets: [{host}]\n        labels: {{cluster: {cluster}, member: {member}}}\n"
+            )
+        });
+        targets.collect()
     }
 }
 

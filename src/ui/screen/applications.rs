@@ -15,7 +15,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 #[derive(Clone, Debug, Default)]
 pub struct State {
     /// `None` until the first check has ended, and if `cluster.clients` cannot be read.
-    standings: Option<Vec<ClientStatus>>,
+    statuses: Option<Vec<ClientStatus>>,
     checked_at: Option<Duration>,
 }
 
@@ -26,25 +26,27 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
         cx.applications.checked_at = None;
         return None;
     }
-    cx.applications.checked_at.is_none_or(|last| cx.now >= last + CHECK_INTERVAL).then(|| {
-        cx.applications.checked_at = Some(cx.now);
-        Effect::Job(Job::CheckApplications)
-    })
+    if cx.applications.checked_at.is_some_and(|last| cx.now < last + CHECK_INTERVAL) {
+        return None;
+    }
+
+    cx.applications.checked_at = Some(cx.now);
+    Some(Effect::Job(Job::CheckApplications))
 }
 
-pub(crate) fn on_checked(cx: &mut Context, standings: Option<Vec<ClientStatus>>) {
-    cx.applications.standings = standings;
+pub(crate) fn on_checked(cx: &mut Context, statuses: Option<Vec<ClientStatus>>) {
+    cx.applications.statuses = statuses;
 }
 
-/// The last check does not hold for a client that has got new files since.
+/// The last check is outdated for a client that has received new files since.
 pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
-    if let Some(standings) = &mut cx.applications.standings {
-        standings.retain(|known| known.client != *client);
+    if let Some(statuses) = &mut cx.applications.statuses {
+        statuses.retain(|status| status.client != *client);
     }
 }
 
 pub(crate) fn standings(cx: &Context) -> &[ClientStatus] {
-    cx.applications.standings.as_deref().unwrap_or_default()
+    cx.applications.statuses.as_deref().unwrap_or_default()
 }
 
 /// Whether the members use the CAs that the cluster file names. A poll connects with those CAs, so
@@ -61,10 +63,10 @@ pub(crate) fn has_file_cas(cx: &Context) -> bool {
 
 /// The applications' current problems.
 pub(crate) fn diagnoses(cx: &Context) -> impl Iterator<Item = Diagnosis> {
-    standings(cx).iter().filter_map(|known| known.finding(has_file_cas(cx)))
+    standings(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
 }
 
 /// Whether [`diagnoses`] is newer than the run's findings about applications.
 pub(crate) fn are_checked(cx: &Context) -> bool {
-    cx.applications.standings.is_some()
+    cx.applications.statuses.is_some()
 }

@@ -17,10 +17,12 @@ pub(crate) fn refused(cx: &Context) -> Option<EtcdVersion> {
 
 /// kubeadm's error for an etcd version that it refuses, for the sidebar.
 pub(crate) fn refusal(version: Option<EtcdVersion>) -> Vec<String> {
-    let refused = version.filter(|version| !kubeadm::accepts(*version));
-    let lines = refused.map(|version| {
-        let head = format!("Fine without Kubernetes. With etcd {version}, kubeadm stops:");
-        [head, format!("  {}", kubeadm::refusal()), String::new()]
-    });
-    lines.into_iter().flatten().collect()
+    match version {
+        Some(version) if !kubeadm::accepts(version) => vec![
+            format!("Fine without Kubernetes. With etcd {version}, kubeadm stops:"),
+            format!("  {}", kubeadm::refusal()),
+            String::new(),
+        ],
+        _ => Vec::new(),
+    }
 }

@@ -46,8 +46,8 @@ pub struct Connect {
 impl Connect {
     /// The rows of the list: each kind of application, followed by its named instances.
     fn clients(&self) -> Vec<Client> {
-        let known = self.connections.iter().map(|known| known.client.clone());
-        let mut clients: Vec<_> = Application::all().map(Client::from).chain(known).collect();
+        let connected = self.connections.iter().map(|connection| connection.client.clone());
+        let mut clients: Vec<_> = Application::all().map(Client::from).chain(connected).collect();
         clients.sort();
         clients.dedup();
         clients
@@ -62,16 +62,19 @@ impl Connect {
 
     /// The change that the selected application may need first.
     fn offer(&self, cx: &Context) -> Option<Offer> {
-        let shown = self.result.as_ref().filter(|_| cx.overlay == Some(Overlay::Connection));
-        Offer::find(cx, shown.map_or_else(|| self.selected().kind, |(client, _)| client.kind))
+        let application = match &self.result {
+            Some((client, _)) if cx.overlay == Some(Overlay::Connection) => client.kind,
+            _ => self.selected().kind,
+        };
+        Offer::find(cx, application)
     }
 
     fn select(&mut self, client: &Client) {
-        self.choice = self.clients().iter().position(|other| other == client).unwrap_or_default();
+        self.choice = self.clients().iter().position(|row| row == client).unwrap_or_default();
     }
 
     fn connection(&self, client: &Client) -> Option<&Connection> {
-        self.connections.iter().find(|known| known.client == *client)
+        self.connections.iter().find(|connection| connection.client == *client)
     }
 
     /// The client of the selected kind that has the typed name. The error is a sentence.
@@ -81,7 +84,8 @@ impl Connect {
     }
 
     fn start(&mut self, client: Client) -> Vec<Effect> {
-        (self.naming, self.busy_with) = (None, Some(client.clone()));
+        self.naming = None;
+        self.busy_with = Some(client.clone());
         vec![Effect::Job(Job::Connect(client))]
     }
 
@@ -104,12 +108,15 @@ impl Connect {
             return None;
         }
         if let Some(wrong) =
-            applications::standings(cx).iter().find(|known| known.problem.is_some())
+            applications::standings(cx).iter().find(|status| status.problem.is_some())
         {
             return Some(wrong.client.clone());
         }
-        let expiring = self.connections.iter().filter(|known| known.expires_unix.is_some());
-        expiring.min_by_key(|known| known.expires_unix).map(|known| known.client.clone())
+
+        let expiring =
+            self.connections.iter().filter(|connection| connection.expires_unix.is_some());
+        let first = expiring.min_by_key(|connection| connection.expires_unix)?;
+        Some(first.client.clone())
     }
 
     pub(crate) fn on_connected(
@@ -119,7 +126,7 @@ impl Connect {
     ) {
         let Some(client) = self.busy_with.take() else { return };
         if let Ok(outcome) = &result {
-            self.connections.retain(|known| known.client != client);
+            self.connections.retain(|connection| connection.client != client);
             self.connections.push(outcome.connection.clone());
             self.select(&client);
         }
@@ -156,32 +163,31 @@ impl Page for Connect {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let client = self.selected();
         if let Some(client) = &self.busy_with {
             return format!("Testing the connection of {client} to every member.");
         }
+
+        let client = self.selected();
         if let Some(naming) = &self.naming {
-            let error = self.named_client(naming).err().filter(|_| !naming.answer(0).is_empty());
-            return error.unwrap_or_else(|| {
-                format!(
+            return match self.named_client(naming) {
+                Err(error) if !naming.answer(0).is_empty() => error,
+                _ => format!(
                     "A name, such as billing, gives another {} its own certificate.",
                     client.kind
-                )
-            });
+                ),
+            };
         }
-        let refused = if client.kind.uses_kubeadm() { kubernetes::refused(cx) } else { None };
-        match (refused, self.connection(&client)) {
-            (Some(version), _) => format!("kubeadm refuses etcd {version}; w shows why."),
-            (_, Some(_)) => {
-                "Enter tests and updates its files, and renews a certificate that is due."
-                    .to_owned()
-            }
-            (_, None) if client.api() == Api::Metrics && offer::has_metrics_port(cx) => {
-                format!("Enter writes the settings for {client}. No member changes.")
-            }
-            (_, None) => {
-                format!("Enter writes a certificate and settings for {client}. No member changes.")
-            }
+
+        if client.kind.uses_kubeadm()
+            && let Some(version) = kubernetes::refused(cx)
+        {
+            format!("kubeadm refuses etcd {version}; w shows why.")
+        } else if self.connection(&client).is_some() {
+            "Enter tests and updates its files, and renews a certificate that is due.".to_owned()
+        } else if client.api() == Api::Metrics && offer::has_metrics_port(cx) {
+            format!("Enter writes the settings for {client}. No member changes.")
+        } else {
+            format!("Enter writes a certificate and settings for {client}. No member changes.")
         }
     }
 
@@ -232,8 +238,11 @@ impl Page for Connect {
             self.select(&client);
         }
 
-        let firewalls = cx.capabilities.edit.then_some(Job::ReadFirewalls);
-        [Job::ListConnections].into_iter().chain(firewalls).map(Effect::Job).collect()
+        let mut effects = vec![Effect::Job(Job::ListConnections)];
+        if cx.capabilities.edit {
+            effects.push(Effect::Job(Job::ReadFirewalls));
+        }
+        effects
     }
 
     fn letter_keys(&self, _: &Context) -> LetterKeys {

@@ -4,7 +4,7 @@ use crate::{
     logic::{
         connect::profile::{Api, Profile},
         side_ports::{METRICS_PORT, metrics_port},
-        spec::Application,
+        spec::{Application, Spec},
     },
     ui::screen::{Context, edits::EditKind, input::addresses},
 };
@@ -23,35 +23,44 @@ pub(super) fn has_metrics_port(cx: &Context) -> bool {
     cx.spec.as_ref().is_some_and(|spec| metrics_port(&spec.etcd).is_some())
 }
 
+fn reads_metrics(application: Application) -> bool {
+    Profile::of(application).api == Api::Metrics
+}
+
 impl Offer {
     pub(super) fn find(cx: &Context, application: Application) -> Option<Self> {
         if !cx.capabilities.edit {
             return None;
         }
+
         let spec = cx.spec.as_ref()?;
-        let reads_metrics = Profile::of(application).api == Api::Metrics;
-        if reads_metrics && !has_metrics_port(cx) {
-            let text = format!(
-                "A certificate lets {application} read and delete keys too. Press a to serve \
-                 metrics on port {METRICS_PORT}, where it needs none."
-            );
-            return Some(Self {
-                edit: EditKind::Monitoring,
-                label: "metrics port",
-                text,
-                is_advised: true,
-            });
+        if reads_metrics(application) && !has_metrics_port(cx) {
+            Some(Self::metrics_port(application))
+        } else {
+            Self::firewall_rule(cx, spec, application)
         }
+    }
+
+    fn metrics_port(application: Application) -> Self {
+        let text = format!(
+            "A certificate lets {application} read and delete keys too. Press a to serve \
+             metrics on port {METRICS_PORT}, where it needs none."
+        );
+        Self { edit: EditKind::Monitoring, label: "metrics port", text, is_advised: true }
+    }
+
+    fn firewall_rule(cx: &Context, spec: &Spec, application: Application) -> Option<Self> {
         let tools = cx.firewalls.tools()?;
         let policy = cx.firewalls.policy(spec.firewall.as_ref()).ok()?;
-        let (edit, sources) = if reads_metrics {
+        let (edit, sources) = if reads_metrics(application) {
             (EditKind::Monitoring, policy.metrics)
         } else {
             (EditKind::Clients(Some(application)), policy.clients)
         };
+
         let is_advised = sources.is_empty();
         let admitted = if is_advised { "no client".to_owned() } else { addresses::join(&sources) };
-        let port = if reads_metrics { " to the metrics port" } else { "" };
+        let port = if reads_metrics(application) { " to the metrics port" } else { "" };
         let text = format!(
             "quorate's rules in {tools} admit {admitted}{port}. Press a to add the machines that run \
              {application}."

@@ -31,24 +31,8 @@ const NAME_PANEL_ROWS: usize = 3;
 const MIN_SPARE_ROWS: usize = 10;
 
 pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let clients = page.clients();
-    let rows = clients
-        .len()
-        .min(writer.rows_left().saturating_sub(NAME_PANEL_ROWS + usize::from(FRAME_ROWS)));
-    let panel = Panel::new("Connect an application").active(page.naming.is_none());
-    let mut list = panel.around(theme, &mut writer, rows);
-    let widest = clients.iter().map(|client| text::width(&client.to_string())).max();
-    let width = widest.unwrap_or_default().min(list.width() / 3);
-    let visible = list.visible(clients.len(), page.choice, 0);
-    for (index, client) in clients.iter().enumerate().take(visible.end).skip(visible.start) {
-        let (pointer, style) = theme.pointer(index == page.choice);
-        let title = text::fit(&client.to_string(), width);
-        let gap = " ".repeat((width + 3).saturating_sub(text::width(&title)));
-        let mut line = Line::from(vec![pointer, Span::styled(title, style), gap.into()]);
-        line.extend(state(page, client, cx, theme));
-        cx.add_target(list.next_row(), Target::Entry(index));
-        list.line(line);
-    }
+    draw_list(page, cx, theme, &mut writer);
+
     if let Some(naming) = &page.naming {
         let panel = Panel::new(format!("Another {}", page.selected().kind)).active(true);
         questions::draw(cx, naming, theme, &mut panel.around(theme, &mut writer, 1));
@@ -59,17 +43,37 @@ pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowW
             Panel::new("Access").joined(true).around(theme, &mut writer, lines.len()).lines(lines);
         }
     }
+
     cluster_overview::draw(cx, theme, &mut writer);
 }
 
+fn draw_list(page: &Connect, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let clients = page.clients();
+    let rows = clients
+        .len()
+        .min(writer.rows_left().saturating_sub(NAME_PANEL_ROWS + usize::from(FRAME_ROWS)));
+    let panel = Panel::new("Connect an application").active(page.naming.is_none());
+    let mut list = panel.around(theme, writer, rows);
+
+    let widest = clients.iter().map(|client| text::width(&client.to_string())).max();
+    let width = widest.unwrap_or_default().min(list.width() / 3);
+    let visible = list.visible(clients.len(), page.choice, 0);
+
+    for (index, client) in clients.iter().enumerate().take(visible.end).skip(visible.start) {
+        let (pointer, style) = theme.pointer(index == page.choice);
+        let title = text::fit(&client.to_string(), width);
+        let gap = " ".repeat((width + 3).saturating_sub(text::width(&title)));
+        let mut line = Line::from(vec![pointer, Span::styled(title, style), gap.into()]);
+        line.extend(state(page, client, cx, theme));
+        cx.add_target(list.next_row(), Target::Entry(index));
+        list.line(line);
+    }
+}
+
 fn offer_lines(page: &Connect, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    page.offer(cx).map_or_else(Vec::new, |offer| {
-        marked(
-            if offer.is_advised { theme.warning() } else { theme.muted("·") },
-            &offer.text,
-            width,
-        )
-    })
+    let Some(offer) = page.offer(cx) else { return Vec::new() };
+    let symbol = if offer.is_advised { theme.warning() } else { theme.muted("·") };
+    marked(symbol, &offer.text, width)
 }
 
 /// When the client's certificate expires, or else what the application is.
@@ -80,17 +84,19 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
     let Some(connection) = page.connection(client) else {
         return vec![theme.muted(client.profile().summary)];
     };
+
     if connection.has_certificate()
         && (connection.way_in.keeps_issuer || connection.expires_unix.is_none())
     {
         return vec![theme.warning(), " its certificate is from the old CA".into()];
     }
-    let mut standings = applications::standings(cx).iter();
-    if let Some(known) = standings.find(|known| known.client == *client && known.problem.is_some())
+    let mut statuses = applications::standings(cx).iter();
+    if let Some(status) =
+        statuses.find(|status| status.client == *client && status.problem.is_some())
     {
         return vec![
             theme.warning(),
-            format!(" {}", known.label(applications::has_file_cas(cx))).into(),
+            format!(" {}", status.label(applications::has_file_cas(cx))).into(),
         ];
     }
 
@@ -118,10 +124,12 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
             lines
         }
     };
+
     if lines.len() + MIN_SPARE_ROWS <= writer.rows_left() {
         panel.around(theme, &mut writer, lines.len()).lines(lines);
         return cluster_overview::draw(cx, theme, &mut writer);
     }
+
     let mut writer = panel.fill(theme, &mut writer, 0);
     cx.scroll.draw(&mut writer, |writer| writer.lines(lines.iter().cloned()));
     writer.overflow_hint(theme.more("PgDn"));
@@ -134,19 +142,22 @@ fn outcome_lines(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let mut lines = Vec::new();
     let mut outcome = outcome.clone();
     // These notes tell the user to edit the cluster file. Drop them if the page offers to make that
     // edit.
-    let is_edit = |follow_up: &FollowUp| {
-        matches!(follow_up, FollowUp::NotAdmitted { .. } | FollowUp::NoMetricsPort { .. })
-    };
-    outcome.follow_ups.retain(|follow_up| offer.is_empty() || !is_edit(follow_up));
+    if !offer.is_empty() {
+        outcome.follow_ups.retain(|follow_up| {
+            !matches!(follow_up, FollowUp::NotAdmitted { .. } | FollowUp::NoMetricsPort { .. })
+        });
+    }
+
+    let mut lines = Vec::new();
     for (level, note) in outcome.notes() {
         let symbol = if level == Level::Done { theme.ok() } else { theme.warning() };
         lines.extend(marked(symbol, &note, width));
     }
     lines.extend(offer);
+
     let folder = cx.path(&outcome.connection.folder);
     lines.extend(prose(
         &format!("\nThe files are in this folder:\n  {folder}\n\n{}", outcome.instructions),
