@@ -11,6 +11,7 @@ use crate::{
     base::units,
     event::{
         Step, TaskOutcome,
+        observation::NodeSeen,
         state::{Link, NodeState, TaskState},
     },
     logic::script::task_name,
@@ -39,67 +40,111 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
 pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let Some(node) = cx.selected() else { return };
     let inner = Panel::inner(area);
-    let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
+    let width = usize::from(inner.width);
+    let rows = usize::from(inner.height);
+    let tasks = TaskList::new(above, cx, node, rows);
+
     let name = names::of_node(cx, node.plan.name.as_str(), width);
-    let shown_step = cx.run.just_finished().or(node.step);
-
-    let is_of_step = |task: &TaskState| Some(task.plan.id.step) == shown_step;
-    let has_history = above == Above::Nothing
-        || rows >= MIN_ROWS_FOR_HISTORY
-        || !node.tasks.iter().any(is_of_step);
-    let is_listed = |task: &&TaskState| has_history || is_of_step(task);
-
-    // While an existing cluster changes, the list of changes shows the current step instead.
-    let is_one_step =
-        cx.run.changes.is_empty() && node.tasks.iter().filter(is_listed).all(is_of_step);
-    let step = shown_step.filter(|_| is_one_step).map(Step::title).unwrap_or_default();
+    let step = tasks.only_step.map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
-    let current = current_task(cx, node).filter(is_listed);
-    let is_current = |task: &TaskState| current.is_some_and(|current| std::ptr::eq(task, current));
-    // A change repeats steps, so `node.tasks` is not in chronological order. The current task is
-    // therefore drawn separately, after the finished ones.
-    let others = node.tasks.iter().filter(is_listed).filter(|task| !is_current(task));
-    let (mut finished, pending): (Vec<_>, Vec<_>) = others.partition(|task| task.outcome.is_some());
-    finished.retain(|task| cx.run.changes.is_empty() || is_changed(task));
-    // A new plan for a step moves the tasks that it no longer has to the front.
-    finished.sort_by_key(|task| cx.run.activities.position(&node.plan.name, &task.plan.id));
-
-    let title = |task: &TaskState| task_lines(task, has_history, theme, width);
+    let title = |task: &TaskState| task_lines(task, tasks.has_history, theme, width);
     let mut lines = Vec::new();
-    if has_history || matches!(node.link, Link::Lost(_)) {
+    if tasks.has_history || matches!(node.link, Link::Lost(_)) {
         lines.extend(survey_lines(cx, node, theme, width));
     }
-    lines.extend(finished.into_iter().flat_map(title));
-
-    let mut block = Vec::new();
-    if let Some(task) = current {
-        block.extend(title(task));
-        block.extend(command_lines(cx, node, task, theme, width));
-    }
-    block.extend(progress_lines(above, cx, node, theme, width));
-    block.truncate(rows);
-    // Verify has no tasks, and the output of the last one is stale there.
-    let with_output = current.filter(|_| node.step != Some(Step::Verify));
-    let output = with_output.map(|task| output(cx, node, task, rows)).unwrap_or_default();
-    let output = output_lines(&output, theme, width, rows - block.len());
-    lines.extend(block.into_iter().chain(output));
-
-    if let Some((other, task)) = delegated_task(cx, node) {
-        let through = indented(&theme.muted(format!("through {}", other.plan.name)), width);
-        let command = command_lines(cx, other, task, theme, width);
+    lines.extend(tasks.finished.iter().copied().flat_map(title));
+    lines.extend(current_lines(above, cx, node, &tasks, theme, width, rows));
+    if let Some((delegate, task)) = delegated_task(cx, node) {
+        let through = indented(&theme.muted(format!("through {}", delegate.plan.name)), width);
+        let command = command_lines(cx, delegate, task, theme, width);
         lines.extend([title(task), through, command].into_iter().flatten().take(rows));
     }
     lines.extend(member_lines(node, theme, width));
 
-    // If the start of a wrapped title has scrolled out of view, hide its continuation lines too.
+    let hidden = scrolled_out(&lines, rows);
+    let pending = tasks.pending.iter().copied().flat_map(title);
+    writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
+}
+
+/// The tasks that the panel lists. A change repeats steps, so a node's tasks are not in
+/// chronological order. The current task is therefore kept apart, to follow the finished ones.
+struct TaskList<'a> {
+    finished: Vec<&'a TaskState>,
+    current: Option<&'a TaskState>,
+    pending: Vec<&'a TaskState>,
+    /// The tasks of earlier steps are listed too.
+    has_history: bool,
+    /// The step to name in the subtitle, if all listed tasks belong to it.
+    only_step: Option<Step>,
+}
+
+impl<'a> TaskList<'a> {
+    fn new(above: Above, cx: &Context, node: &'a NodeState, rows: usize) -> Self {
+        let shown_step = cx.run.just_finished().or(node.step);
+        let is_of_step = |task: &TaskState| Some(task.plan.id.step) == shown_step;
+        let has_history = above == Above::Nothing
+            || rows >= MIN_ROWS_FOR_HISTORY
+            || !node.tasks.iter().any(is_of_step);
+        let is_listed = |task: &&TaskState| has_history || is_of_step(task);
+
+        // While an existing cluster changes, the list of changes shows the current step instead.
+        let is_one_step =
+            cx.run.changes.is_empty() && node.tasks.iter().filter(is_listed).all(is_of_step);
+        let only_step = if is_one_step { shown_step } else { None };
+
+        let current = current_task(cx, node).filter(is_listed);
+        let is_current =
+            |task: &TaskState| current.is_some_and(|current| std::ptr::eq(task, current));
+        let others = node.tasks.iter().filter(is_listed).filter(|task| !is_current(task));
+        let (mut finished, pending): (Vec<_>, Vec<_>) =
+            others.partition(|task| task.outcome.is_some());
+
+        if !cx.run.changes.is_empty() {
+            finished.retain(|task| is_changed(task));
+        }
+        // A new plan for a step moves the tasks that it no longer has to the front.
+        finished.sort_by_key(|task| cx.run.activities.position(&node.plan.name, &task.plan.id));
+
+        Self { finished, current, pending, has_history, only_step }
+    }
+}
+
+/// The current task's title, command, progress and output, in at most `rows` lines.
+fn current_lines(
+    above: Above,
+    cx: &Context,
+    node: &NodeState,
+    tasks: &TaskList<'_>,
+    theme: &Theme,
+    width: usize,
+    rows: usize,
+) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    if let Some(task) = tasks.current {
+        lines.extend(task_lines(task, tasks.has_history, theme, width));
+        lines.extend(command_lines(cx, node, task, theme, width));
+    }
+    lines.extend(progress_lines(above, cx, node, theme, width));
+    lines.truncate(rows);
+
+    // Verify has no tasks, and the output of the last one is stale there.
+    if let Some(task) = tasks.current
+        && node.step != Some(Step::Verify)
+    {
+        let rows_left = rows - lines.len();
+        lines.extend(output_lines(&output(cx, node, task, rows), theme, width, rows_left));
+    }
+    lines
+}
+
+/// How many of the first `lines` to hide, so that the rest fits into `rows`. If that hides the
+/// start of a wrapped title, its continuation lines are hidden too.
+fn scrolled_out(lines: &[Line<'_>], rows: usize) -> usize {
     let is_continued =
         |line: &&Line<'_>| line.spans.first().is_some_and(|span| span.content == " ");
-    let hidden = lines.len().saturating_sub(rows);
-    let hidden = hidden + lines.iter().skip(hidden).take_while(is_continued).count();
-    writer.lines(
-        lines.into_iter().skip(hidden).chain(pending.into_iter().flat_map(title)).take(rows),
-    );
+    let excess = lines.len().saturating_sub(rows);
+    excess + lines.iter().skip(excess).take_while(is_continued).count()
 }
 
 /// The task that is running on the node, or else the one that ran last.
@@ -111,11 +156,11 @@ fn current_task<'a>(cx: &Context, node: &'a NodeState) -> Option<&'a TaskState> 
 /// The latest task, if another member runs it for `node`.
 fn delegated_task<'a>(cx: &'a Context, node: &NodeState) -> Option<(&'a NodeState, &'a TaskState)> {
     let subject = cx.run.changes.subject().filter(|name| **name == node.plan.name)?;
-    let other = cx.run.node(cx.run.changes.busy_node().filter(|name| *name != subject)?)?;
+    let delegate = cx.run.node(cx.run.changes.busy_node().filter(|name| *name != subject)?)?;
     let is_request = |task: &&TaskState| {
         task.plan.id.step == Step::Members && task.plan.id.name != task_name::APPLIED
     };
-    Some((other, other.tasks.iter().rfind(is_request)?))
+    Some((delegate, delegate.tasks.iter().rfind(is_request)?))
 }
 
 /// The task that works on the selected node, or did so last. Verify has no tasks.
@@ -150,22 +195,29 @@ fn survey_lines(cx: &Context, node: &NodeState, theme: &Theme, width: usize) -> 
         }
         Link::Lost(reason) => (theme.error(), format!("No connection: {reason}")),
     };
+
     let mut lines = entry(symbol, theme.muted(login), width);
     if let Some(seen) = &node.seen {
-        // Before an upgrade, `installed` is empty, because it is about the cluster file's version.
-        let running = cx.run.versions.get(node.plan.name.as_str()).copied().filter(|_| seen.runs());
-        let etcd = match running.or(seen.installed) {
-            Some(version) => format!("etcd {version}"),
-            None if seen.runs() => "etcd is running".to_owned(),
-            None => "no etcd".to_owned(),
-        };
-        // Once a task has changed the node, the etcd version from the survey may be out of date.
-        let etcd =
-            if node.tasks.iter().any(is_changed) { String::new() } else { format!(", {etcd}") };
-        let facts = format!("{}, {} free{etcd}", seen.system, units::bytes(seen.free_bytes));
-        lines.extend(entry(theme.ok(), theme.muted(facts), width));
+        lines.extend(entry(theme.ok(), theme.muted(describe_machine(cx, node, seen)), width));
     }
     lines
+}
+
+fn describe_machine(cx: &Context, node: &NodeState, seen: &NodeSeen) -> String {
+    let machine = format!("{}, {} free", seen.system, units::bytes(seen.free_bytes));
+    // Once a task has changed the node, the etcd version from the survey may be out of date.
+    if node.tasks.iter().any(is_changed) {
+        return machine;
+    }
+
+    // Before an upgrade, `installed` is empty, because it is about the cluster file's version.
+    let running =
+        if seen.runs() { cx.run.versions.get(node.plan.name.as_str()).copied() } else { None };
+    match running.or(seen.installed) {
+        Some(version) => format!("{machine}, etcd {version}"),
+        None if seen.runs() => format!("{machine}, etcd is running"),
+        None => format!("{machine}, no etcd"),
+    }
 }
 
 fn member_lines(node: &NodeState, theme: &Theme, width: usize) -> Vec<Line<'static>> {
@@ -191,6 +243,7 @@ fn task_lines(
         Some((TaskOutcome::Failed { .. }, _)) => (theme.error(), theme.bad, String::new()),
         Some(_) => (theme.warning(), theme.plain, String::new()),
     };
+
     let mut lines = entry(symbol, Span::styled(&task.plan.title, style), width);
     if let Some(last) = lines.last_mut().filter(|line| line.width() + note.len() + 2 <= width) {
         last.push_span(theme.muted(text::align_right(&note, width - last.width())));
@@ -239,7 +292,7 @@ fn progress_lines(
     let activity = match upload {
         _ if is_known && above == Above::BarAndActivity => return Vec::new(),
         Some((sent, bytes)) => format!("{message}, {}", text::bytes_of(sent, Some(bytes))),
-        // apt's output follows, and says the same.
+        // apt's output follows, with the same information.
         None if is_known && above == Above::Bar => return Vec::new(),
         None => message.clone(),
     };

@@ -58,9 +58,12 @@ pub(crate) fn choice(
     let (pointer, style) = theme.pointer(selected);
     let spare = writer.width().saturating_sub(2 + text::width(&title) + text::width(&description));
     let pad = " ".repeat(column.saturating_sub(text::width(&title)).max(2).min(spare));
+
     let mut line = Line::from(vec![pointer, Span::styled(title, style)]);
-    let style = if selected { theme.plain } else { theme.dim };
-    line.extend((spare >= 2).then(|| Span::styled(pad + &description, style)));
+    if spare >= 2 {
+        let style = if selected { theme.plain } else { theme.dim };
+        line.push_span(Span::styled(pad + &description, style));
+    }
     writer.line(line);
 }
 

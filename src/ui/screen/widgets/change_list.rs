@@ -35,11 +35,12 @@ pub(crate) fn rows(cx: &Context, theme: &Theme, width: u16) -> u16 {
 /// If the steps do not fit, shows those around the current one.
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let steps = steps(cx);
-    let current = steps.iter().position(|(status, ..)| *status == StepStatus::Current);
+    let current = steps.iter().position(|step| step.status == StepStatus::Current);
     let position = current.map(|index| format!("step {} of {}", index + 1, steps.len()));
     let title = cx.run.operation_kind().progress_heading();
     let panel = Panel::new(title).active(true).summary(position.unwrap_or_default());
     let mut writer = panel.draw(theme, area, buf);
+
     let mut lines = Vec::new();
     let mut focus = 0;
     for (index, step) in steps.iter().enumerate() {
@@ -48,26 +49,34 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         }
         lines.extend(step_lines(index + 1, step, writer.width(), theme));
     }
+
     let rows = writer.rows_left();
     let first = focus.saturating_sub(rows / 2).min(lines.len().saturating_sub(rows));
     writer.lines(lines.into_iter().skip(first).take(rows));
 }
 
-/// A step's status, title and note.
-type Row<'a> = (StepStatus, &'a str, String);
+struct Row<'a> {
+    status: StepStatus,
+    title: &'a str,
+    note: String,
+}
 
 fn steps(cx: &Context) -> Vec<Row<'_>> {
     let changes = cx.run.changes.rows().iter().map(|change| change_row(cx, change));
-    let verified = cx.run.nodes.iter().filter(|node| node.is_past(Step::Verify)).count();
-    let verify = match (cx.run.changes.is_verifying(), cx.run.nodes.len()) {
-        (false, _) => (StepStatus::Pending, "Verify", String::new()),
-        (true, total) if verified == total => (StepStatus::Done, "Verify", String::new()),
-        (true, _) if cx.run.guidance.pause().is_some() => {
-            (StepStatus::Current, "Verify", "next".to_owned())
-        }
-        (true, _) => (StepStatus::Current, "Verify", "checking every member".to_owned()),
+    changes.chain([verify_row(cx)]).collect()
+}
+
+fn verify_row(cx: &Context) -> Row<'static> {
+    let (status, note) = if !cx.run.changes.is_verifying() {
+        (StepStatus::Pending, "")
+    } else if cx.run.nodes.iter().all(|node| node.is_past(Step::Verify)) {
+        (StepStatus::Done, "")
+    } else if cx.run.guidance.pause().is_some() {
+        (StepStatus::Current, "next")
+    } else {
+        (StepStatus::Current, "checking every member")
     };
-    changes.chain([verify]).collect()
+    Row { status, title: "Verify", note: note.to_owned() }
 }
 
 fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
@@ -90,7 +99,7 @@ fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
         }
         ChangeStatus::NotNeeded => (StepStatus::Pending, "not needed".to_owned()),
     };
-    (status, &change.change.title, note)
+    Row { status, title: &change.change.title, note }
 }
 
 /// One word for what the current change is doing, such as "restarting". The status line names the
@@ -109,7 +118,7 @@ fn activity(cx: &Context) -> &'static str {
 /// Wraps the title. The note is left out unless it fits as a whole.
 fn step_lines(
     number: usize,
-    (status, title, note): &Row<'_>,
+    Row { status, title, note }: &Row<'_>,
     width: usize,
     theme: &Theme,
 ) -> Vec<Line<'static>> {
@@ -118,20 +127,23 @@ fn step_lines(
         StepStatus::Pending => theme.dim,
         StepStatus::Done | StepStatus::Failed => theme.plain,
     };
-    let line = |(index, title): (usize, String)| {
-        let mut line = match index {
-            0 => Line::from(vec![
-                theme.status(*status),
-                Span::styled(format!("{number:>3}  "), style),
-            ]),
-            _ => Line::from(" ".repeat(LEAD_WIDTH)),
+
+    let mut lines = Vec::new();
+    for title in text::wrap(title, width.saturating_sub(LEAD_WIDTH), "", "") {
+        let mut line = if lines.is_empty() {
+            Line::from(vec![theme.status(*status), Span::styled(format!("{number:>3}  "), style)])
+        } else {
+            Line::from(" ".repeat(LEAD_WIDTH))
         };
         line.push_span(Span::styled(title, style));
-        let spare = width.saturating_sub(line.width());
-        let fits = index == 0 && text::width(note) + 2 <= spare;
-        line.extend(fits.then(|| theme.muted(text::align_right(note, spare))));
-        line
-    };
-    let lines = text::wrap(title, width.saturating_sub(LEAD_WIDTH), "", "");
-    lines.into_iter().enumerate().map(line).collect()
+        lines.push(line);
+    }
+
+    if let Some(first) = lines.first_mut() {
+        let spare = width.saturating_sub(first.width());
+        if text::width(note) + 2 <= spare {
+            first.push_span(theme.muted(text::align_right(note, spare)));
+        }
+    }
+    lines
 }

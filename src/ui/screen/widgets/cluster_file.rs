@@ -20,14 +20,17 @@ pub(crate) fn draw(
 ) {
     let lines = file.lines().filter_map(|line| line.split(" #").next()).map(str::trim_end);
     let lines: Vec<_> = lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
+
     let (area, buf) = writer.take(writer.rows_left());
     let mut rest = Panel::inner(area);
     let columns: Vec<_> = lines.chunks(usize::from(rest.height).max(1)).collect();
     let width = |column: &[&str]| column.iter().map(|line| text::width(line)).max().unwrap_or(0);
+
     let needed: usize = columns.iter().map(|column| width(column) + COLUMN_GAP).sum();
     let is_whole = needed <= usize::from(rest.width) + COLUMN_GAP;
     let summary = if is_whole { state.to_owned() } else { format!("its beginning; {state}") };
     Panel::new("cluster.toml").subtitle(origin).summary(summary).draw(theme, area, buf);
+
     for column in columns {
         if cells(width(column)) > rest.width {
             break;
@@ -49,26 +52,43 @@ pub(crate) fn draw_numbered(
     mut writer: RowWriter<'_>,
 ) {
     let mut writer = Panel::new("The cluster file").fill(theme, &mut writer, 0);
-    let (width, height) = (writer.width().saturating_sub(NUMBER_WIDTH + 3), writer.rows_left());
-    let rows = (1..).zip(file.lines()).flat_map(|(number, line)| {
-        let parts = text::wrap_code(line, width).into_iter().enumerate();
-        parts.map(move |(index, part)| (number, index == 0, line.starts_with('#'), part))
-    });
-    let rows: Vec<_> = rows.collect();
-    let center = rows.iter().position(|(number, ..)| Some(*number) == marked).unwrap_or(0);
+    let width = writer.width().saturating_sub(NUMBER_WIDTH + 3);
+    let height = writer.rows_left();
+    let rows = numbered_rows(file, width);
+    let center = rows.iter().position(|row| Some(row.line_number) == marked).unwrap_or(0);
     let first = center.saturating_sub(height / 2).min(rows.len().saturating_sub(height));
-    for (number, is_start, is_comment, part) in rows.iter().skip(first).take(height) {
-        let (symbol, content) = if marked == Some(*number) {
-            (theme.error(), Span::styled(part, theme.bad).into())
-        } else if *is_comment {
-            (" ".into(), theme.muted(part).into())
+
+    for row in rows.iter().skip(first).take(height) {
+        let (symbol, content) = if marked == Some(row.line_number) {
+            (theme.error(), Span::styled(&row.text, theme.bad).into())
+        } else if row.is_comment {
+            (" ".into(), theme.muted(&row.text).into())
         } else {
-            (" ".into(), highlight(part, theme))
+            (" ".into(), highlight(&row.text, theme))
         };
-        let number = if *is_start { number.to_string() } else { String::new() };
+        let number = if row.starts_line { row.line_number.to_string() } else { String::new() };
         let start = [symbol, theme.muted(format!("{number:>NUMBER_WIDTH$}  "))];
         writer.line(start.into_iter().chain(content).collect::<Line<'_>>());
     }
+}
+
+/// A line of the file, or a part of one that is wrapped.
+struct NumberedRow {
+    line_number: usize,
+    starts_line: bool,
+    is_comment: bool,
+    text: String,
+}
+
+fn numbered_rows(file: &str, width: usize) -> Vec<NumberedRow> {
+    let mut rows = Vec::new();
+    for (line_number, line) in (1..).zip(file.lines()) {
+        let is_comment = line.starts_with('#');
+        for (index, text) in text::wrap_code(line, width).into_iter().enumerate() {
+            rows.push(NumberedRow { line_number, starts_line: index == 0, is_comment, text });
+        }
+    }
+    rows
 }
 
 fn highlight<'a>(line: &'a str, theme: &Theme) -> Line<'a> {

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     app::confirmation::{Confirmation, Question, instruction, reset_warning_for},
     cluster::MemberName,
-    event::{Remedy, words::list},
+    event::{Remedy, Step, words::list},
     logic::steps::install::peer_copy,
     runtime::ssh::{
         host_keys::fingerprint_command,
@@ -43,7 +43,9 @@ pub(crate) fn draw(
     let (title, paragraphs) = dialog_text(model, dialog);
     let width = MAX_WIDTH.min(body.width);
     let available = usize::from(width.saturating_sub(4));
-    let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
+    let lines: Vec<_> =
+        paragraphs.iter().flat_map(|paragraph| text::wrap(paragraph, available, "", "")).collect();
+
     let answers = if dialog.takes_text() { 1 } else { dialog.choices().len() };
     let height = cells(lines.len() + answers + 3).min(body.height);
     let area = Rect {
@@ -52,33 +54,36 @@ pub(crate) fn draw(
         width,
         height,
     };
+
     clear_for_dialog(area, theme, buf);
     let inner = Panel::inner(area);
     let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
     let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));
-    let mut text_writer = RowWriter::new(text_area, buf);
-    text_writer.lines(lines);
-    if let Dialog::Prompt(pending) = dialog
-        && dialog.takes_text()
-    {
-        return Some(draw_input(
-            &field::masked_input(pending),
-            pending.input.0.cursor(),
-            inner,
-            &mut writer,
-        ));
+    RowWriter::new(text_area, buf).lines(lines);
+
+    match dialog {
+        Dialog::Prompt(pending) if dialog.takes_text() => {
+            let masked = field::masked_input(pending);
+            Some(draw_input(&masked, pending.input.0.cursor(), inner, &mut writer))
+        }
+        Dialog::Input { input, .. } => {
+            Some(draw_input(input.0.value(), input.0.cursor(), inner, &mut writer))
+        }
+        _ => {
+            draw_choices(model, dialog, theme, &mut writer);
+            None
+        }
     }
-    if let Dialog::Input { input: line, .. } = dialog {
-        return Some(draw_input(line.0.value(), line.0.cursor(), inner, &mut writer));
-    }
-    let visible = writer.visible(answers, dialog.selected(), 0);
-    for (index, choice) in dialog.choices().iter().enumerate().take(visible.end).skip(visible.start)
-    {
+}
+
+fn draw_choices(model: &Model, dialog: &Dialog, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let choices = dialog.choices();
+    let visible = writer.visible(choices.len(), dialog.selected(), 0);
+    for (index, choice) in choices.iter().enumerate().take(visible.end).skip(visible.start) {
         model.add_target(writer.next_row(), Target::Entry(index));
         let (pointer, style) = theme.pointer(index == dialog.selected());
         writer.line(Line::from(vec![pointer, Span::styled(dialog.label(*choice), style)]));
     }
-    None
 }
 
 /// Writes the line being typed; returns the cursor's position.
@@ -90,88 +95,99 @@ fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))
 }
 
+/// The dialog's title and paragraphs.
 fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
-    let command = operations::command(model);
     match dialog {
-        Dialog::Choose { kind: DialogKind::StartRun, .. } => (
-            "Change these machines now?",
-            vec![
-                "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
-                 the date added."
-                    .to_owned(),
-                format!("q stops safely at any time. `{command}` continues."),
-            ],
-        ),
-        Dialog::Choose { kind: DialogKind::Undo { node, step }, .. } => (
-            "Undo this step?",
-            vec![
-                format!(
-                    "This undoes {} on {}, and any later steps there.",
-                    step.title(),
-                    model.run.nodes.get(*node).map_or("this node", |n| n.plan.name.as_str())
-                ),
-                "Files are renamed, never deleted. The other nodes are not touched.".to_owned(),
-            ],
-        ),
-        Dialog::Choose { kind: DialogKind::Stop, .. } => (
-            "Stop?",
-            vec![
-                format!(
-                    "\"Stop after this change\" is always safe: nothing is left half done, and \
-                     `{command}` continues from there."
-                ),
-                "\"Stop now\" leaves the current command running on the node; the next run checks \
-                 how it ended."
-                    .to_owned(),
-            ],
-        ),
-        Dialog::Choose { kind: DialogKind::Install { packages, replaces_sample }, .. } => install_text(packages, *replaces_sample),
-        Dialog::Choose { kind: DialogKind::HostKey(presented), .. } => host_key_text(model, presented),
-        Dialog::Choose { kind: DialogKind::MoveAside { file }, .. } => (
-            "There is already a cluster file",
-            vec![
-                format!("{file} differs from your answers."),
-                "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
-            ],
-        ),
-        Dialog::Choose { kind: DialogKind::OtherCa(offer), .. } => other_ca::question(offer),
-        Dialog::Choose { kind: DialogKind::NewCa, .. } => fixes::new_ca_question(),
-        Dialog::Choose { kind: DialogKind::NotSaved(error), .. } => ("Nothing was saved", vec![error.to_sentence()]),
-        Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
-        Dialog::Choose { kind: DialogKind::Exam { nodes, .. }, .. } | Dialog::Input { kind: DialogKind::Exam { nodes, .. }, .. } => exam_text(model, nodes),
-        Dialog::Choose { kind: DialogKind::InjectFault(_), .. } => (
-            "Break something",
-            vec!["Then find out what is wrong, and repair it.".to_owned()],
-        ),
-        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => {
-            remedy_text(node, remedy)
+        Dialog::Choose { kind, .. } => question_text(model, kind, ""),
+        Dialog::Input { kind, name, .. } => question_text(model, kind, name),
+        Dialog::Prompt(pending) => prompt_text(model, &pending.prompt),
+    }
+}
+
+/// `name` is the text that the user has to type, if any.
+fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str, Vec<String>) {
+    match kind {
+        DialogKind::StartRun => start_run_text(model),
+        DialogKind::Undo { node, step } => undo_text(model, *node, *step),
+        DialogKind::Stop => stop_text(model),
+        DialogKind::Install { packages, replaces_sample } => {
+            install_text(packages, *replaces_sample)
         }
-        Dialog::Choose { kind: DialogKind::Student, .. } | Dialog::Input { kind: DialogKind::Student, .. } => student_text(),
-        Dialog::Choose { kind: DialogKind::Bookmark, .. } | Dialog::Input { kind: DialogKind::Bookmark, .. } => (
+        DialogKind::HostKey(presented) => host_key_text(model, presented),
+        DialogKind::MoveAside { file } => move_aside_text(file),
+        DialogKind::OtherCa(offer) => other_ca::question(offer),
+        DialogKind::NewCa => fixes::new_ca_question(),
+        DialogKind::NotSaved(error) => ("Nothing was saved", vec![error.to_sentence()]),
+        DialogKind::PastedLists(_) => lists_text(),
+        DialogKind::Exam { nodes, .. } => exam_text(model, nodes),
+        DialogKind::InjectFault(_) => {
+            ("Break something", vec!["Then find out what is wrong, and repair it.".to_owned()])
+        }
+        DialogKind::Remedy { node, remedy } => remedy_text(node, remedy),
+        DialogKind::Student => student_text(),
+        DialogKind::Bookmark => (
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
         ),
-        Dialog::Input { kind: DialogKind::UndoAll, name, .. } => reset_text(model, name),
-        Dialog::Input { kind: DialogKind::Confirm(asked), name, .. } => confirmation_text(model, *asked, name),
-        Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
-            "Start the lab over?",
-            vec![
-                "This removes etcd from all machines, and renames its data, settings and \
-                 certificates. A new report begins, so save this one first."
-                    .to_owned(),
-                instruction(name),
-            ],
-        ),
-        Dialog::Choose { kind: DialogKind::Confirm(_) | DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::StartOver, .. }
-        | Dialog::Input { .. } => lose_quorum_text(dialog),
-        Dialog::Prompt(question) => prompt_text(model, &question.prompt),
+        DialogKind::UndoAll => reset_text(model, name),
+        DialogKind::Confirm(asked) => confirmation_text(model, *asked, name),
+        DialogKind::StartOver => start_over_text(name),
+        DialogKind::LoseQuorum { .. } => lose_quorum_text(name),
     }
+}
+
+fn start_run_text(model: &Model) -> (&'static str, Vec<String>) {
+    let command = operations::command(model);
+    let paragraphs = vec![
+        "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
+         the date added."
+            .to_owned(),
+        format!("q stops safely at any time. `{command}` continues."),
+    ];
+    ("Change these machines now?", paragraphs)
+}
+
+fn undo_text(model: &Model, node: usize, step: Step) -> (&'static str, Vec<String>) {
+    let name = model.run.nodes.get(node).map_or("this node", |node| node.plan.name.as_str());
+    let paragraphs = vec![
+        format!("This undoes {} on {name}, and any later steps there.", step.title()),
+        "Files are renamed, never deleted. The other nodes are not touched.".to_owned(),
+    ];
+    ("Undo this step?", paragraphs)
+}
+
+fn stop_text(model: &Model) -> (&'static str, Vec<String>) {
+    let command = operations::command(model);
+    let paragraphs = vec![
+        format!(
+            "\"Stop after this change\" is always safe: nothing is left half done, and \
+             `{command}` continues from there."
+        ),
+        "\"Stop now\" leaves the current command running on the node; the next run checks \
+         how it ended."
+            .to_owned(),
+    ];
+    ("Stop?", paragraphs)
+}
+
+fn move_aside_text(file: &str) -> (&'static str, Vec<String>) {
+    let paragraphs = vec![
+        format!("{file} differs from your answers."),
+        "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
+    ];
+    ("There is already a cluster file", paragraphs)
+}
+
+fn start_over_text(name: &str) -> (&'static str, Vec<String>) {
+    let effect = "This removes etcd from all machines, and renames its data, settings and \
+                  certificates. A new report begins, so save this one first.";
+    ("Start the lab over?", vec![effect.to_owned(), instruction(name)])
 }
 
 fn reset_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
     let effect = "This stops etcd on all machines, and renames its data, settings and certificates. \
                   The packages stay. You then return to the review.";
-    let clients = applications::standings(model).iter().map(|known| &known.client);
+    let clients = applications::standings(model).iter().map(|status| &status.client);
 
     let mut paragraphs = vec![effect.to_owned()];
     paragraphs.extend(reset_warning_for(clients));
@@ -182,17 +198,18 @@ fn reset_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
 fn install_text(packages: &str, replaces_sample: bool) -> (&'static str, Vec<String>) {
     let machines = "The machines run on this computer, in a network of their own. \
                     `quorate practice delete` removes everything.";
-    let sample = replaces_sample.then(|| {
-        "They replace the sample cluster of `scripts/try`, with its data and backups.".to_owned()
-    });
-    let tools = (!packages.is_empty()).then(|| {
+    let mut paragraphs = vec![machines.to_owned()];
+
+    if replaces_sample {
+        let sample = "They replace the sample cluster of `scripts/try`, with its data and backups.";
+        paragraphs.push(sample.to_owned());
+    }
+    if !packages.is_empty() {
         let names = packages.replace(',', "");
-        format!("This installs what they need, here, as root: apt-get install {names}")
-    });
-    (
-        "Build practice machines?",
-        [machines.to_owned()].into_iter().chain(sample).chain(tools).collect(),
-    )
+        paragraphs
+            .push(format!("This installs what they need, here, as root: apt-get install {names}"));
+    }
+    ("Build practice machines?", paragraphs)
 }
 
 fn confirmation_text(
@@ -242,6 +259,7 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
     let Remedy::File { from, path, owner, lines } = remedy else { return ("", Vec::new()) };
     let mut paragraphs =
         vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
+
     let content: Vec<_> = lines.iter().filter(|line| !line.trim().is_empty()).collect();
     paragraphs.extend(
         content.iter().take(MAX_FILE_LINES).map(|line| text::fit(line, usize::from(MAX_WIDTH) - 5)),
@@ -249,6 +267,7 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
     if content.len() > MAX_FILE_LINES {
         paragraphs.push(format!("… and {} more lines", content.len() - MAX_FILE_LINES));
     }
+
     if lines.iter().any(|line| peer_copy::has_credentials(line)) {
         paragraphs.push("It also contains a login, which is copied but never shown.".to_owned());
     }
@@ -261,40 +280,60 @@ fn host_key_text(model: &Model, presented: &PresentedHostKey) -> (&'static str, 
     let host = &presented.host;
     let fingerprint = &presented.fingerprint;
     match &presented.status {
-        HostKeyStatus::Changed { location, known } => (
-            "The host key has changed",
-            vec![
-                format!("{host} had the key {known} ({}). Now it shows", model.describe_location(location)),
+        HostKeyStatus::Changed { location, known } => {
+            let entry = model.describe_location(location);
+            let paragraphs = vec![
+                format!("{host} had the key {known} ({entry}). Now it shows"),
                 fingerprint.clone(),
-                "The machine was reinstalled, or someone is intercepting the connection. If you know \
-                 why, remove the old key:"
+                "The machine was reinstalled, or someone is intercepting the connection. If you \
+                 know why, remove the old key:"
                     .to_owned(),
                 format!("ssh-keygen -R '{host}' -f {}", model.path(&location.file)),
-            ],
-        ),
-        HostKeyStatus::Revoked(location) => (
-            "This key was revoked",
-            vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.describe_location(location))],
-        ),
+            ];
+            ("The host key has changed", paragraphs)
+        }
+        HostKeyStatus::Revoked(location) => {
+            let entry = model.describe_location(location);
+            let warning = format!("{host} shows {fingerprint}, which is revoked in {entry}.");
+            ("This key was revoked", vec![warning])
+        }
         HostKeyStatus::New | HostKeyStatus::Known(_) => {
             let key = model.answers.access.keys.get(host);
-            let prompt = Prompt::HostKey {
-                host: host.clone(),
-                address: presented.address,
-                key_type: presented.key_type.clone(),
-                fingerprint: fingerprint.clone(),
-                replaces: key.and_then(|key| key.replaces.clone()),
-            };
-            prompt_text(model, &prompt)
+            let replaces = key.and_then(|key| key.replaces.as_deref());
+            new_host_key_text(host, &presented.key_type, fingerprint, replaces)
         }
     }
 }
 
-fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
-    let name = match dialog {
-        Dialog::Input { name, .. } => name.as_str(),
-        _ => "",
+/// `replaces` is the key of the machine that this one replaces.
+fn new_host_key_text(
+    host: &str,
+    key_type: &str,
+    fingerprint: &str,
+    replaces: Option<&str>,
+) -> (&'static str, Vec<String>) {
+    let (introduction, closing) = match replaces {
+        None => (
+            format!("{host} is new to this computer. Its {key_type} key is"),
+            format!("A machine posing as {host} would receive the cluster's private keys."),
+        ),
+        Some(old_key) => (
+            format!("{host} is a new machine. Its {key_type} key is"),
+            format!("The old machine had {old_key}."),
+        ),
     };
+
+    let paragraphs = vec![
+        introduction,
+        fingerprint.to_owned(),
+        "On its console, run this, and paste the output here:".to_owned(),
+        fingerprint_command(key_type),
+        closing,
+    ];
+    ("Is this the machine you mean?", paragraphs)
+}
+
+fn lose_quorum_text(name: &str) -> (&'static str, Vec<String>) {
     (
         "Stop another member and lose the quorum?",
         vec![
@@ -307,49 +346,36 @@ fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
 }
 
 fn prompt_text(model: &Model, request: &Prompt) -> (&'static str, Vec<String>) {
-    let retry_prefix = |is_retry: &bool| if *is_retry { "That did not work. " } else { "" };
     match request {
         Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
-            let mut paragraphs = vec![
-                match replaces {
-                    None => format!("{host} is new to this computer. Its {key_type} key is"),
-                    Some(_) => format!("{host} is a new machine. Its {key_type} key is"),
-                },
-                fingerprint.clone(),
-            ];
-            paragraphs.push("On its console, run this, and paste the output here:".to_owned());
-            paragraphs.push(fingerprint_command(key_type));
-            paragraphs.push(match replaces {
-                None => {
-                    format!("A machine posing as {host} would receive the cluster's private keys.")
-                }
-                Some(known) => format!("The old machine had {known}."),
-            });
-            ("Is this the machine you mean?", paragraphs)
+            new_host_key_text(host, key_type, fingerprint, replaces.as_deref())
         }
-        Prompt::Passphrase { file, is_retry } => (
-            "Passphrase",
-            vec![format!("{}Passphrase for {}:", retry_prefix(is_retry), model.path(file))],
-        ),
+        Prompt::Passphrase { file, is_retry } => {
+            login_text("Passphrase", &format!("Passphrase for {}:", model.path(file)), *is_retry)
+        }
         Prompt::Password { user, host, is_retry, .. } => {
-            ("Password", vec![format!("{}Password for {user} on {host}:", retry_prefix(is_retry))])
+            login_text("Password", &format!("Password for {user} on {host}:"), *is_retry)
         }
         Prompt::Interactive { host, prompt, is_retry, .. } => {
-            ("The server asks", vec![format!("{}{host}: {prompt}", retry_prefix(is_retry))])
+            login_text("The server asks", &format!("{host}: {prompt}"), *is_retry)
         }
         Prompt::EtcdLogin { user, is_retry } => {
-            let question = user.as_ref().map_or_else(
-                || "etcd's authentication is on. User (Enter for root):".to_owned(),
-                |user| format!("Password for {user} in etcd:"),
-            );
-            ("Log in to etcd", vec![format!("{}{question}", retry_prefix(is_retry))])
+            let question = match user {
+                Some(user) => format!("Password for {user} in etcd:"),
+                None => "etcd's authentication is on. User (Enter for root):".to_owned(),
+            };
+            login_text("Log in to etcd", &question, *is_retry)
         }
-        Prompt::SudoPassword { owner: user, host, is_retry, .. } => (
-            "sudo password",
-            vec![format!(
-                "{}sudo on {host} needs the password for {user}. It is tried on this machine first.",
-                retry_prefix(is_retry)
-            )],
-        ),
+        Prompt::SudoPassword { owner: user, host, is_retry, .. } => {
+            let question = format!(
+                "sudo on {host} needs the password for {user}. It is tried on this machine first."
+            );
+            login_text("sudo password", &question, *is_retry)
+        }
     }
+}
+
+fn login_text(title: &'static str, question: &str, is_retry: bool) -> (&'static str, Vec<String>) {
+    let prefix = if is_retry { "That did not work. " } else { "" };
+    (title, vec![format!("{prefix}{question}")])
 }

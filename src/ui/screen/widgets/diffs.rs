@@ -30,10 +30,11 @@ fn lines(diff: &[String], theme: &Theme, width: usize) -> Vec<Line<'static>> {
         let mut near = diff.iter().take(index + 2).skip(index.saturating_sub(1));
         near.any(|line| line.starts_with(['+', '-']))
     };
-    let numbered: Vec<_> =
+    let flagged: Vec<_> =
         diff.iter().enumerate().map(|(i, line)| (is_near_change(i), line)).collect();
+
     let mut lines = Vec::new();
-    for run in numbered.chunk_by(|one, other| one.0 == other.0) {
+    for run in flagged.chunk_by(|(is_near, _), (is_next_near, _)| is_near == is_next_near) {
         if run.len() > 1 && run.iter().all(|(is_near, _)| !is_near) {
             lines.push(theme.muted(format!("  ({} unchanged lines)", run.len())).into());
             continue;

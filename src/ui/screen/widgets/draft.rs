@@ -11,10 +11,9 @@ use crate::{
 
 /// Until the answers are complete, there is no file to show.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
-    let answers = etcd::cluster(cx).and_then(|cluster| Ok((etcd::section(cx, &cluster)?, cluster)));
-    let Ok((settings, cluster)) = answers else {
-        return;
-    };
+    let Ok(cluster) = etcd::cluster(cx) else { return };
+    let Ok(settings) = etcd::section(cx, &cluster) else { return };
+
     let used_for = etcd::purpose::current(&cx.answers.etcd);
     let is_lab = etcd::purpose::is_lab(&cx.answers.etcd);
     let firewall = clients::policy(cx).ok().flatten();

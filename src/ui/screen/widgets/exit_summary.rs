@@ -17,6 +17,7 @@ use crate::{
 pub fn lines(model: &Model) -> Vec<String> {
     let Some(started) = &model.run.started else { return Vec::new() };
     let name = &started.cluster;
+
     if let Some(file) = model.saved_plan() {
         let plan = model.run.plan.as_deref().unwrap_or_default();
         return vec![
@@ -25,6 +26,7 @@ pub fn lines(model: &Model) -> Vec<String> {
             format!("  To run it     quorate up {} --plan {plan}", model.cluster_arg()),
         ];
     }
+
     if model.live.exam().is_some() {
         return vec![
             format!("Your exam is not finished, so {name} stays set aside."),
@@ -37,6 +39,7 @@ pub fn lines(model: &Model) -> Vec<String> {
             continue_line(model),
         ];
     }
+
     if started.intent == Intent::Check
         && let Some(status) = model.run.change_since_verdict()
         && model.run.has_recovered()
@@ -44,14 +47,32 @@ pub fn lines(model: &Model) -> Vec<String> {
         let verdict = format!("{name} is healthy again. {}", live::headline(model, status));
         return vec![verdict, continue_line(model)];
     }
-    if !model.succeeded() {
-        return failure_summary(model, name, started.intent);
+
+    if model.succeeded() {
+        success_summary(model, name)
+    } else {
+        failure_summary(model, name, started.intent)
     }
+}
+
+fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
+    let mut lines = member_table::lines(&model.run, model.window.0.into());
+    lines.push(model.run.restore_result() + &verdict(model, name));
+    lines.extend(model.run.reminders());
+    lines.extend(change_line(model));
+
+    // `scripts/try` prints the next commands itself, since its quorate is not in the PATH.
+    if !model.is_unattended {
+        lines.extend(next_commands(model));
+    }
+    lines
+}
+
+fn verdict(model: &Model, name: &ClusterName) -> String {
     let total = model.run.nodes.len();
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
-    let mut lines = member_table::lines(&model.run, model.window.0.into());
-    let verdict = match verification_level(&model.run) {
+    match verification_level(&model.run) {
         VerificationLevel::Healthy => {
             format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
         }
@@ -61,26 +82,25 @@ pub fn lines(model: &Model) -> Vec<String> {
         VerificationLevel::Unverified => {
             format!("{name} needs attention: not every member could be checked{time}.")
         }
-    };
-    lines.push(model.run.restore_result() + &verdict);
-    lines.extend(model.run.reminders());
-    lines.extend(change_line(model));
-    // `scripts/try` prints the next commands itself, since its quorate is not in the PATH.
-    if model.is_unattended {
-        return lines;
     }
+}
 
+fn next_commands(model: &Model) -> Vec<String> {
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
     let cluster_arg = model.cluster_arg();
-    lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
-    match lab_command(model, " stop").zip(lab_command(model, " delete")) {
-        Some((stop, delete)) => lines.extend([
-            format!("The {} practice machines are still running.", number(total)),
+    let mut lines = vec![format!("  Open a shell  quorate shell {first} {cluster_arg}")];
+
+    if let Some(stop) = lab_command(model, " stop")
+        && let Some(delete) = lab_command(model, " delete")
+    {
+        lines.extend([
+            format!("The {} practice machines are still running.", number(model.run.nodes.len())),
             continue_line(model),
             format!("  Shut down     {stop}"),
             format!("  Remove        {delete}"),
-        ]),
-        None => lines.push(format!("  Check again   {}", check_command(model))),
+        ]);
+    } else {
+        lines.push(format!("  Check again   {}", check_command(model)));
     }
     lines
 }
@@ -109,6 +129,7 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
         Intent::Up if has_begun => "Setup",
         _ => "Check",
     };
+
     let message = if intent == Intent::Check && model.live.hides_cause() {
         Some("The exercise's fault is not repaired yet.".to_owned())
     } else {

@@ -4,6 +4,7 @@ mod proofs;
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
 use ratatui::{
     buffer::Buffer,
     layout::Rect,
@@ -38,7 +39,7 @@ const SECONDS_PER_DAY: i64 = 86_400;
 /// A small panel drops the least important facts first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Importance {
-    /// Gives way to the proofs, too.
+    /// Dropped even before the proofs.
     Minor,
     Ordinary,
     NeedsAttention,
@@ -130,14 +131,25 @@ pub(crate) fn draw_panel(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let notes: Vec<_> = proofs::age_note(cx).into_iter().chain(hint.map(str::to_owned)).collect();
-    let panel = Panel::new("Details").summary(notes.join(" · "));
+    let notes = proofs::age_note(cx).into_iter().chain(hint.map(str::to_owned)).join(" · ");
+    let panel = Panel::new("Details").summary(notes);
     let mut writer = panel.draw(theme, area, buf);
+
     let width = writer.width();
     let mut facts = all(cx, theme, width);
     let mut proofs = proofs::lines(cx, theme, width);
+    shrink_to_fit(&mut facts, &mut proofs, writer.rows_left());
 
-    while facts.len() + proofs.len() > writer.rows_left() {
+    writer.lines(facts.into_iter().map(|fact| fact.line(theme, width)));
+    if writer.rows_left() > proofs.len() {
+        writer.blank();
+    }
+    writer.lines(proofs);
+}
+
+/// Drops minor facts first, then proofs, then the other facts by importance, each from the end.
+fn shrink_to_fit(facts: &mut Vec<Fact>, proofs: &mut Vec<Line<'static>>, rows: usize) {
+    while facts.len() + proofs.len() > rows {
         let least = facts.iter().enumerate().rev().min_by_key(|(_, fact)| fact.importance);
         match least {
             Some((index, fact)) if fact.importance == Importance::Minor || proofs.is_empty() => {
@@ -146,12 +158,6 @@ pub(crate) fn draw_panel(
             _ => drop(proofs.pop()),
         }
     }
-
-    writer.lines(facts.into_iter().map(|fact| fact.line(theme, width)));
-    if writer.rows_left() > proofs.len() {
-        writer.blank();
-    }
-    writer.lines(proofs);
 }
 
 /// Every fact and proof, with what the panel leaves out.
@@ -169,6 +175,7 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
     let largest = reports.map(|seen| seen.db_bytes).max()?;
     let quota = live::quota(cx);
+
     let size = text::bytes_of(largest, quota);
     let is_tight = nearly_full(largest, quota).is_some();
     let mut fact = if is_tight {
@@ -176,6 +183,7 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     } else {
         Fact::new("database", size)
     };
+
     let cells = width.saturating_sub(fact.value.width() + 2).min(MAX_BAR_WIDTH);
     if let Some(quota) = quota
         && cells >= 8
@@ -196,24 +204,32 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
 /// The connected applications, or those of them that have a problem. If the names do not fit, shows
 /// their number instead.
 fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
-    let all = Some(applications::standings(cx)).filter(|all| !all.is_empty())?;
-    let or_count = |names: String, width, counted: String| {
-        if text::width(&names) <= width { names } else { counted }
-    };
-    let troubled = all.iter().filter(|known| known.problem.is_some());
-    let troubled = troubled
-        .map(|known| format!("{} {}", known.client, known.label(applications::has_file_cas(cx))));
-    let troubled: Vec<_> = troubled.collect();
+    let all = applications::standings(cx);
+    if all.is_empty() {
+        return None;
+    }
+
+    let (troubled, working): (Vec<_>, Vec<_>) =
+        all.iter().partition(|status| status.problem.is_some());
     if troubled.is_empty() {
-        let names: Vec<_> = all.iter().map(|known| known.client.to_string()).collect();
-        let value = or_count(names.join(", "), width, format!("{} connected", all.len()));
+        let names = all.iter().map(|status| &status.client).join(", ");
+        let value = fitting_or(names, width, format!("{} connected", all.len()));
         return Some(Fact::new("applications", value));
     }
+
+    let has_file_cas = applications::has_file_cas(cx);
+    let problems = troubled
+        .iter()
+        .map(|status| format!("{} {}", status.client, status.label(has_file_cas)))
+        .join(", ");
     let counted = format!("{} of {} to update", troubled.len(), all.len());
-    let value = or_count(troubled.join(", "), width.saturating_sub(2), counted);
-    let others = all.iter().filter(|known| known.problem.is_none());
-    let others: Vec<_> = others.map(|known| format!(", {}", known.client)).collect();
-    Some(Fact::with_symbol("applications", theme.warning(), value).with_note(others.concat()))
+    let value = fitting_or(problems, width.saturating_sub(2), counted);
+    let note: String = working.iter().map(|status| format!(", {}", status.client)).collect();
+    Some(Fact::with_symbol("applications", theme.warning(), value).with_note(note))
+}
+
+fn fitting_or(preferred: String, width: usize, fallback: String) -> String {
+    if text::width(&preferred) <= width { preferred } else { fallback }
 }
 
 fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
@@ -241,8 +257,7 @@ fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
 fn version(cx: &Context) -> Option<Fact> {
     let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
     let versions: BTreeSet<_> = reports.map(|seen| seen.version).collect();
-    let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
-    (!versions.is_empty()).then(|| Fact::new("etcd", versions.join(" and ")))
+    (!versions.is_empty()).then(|| Fact::new("etcd", versions.iter().join(" and ")))
 }
 
 fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
@@ -272,6 +287,7 @@ fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
         };
         return Some(Fact::new("first backup", value));
     }
+
     Some(match status.last_good() {
         Some(last) => Fact::new("last backup", describe_time(cx, last.taken_unix, now)?)
             .with_aside(format!(", on {}", last.place())),
@@ -315,10 +331,15 @@ fn broken_connections(cx: &Context, theme: &Theme) -> Option<Fact> {
 /// cluster.
 fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
     let status = live::status(cx)?;
-    let names = Some(status.tunneled()).filter(|names| !names.is_empty())?;
+    let names = status.tunneled();
+    if names.is_empty() {
+        return None;
+    }
+
     let note = if status.is_firewalled() { ", behind a firewall" } else { "" };
-    let value = Some(list(&names)).filter(|names| text::width(names) + note.len() <= width);
-    let value = value.unwrap_or_else(|| count(names.len(), "member"));
+    let listed = list(&names);
+    let fits = text::width(&listed) + note.len() <= width;
+    let value = if fits { listed } else { count(names.len(), "member") };
     Some(Fact::new("asked via SSH", value).with_note(note))
 }
 

@@ -14,6 +14,7 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
     let available = cells.saturating_sub(1);
     let value = field.input.value();
     let selected = form.focus == index;
+
     if !selected || !form.editing() {
         let style = if selected { theme.selected } else { Style::new() };
         // Paths and names tend to share a prefix, so keep the end.
@@ -23,6 +24,7 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
         let pad = " ".repeat(cells.saturating_sub(text::width(&shown)));
         return vec![Span::styled(shown, style), pad.into()];
     }
+
     let style = if field.is_suggestion { theme.selected } else { Style::new() };
     editing_spans(value, field.input.cursor(), cells, [style, theme.selected])
 }

@@ -29,6 +29,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     let mut writer = RowWriter::new(parts.header, buf);
     writer.put(1, title(model, theme, column.saturating_sub(2)));
     writer.put(cells(column), right);
+
     // The step that fails a check would give the fault of an exercise away.
     let is_running_steps = health::checked_at(model).is_none()
         && !model.live.hides_cause()
@@ -46,6 +47,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
         line.push_span(theme.muted(env!("CARGO_PKG_VERSION")));
         return line;
     };
+
     let mode = match &model.mode {
         _ if model.replay.as_ref().is_some_and(|replay| replay.following) => {
             Span::styled("READ-ONLY", theme.strong)
@@ -56,12 +58,17 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
         RunMode::Practice => theme.muted("practice"),
         RunMode::Replay(day) => theme.muted(format!("REPLAY of {day}")),
     };
+
     let available = width.saturating_sub(line.width() + mode.width() + 3);
     let size = format!(" · {}", count(total, "member"));
     let has_room = text::width(&name) + text::width(&size) <= available;
     line.push_span(text::fit_end(&name, available));
-    line.extend(has_room.then(|| theme.muted(size)));
-    line.extend((available > 0 && mode.width() > 0).then(|| theme.muted(" · ")));
+    if has_room {
+        line.push_span(theme.muted(size));
+    }
+    if available > 0 && mode.width() > 0 {
+        line.push_span(theme.muted(" · "));
+    }
     line.push_span(mode);
     line
 }
@@ -92,29 +99,42 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if model.live.is_set_aside_for_exam() {
         return theme.badge("EXAM", theme.busy).into();
     }
+
     let (label, role) = badge(model, theme);
-    let checked = if is_about_cluster(model) { health::checked_at(model) } else { None };
+    Line::from(vec![theme.badge(label, role), theme.muted(format!(" {}", time_note(model)))])
+}
+
+/// The position of a replay, the time of the last check, or the run's elapsed time.
+fn time_note(model: &Model) -> String {
+    if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.following) {
+        return replay::position_label(replay);
+    }
+
+    if is_about_cluster(model)
+        && let Some(time) = health::checked_at(model)
+    {
+        let time = if health::is_checked_just_now(model) { "just now" } else { &time };
+        return format!("checked {time}");
+    }
+
     let elapsed = units::elapsed(model.run_ms());
-    let note = match (model.replay.as_ref().filter(|replay| !replay.following), checked) {
-        (Some(replay), _) => replay::position_label(replay),
-        (None, Some(_)) if health::is_checked_just_now(model) => "checked just now".to_owned(),
-        (None, Some(time)) => format!("checked {time}"),
-        (None, None) => {
-            activity(model).map_or(elapsed.clone(), |text| format!("{text} · {elapsed}"))
-        }
-    };
-    Line::from(vec![theme.badge(label, role), theme.muted(format!(" {note}"))])
+    match activity(model) {
+        Some(activity) => format!("{activity} · {elapsed}"),
+        None => elapsed,
+    }
 }
 
 /// The badge's label and style: the cluster's health once that is verified, and until then the
 /// state of the run.
 fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
     let run = &model.run;
-    let is_checking = model.running() && (run.has_intent(Intent::Check) || !run.ready && !run.went);
+    let is_checking =
+        model.running() && (run.has_intent(Intent::Check) || (!run.ready && !run.went));
     let is_unverified = run.has_intent(Intent::Up)
         && !model.succeeded()
         && run.status.is_none()
         && run.changes.voters().is_empty();
+
     match model.cluster().health {
         _ if is_checking => ("CHECKING", theme.busy),
         ClusterHealth::NotStarted => run_badge(model, theme),
@@ -204,17 +224,24 @@ fn breadcrumb_line(
 ) -> Line<'static> {
     let mut line = Line::default();
     for (index, (status, name)) in steps.iter().enumerate() {
-        line.extend((index > 0).then(|| theme.muted(" ─ ")));
-        let is_named = shows_name(*status);
-        let has_symbol = *status != StepStatus::Pending || !is_named;
-        line.extend(has_symbol.then(|| theme.status(*status)));
-        line.extend((has_symbol && is_named).then(|| Span::raw(" ")));
+        if index > 0 {
+            line.push_span(theme.muted(" ─ "));
+        }
+
         let style = match status {
             StepStatus::Current => theme.accent,
             StepStatus::Failed => theme.bad,
             StepStatus::Done | StepStatus::Pending => theme.dim,
         };
-        line.extend(is_named.then(|| Span::styled(*name, style)));
+        let symbol = theme.status(*status);
+        let name = Span::styled(*name, style);
+        if !shows_name(*status) {
+            line.push_span(symbol);
+        } else if *status == StepStatus::Pending {
+            line.push_span(name);
+        } else {
+            line.extend([symbol, Span::raw(" "), name]);
+        }
     }
     line
 }

@@ -120,6 +120,7 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
             _ => rows.push((key.name.to_owned(), label)),
         }
     }
+
     let line = |(names, label): (String, &str)| {
         let names = Span::styled(text::pad_to_width(&names, DESCRIPTION_COLUMN), theme.accent);
         Line::from(vec![names, label.to_owned().into()])
@@ -128,13 +129,13 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
 }
 
 fn entries(terms: &[(&str, &str)], theme: &Theme, cells: usize) -> Vec<Line<'static>> {
-    let entry = |(word, definition): &(&str, &str)| {
-        let mut term = Some(text::pad_to_width(word, DESCRIPTION_COLUMN));
+    let mut lines = Vec::new();
+    for (term, definition) in terms {
         let rows = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN), "", "");
-        rows.into_iter().map(move |row| {
-            let lead = term.take().unwrap_or_else(|| " ".repeat(DESCRIPTION_COLUMN));
-            Line::from(vec![Span::styled(lead, theme.strong), theme.muted(row)])
-        })
-    };
-    terms.iter().flat_map(entry).collect()
+        for (index, row) in rows.into_iter().enumerate() {
+            let lead = text::pad_to_width(if index == 0 { term } else { "" }, DESCRIPTION_COLUMN);
+            lines.push(Line::from(vec![Span::styled(lead, theme.strong), theme.muted(row)]));
+        }
+    }
+    lines
 }

@@ -1,5 +1,7 @@
 //! Draws the last two rows: the status line and the key hints.
 
+use std::ops::Range;
+
 use ratatui::{
     buffer::Buffer,
     layout::Margin,
@@ -16,6 +18,8 @@ use crate::ui::screen::{
 /// The space between two hints, in cells.
 const GAP: usize = 3;
 const MAX_STATUS_ROWS: usize = 4;
+/// In display order.
+const RIGHT_ALIGNED: [Command; 3] = [Command::Back, Command::Help, Command::Quit];
 
 /// The status line, wrapped for a window of this width. It can be an error, which must not be cut.
 pub(crate) fn status_rows(model: &Model, width: u16) -> Vec<String> {
@@ -33,39 +37,55 @@ pub(crate) fn draw(
     parts: &Parts,
     buf: &mut Buffer,
 ) {
-    let width = usize::from(parts.status_line.width);
     // Not yellow, because a notice can be good news.
     let style = if model.notice.is_some() { theme.strong } else { theme.dim };
     let rows = status.into_iter().map(|row| Span::styled(row, style));
     RowWriter::new(parts.status_line.inner(Margin::new(1, 0)), buf).lines(rows);
-    let key_hints: Vec<_> =
-        key_hints(model).into_iter().filter(|entry| !entry.label.is_empty()).collect();
-    let trailing = [Command::Back, Command::Help, Command::Quit];
-    // Back, Help and Quit are always right-aligned, in this order.
-    let hint_for =
-        |command: &Command| key_hints.iter().find(|entry| entry.commands.contains(command));
-    let right: Vec<_> = trailing.iter().filter_map(hint_for).collect();
+
+    let width = usize::from(parts.status_line.width);
+    draw_key_hints(model, theme, width, &mut RowWriter::new(parts.hints, buf));
+}
+
+fn draw_key_hints(model: &Model, theme: &Theme, width: usize, writer: &mut RowWriter<'_>) {
+    let mut hints = key_hints(model);
+    hints.retain(|hint| !hint.label.is_empty());
+
+    let left: Vec<_> = hints
+        .iter()
+        .filter(|hint| !hint.commands.iter().any(|command| RIGHT_ALIGNED.contains(command)))
+        .collect();
+    let right: Vec<_> = RIGHT_ALIGNED
+        .iter()
+        .filter_map(|command| hints.iter().find(|hint| hint.commands.contains(command)))
+        .collect();
+
     let right_width: usize = right.iter().map(|hint| hint_line(hint, theme).width() + GAP).sum();
     let right_column = (width + GAP).saturating_sub(right_width + 1);
-    let left =
-        key_hints.iter().filter(|entry| !entry.commands.iter().any(|c| trailing.contains(c)));
-    let mut writer = RowWriter::new(parts.hints, buf);
-    for (hints, mut column, end) in
-        [(left.collect(), 1, right_column), (right, right_column, usize::MAX)]
-    {
-        for hint in hints {
-            let line = hint_line(hint, theme);
-            let next = column + line.width() + GAP;
-            // Hints that do not fit are still listed in the help.
-            if next > end {
-                break;
-            }
-            if let Some(command) = hint.single_command() {
-                model.add_target(writer.next_cells(column, line.width()), Target::Key(command));
-            }
-            writer.put(cells(column), line);
-            column = next;
+    put_hints(model, theme, &left, 1..right_column, writer);
+    put_hints(model, theme, &right, right_column..usize::MAX, writer);
+}
+
+/// Writes as many of `hints` as fit into `columns`. The others are still listed in the help.
+fn put_hints(
+    model: &Model,
+    theme: &Theme,
+    hints: &[&KeyHint],
+    columns: Range<usize>,
+    writer: &mut RowWriter<'_>,
+) {
+    let mut column = columns.start;
+    for hint in hints {
+        let line = hint_line(hint, theme);
+        let next = column + line.width() + GAP;
+        if next > columns.end {
+            break;
         }
+
+        if let Some(command) = hint.single_command() {
+            model.add_target(writer.next_cells(column, line.width()), Target::Key(command));
+        }
+        writer.put(cells(column), line);
+        column = next;
     }
 }
 

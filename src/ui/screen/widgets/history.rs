@@ -58,40 +58,55 @@ pub(crate) fn lane_rows(cx: &Context) -> u16 {
 /// which every state change was observed, as in a drill or a recording: the lanes would hide any
 /// other.
 pub(crate) fn draw_lanes(cx: &Context, theme: &Theme, from_ms: u64, area: Rect, buf: &mut Buffer) {
-    let legend = [
+    let mut writer = Panel::new("Timeline").summary(legend(theme)).draw(theme, area, buf);
+
+    let history = &cx.run.history;
+    let first_moment = history.moments().front();
+    let first_ms =
+        first_moment.map_or(cx.run.ms, |first| first.ms.saturating_sub(history.offset_ms()));
+    let from_ms = from_ms.max(first_ms).min(cx.run.ms);
+
+    let members = cx.cluster().members;
+    let longest = members.iter().map(|member| text::width(&member.name)).max().unwrap_or(0);
+    let name_width = longest.min(writer.width() / 3);
+    let columns = writer.width().saturating_sub(name_width + 2) as u64;
+    let has_gaps = writer.rows_left() > 2 * members.len();
+
+    for member in members.iter().take(writer.rows_left()) {
+        let name = names::of_node(cx, &member.name, name_width);
+        let mut line = theme.labeled(&name, name_width + 2, "");
+        line.extend(lane(cx, &member.name, from_ms, columns).map(|mark| mark.cell(theme)));
+        writer.line(line);
+        writer.take(has_gaps.into());
+    }
+    draw_axis(theme, (from_ms, cx.run.ms), name_width + 2, &mut writer);
+}
+
+fn legend(theme: &Theme) -> Vec<Span<'static>> {
+    let entries = [
         (Mark::Leader, "leader"),
         (Mark::Up, "up"),
         (Mark::Waiting, "waiting"),
         (Mark::Down, "down"),
     ];
-    let legend = legend.map(|(mark, word)| [mark.cell(theme), format!(" {word} ").into()]);
-    let mut writer = Panel::new("Timeline").summary(legend.concat()).draw(theme, area, buf);
+    entries.map(|(mark, word)| [mark.cell(theme), format!(" {word} ").into()]).concat()
+}
+
+/// Divides the time since `from_ms` into `columns` cells, and returns the member's mark for each.
+fn lane(cx: &Context, name: &str, from_ms: u64, columns: u64) -> impl Iterator<Item = Mark> {
     let moments = cx.run.history.moments();
-    let members = cx.cluster().members;
-    let offset_ms = cx.run.history.offset_ms();
-    let first_ms = moments.front().map_or(cx.run.ms, |first| first.ms.saturating_sub(offset_ms));
-    let from_ms = from_ms.max(first_ms).min(cx.run.ms);
-    let longest = members.iter().map(|member| text::width(&member.name)).max().unwrap_or(0);
-    let name_width = longest.min(writer.width() / 3);
-    let columns = writer.width().saturating_sub(name_width + 2) as u64;
-    let time = |cell: u64| {
+    let cell_start_ms = move |cell: u64| {
         let run_ms = from_ms + (cx.run.ms - from_ms).saturating_mul(cell) / columns.max(1);
-        run_ms.saturating_add(offset_ms)
+        run_ms.saturating_add(cx.run.history.offset_ms())
     };
-    let covered = |cell| {
-        let first = moments.partition_point(|moment| moment.ms <= time(cell)).saturating_sub(1);
-        moments.range(first..).take_while(move |moment| moment.ms <= time(cell + 1))
-    };
-    let has_gaps = writer.rows_left() > 2 * members.len();
-    for member in members.iter().take(writer.rows_left()) {
-        let mut line =
-            theme.labeled(&names::of_node(cx, &member.name, name_width), name_width + 2, "");
-        let mark = |cell| covered(cell).map(|moment| Mark::of(moment, &member.name)).max();
-        line.extend((0..columns).map(|cell| mark(cell).unwrap_or(Mark::Unseen).cell(theme)));
-        writer.line(line);
-        writer.take(has_gaps.into());
-    }
-    draw_axis(theme, (from_ms, cx.run.ms), name_width + 2, &mut writer);
+
+    (0..columns).map(move |cell| {
+        let start_ms = cell_start_ms(cell);
+        let end_ms = cell_start_ms(cell + 1);
+        let first = moments.partition_point(|moment| moment.ms <= start_ms).saturating_sub(1);
+        let covered = moments.range(first..).take_while(|moment| moment.ms <= end_ms);
+        covered.map(|moment| Mark::of(moment, name)).max().unwrap_or(Mark::Unseen)
+    })
 }
 
 fn draw_axis(

@@ -21,15 +21,11 @@ const GATEWAY_NOTE: &str = "Harmless: quorate's checks use this gateway, etcd's 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let is_overlay = cx.overlay == Some(Overlay::Log);
-    let summary = match journal::tail(cx) {
-        Some(Ok(_)) if is_overlay && cx.scroll.is_scrolled() => "paused while you scroll",
-        Some(Ok(_)) if is_overlay => "following",
-        Some(Ok(_)) => "following · l shows all",
-        _ => "",
-    };
+    let summary = summary(cx, is_overlay);
     let name = names::of_node(cx, node.plan.name.as_str(), writer.width().saturating_sub(24));
     let panel = Panel::new(name).subtitle("etcd's journal").summary(summary).active(is_overlay);
     let mut writer = panel.fill(theme, &mut writer, 0);
+
     let entries = match journal::tail(cx) {
         None => return writer.line(theme.muted("Reading the journal.")),
         Some(Err(error)) => {
@@ -40,19 +36,48 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         }
         Some(Ok(tail)) => &tail.entries,
     };
-    let (width, rows) = (writer.width(), writer.rows_left());
+
+    let width = writer.width().saturating_sub(TIME_WIDTH);
+    let rows = writer.rows_left();
     if is_overlay {
-        let wrap = |entry| lines(cx, entry, theme, width.saturating_sub(TIME_WIDTH));
-        return writer.lines(cx.scroll.tail(entries.iter().flat_map(wrap).collect(), rows));
+        let all = entries.iter().flat_map(|entry| lines(cx, entry, theme, width)).collect();
+        writer.lines(cx.scroll.tail(all, rows));
+    } else {
+        let newest_first =
+            entries.iter().rev().flat_map(|entry| lines(cx, entry, theme, width).into_iter().rev());
+        let visible: Vec<_> = newest_first.take(rows).collect();
+        writer.lines(visible.into_iter().rev());
     }
-    let newest_first = entries.iter().rev().flat_map(|entry| {
-        lines(cx, entry, theme, width.saturating_sub(TIME_WIDTH)).into_iter().rev()
-    });
-    let lines: Vec<_> = newest_first.take(rows).collect();
-    writer.lines(lines.into_iter().rev());
 }
 
+fn summary(cx: &Context, is_overlay: bool) -> &'static str {
+    match journal::tail(cx) {
+        Some(Ok(_)) if is_overlay && cx.scroll.is_scrolled() => "paused while you scroll",
+        Some(Ok(_)) if is_overlay => "following",
+        Some(Ok(_)) => "following · l shows all",
+        _ => "",
+    }
+}
+
+/// The entry after a column with its time. `width` excludes that column.
 fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let timestamp = Timestamp::from_second(entry.at_unix).ok();
+    let time = timestamp.map(|time| cx.local_time(time, TimeStyle::Second)).unwrap_or_default();
+
+    let mut lines = message_lines(cx, entry, theme, width);
+    for (index, line) in lines.iter_mut().enumerate() {
+        let lead = if index == 0 { time.as_str() } else { "" };
+        line.spans.insert(0, theme.muted(text::pad_to_width(lead, TIME_WIDTH)));
+    }
+    lines
+}
+
+fn message_lines(
+    cx: &Context,
+    entry: &JournalEntry,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let (mark, style) = match entry.level {
         Level::Info => ("", theme.plain),
         Level::Warning => ("! ", theme.warn),
@@ -61,6 +86,7 @@ fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec
     let message = text::wrap_code(&format!("{mark}{}", entry.message), width);
     let mut lines: Vec<Line<'_>> =
         message.into_iter().map(|row| vec![Span::styled(row, style)].into()).collect();
+
     match lines.last_mut() {
         _ if entry.fields.is_empty() => {}
         Some(last) if last.width() + 2 + text::width(&entry.fields) <= width => {
@@ -72,18 +98,10 @@ fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec
             lines.extend(fields.into_iter().map(|row| theme.muted(row).into()));
         }
     }
+
     if cx.is_lab() && entry.message.contains(GATEWAY_WARNING) {
         let note = text::wrap(GATEWAY_NOTE, width, "  ", "  ");
         lines.extend(note.into_iter().map(|row| theme.muted(row).into()));
-    }
-
-    let time = Timestamp::from_second(entry.at_unix).ok();
-    let mut time = time.map(|time| cx.local_time(time, TimeStyle::Second));
-    for line in &mut lines {
-        line.spans.insert(
-            0,
-            theme.muted(text::pad_to_width(&time.take().unwrap_or_default(), TIME_WIDTH)),
-        );
     }
     lines
 }

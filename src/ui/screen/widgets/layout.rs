@@ -54,6 +54,7 @@ impl Parts {
         let (top, rest) = split_top(area, HEADER_ROWS);
         let (rest, bottom) = split_bottom(rest, 2 + extras.status_rows);
         let (rest, timeline) = split_bottom(rest, extras.timeline.into());
+
         let max_width = if extras.timeline { MAX_CHAPTERS_WIDTH } else { MAX_SIDEBAR_WIDTH };
         let side_width = match area.width {
             MIN_WIDTH_FOR_SIDEBAR.. if extras.sidebar => {
@@ -62,9 +63,11 @@ impl Parts {
             _ => 0,
         };
         let (page, sidebar) = split_right(rest, side_width);
+
         let has_pane = extras.bottom_pane && area.height >= MIN_HEIGHT_FOR_BOTTOM_PANE;
         let spare = if has_pane { page.height - BODY_ROWS } else { 0 };
         let (body, bottom_pane) = split_bottom(page, spare - spare / 6);
+
         let (header, breadcrumbs) = split_top(top, 1);
         let (status_line, hints) = split_bottom(bottom, 1);
         let [sidebar, bottom_pane, timeline] =

@@ -1,5 +1,6 @@
 //! A step's lesson: whole, or as many sentences as fit.
 
+use itertools::Itertools;
 use ratatui::text::{Line, Span};
 
 use super::{prose, row_writer::RowWriter, theme::Theme};
@@ -37,24 +38,41 @@ pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
 /// steps as a setup. The setup's lessons would give the wrong reasons there, so both have their
 /// own.
 pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
-    let pause = cx.run.guidance.last_pause.as_ref().filter(|_| cx.running());
-    let kind = pause.and_then(|pause| Some(pause.change()?.kind));
-    // A pause before a whole change is reported as `Step::Members`. That step's lesson is about the
-    // member list, so use the lesson for the kind of change instead.
-    let general = || kind.filter(|_| step == Step::Members).map(change_lesson);
-    let change = kind.and_then(lesson_covering_change).or_else(general);
-    let of_run = match cx.run.operation_kind() {
-        _ if is_rebuild(cx) => Some(backups()),
-        OperationKind::EnableTls => change.or_else(|| Some(tls_move_lesson())),
-        _ => change,
-    };
     let lesson = match repair_shell::guided_repair(cx) {
         Some(Repair::Up) => Some(of(cx, Step::Members)),
         Some(Repair::Restore) => Some(backups()),
         None if step == Step::Verify => None,
-        None => of_run,
+        None => for_operation(cx, step),
     };
     lesson.map_or_else(|| of(cx, step), |lesson| adapt_to_user(cx, lesson))
+}
+
+/// `None` if the step's own lesson applies.
+fn for_operation(cx: &Context, step: Step) -> Option<Lesson<'static>> {
+    if is_rebuild(cx) {
+        return Some(backups());
+    }
+
+    let lesson = for_paused_change(cx, step);
+    if lesson.is_none() && cx.run.operation_kind() == OperationKind::EnableTls {
+        return Some(tls_move_lesson());
+    }
+    lesson
+}
+
+/// The lesson for the change at which the run last paused.
+fn for_paused_change(cx: &Context, step: Step) -> Option<Lesson<'static>> {
+    if !cx.running() {
+        return None;
+    }
+    let kind = cx.run.guidance.last_pause.as_ref()?.change()?.kind;
+    if let Some(lesson) = lesson_covering_change(kind) {
+        return Some(lesson);
+    }
+
+    // A pause before a whole change is reported as `Step::Members`. That step's lesson is about the
+    // member list, so use the lesson for the kind of change instead.
+    (step == Step::Members).then(|| change_lesson(kind))
 }
 
 pub(crate) fn is_rebuild(cx: &Context) -> bool {
@@ -65,10 +83,13 @@ pub(crate) fn is_rebuild(cx: &Context) -> bool {
 /// they are hidden.
 pub(crate) fn adapt_to_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.is_lab() {
-        (lesson.lab, lesson.rationale, lesson.question) = Default::default();
+        lesson.lab.clear();
+        lesson.rationale.clear();
+        lesson.question.clear();
     }
     if cx.hides_commands() && cx.run.ended.is_none() {
-        (lesson.lab, lesson.commands) = Default::default();
+        lesson.lab.clear();
+        lesson.commands.clear();
     }
     lesson
 }
@@ -83,8 +104,11 @@ pub(crate) fn draw(
     all: bool,
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
-    let current = || current(cx, step.unwrap_or(Step::Verify));
-    sections(cx, &cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all);
+    let lesson = match cx.lesson {
+        Some(picked) => of(cx, picked),
+        None => current(cx, step.unwrap_or(Step::Verify)),
+    };
+    sections(cx, &lesson, theme, writer, all);
 }
 
 /// Draws a lesson's sections. Without `all`, only its background and exercises.
@@ -95,37 +119,48 @@ pub(crate) fn sections(
     writer: &mut RowWriter<'_>,
     all: bool,
 ) {
-    if all && let Some(files) = &lesson.files {
-        writer.lines(file_table(files, theme, writer.width()));
-        writer.blank();
+    if all {
+        if let Some(files) = &lesson.files {
+            writer.lines(file_table(files, theme, writer.width()));
+            writer.blank();
+        }
+        draw_section(cx, "", &lesson.purpose, theme, writer);
     }
 
-    let parts = [
-        ("", &lesson.purpose, all),
-        ("", &lesson.background, true),
-        ("Try it", &lesson.try_it, true),
-        ("Think about it", &lesson.question, true),
-        ("What quorate runs", &lesson.commands, all),
-        ("What the original lab handout runs", &lesson.lab, all),
-        ("Why they differ", &lesson.rationale, all),
-    ];
+    draw_section(cx, "", &lesson.background, theme, writer);
+    draw_section(cx, "Try it", &lesson.try_it, theme, writer);
+    draw_section(cx, "Think about it", &lesson.question, theme, writer);
+
+    if all {
+        draw_section(cx, "What quorate runs", &lesson.commands, theme, writer);
+        draw_section(cx, "What the original lab handout runs", &lesson.lab, theme, writer);
+        draw_section(cx, "Why they differ", &lesson.rationale, theme, writer);
+    }
+}
+
+/// Fills in the selected node's names and addresses. A section without blocks is left out.
+fn draw_section(
+    cx: &Context,
+    title: &'static str,
+    blocks: &[Block<'_>],
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    if !title.is_empty() && !blocks.is_empty() {
+        writer.line(Span::styled(title, theme.strong));
+    }
+
     let fill = |text: &str| match cx.selected() {
         Some(node) => exercise::fill(cx, &node.plan.name, text),
         None => text.to_owned(),
     };
-    let shown = parts.into_iter().filter(|(_, blocks, shown)| *shown && !blocks.is_empty());
-    for (title, blocks, _) in shown {
-        if !title.is_empty() {
-            writer.line(Span::styled(title, theme.strong));
-        }
-        for block in blocks {
-            let width = writer.width();
-            writer.lines(match block {
-                Block::Text(text) => prose::lines(&Block::Text(&fill(text)), theme, width),
-                Block::Code(code) => prose::lines(&Block::Code(&fill(code)), theme, width),
-            });
-            writer.blank();
-        }
+    for block in blocks {
+        let width = writer.width();
+        writer.lines(match block {
+            Block::Text(text) => prose::lines(&Block::Text(&fill(text)), theme, width),
+            Block::Code(code) => prose::lines(&Block::Code(&fill(code)), theme, width),
+        });
+        writer.blank();
     }
 }
 
@@ -171,7 +206,7 @@ pub(crate) fn first_sentences(
     max_rows: usize,
 ) -> Vec<Line<'static>> {
     let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let text = text.split_whitespace().join(" ");
     let ends = text.match_indices(". ").map(|(index, _)| index + 1).chain([text.len()]);
     let wrap = |end| Some(prose::lines(&Block::Text(text.get(..end)?), theme, cells));
     ends.filter_map(wrap).take_while(|lines| lines.len() <= max_rows).last().unwrap_or_default()

@@ -16,17 +16,20 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let (area, buf) = writer.take(writer.rows_left());
         return activity::draw(cx, theme, area, buf);
     }
+
     let panel = if etcd_log.is_empty() {
         Panel::new(node.plan.name.as_str()).subtitle("output")
     } else {
         Panel::new(format!("etcd's log on {}", node.plan.name))
     };
     let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
+
     let available = writer.rows_left();
     let cells = writer.width();
     // The pane shows only the end of the log, so it need not wrap the rest.
     let skip = if is_overlay { 0 } else { log.len().saturating_sub(available) };
     let lines = log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();
     let at_end = Scroll::default();
-    writer.lines(if is_overlay { &cx.scroll } else { &at_end }.tail(lines, available));
+    let scroll = if is_overlay { &cx.scroll } else { &at_end };
+    writer.lines(scroll.tail(lines, available));
 }

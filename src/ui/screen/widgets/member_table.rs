@@ -75,64 +75,98 @@ const LEARNER_NOTE: &str = "A learner is a new member that gets the data, but ha
 /// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which
 /// a last line says. Otherwise, or if a row is too long, every member takes several rows.
 fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> Vec<String> {
-    let status =
-        |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
-    let widest = |measure: &dyn Fn(&KnownMember) -> usize| {
-        members.iter().map(measure).max().unwrap_or_default() + 2
-    };
-    let title = if has_learners { LEARNER } else { "" };
-    let status_width = widest(&|m| status(m).len());
-    let longest = widest(&|m| text::width(&m.name).max(4));
-    let for_name = width.saturating_sub(ID_WIDTH + status_width + title.len());
-    let peers_width = widest(&|member| text::width(&member.peer_urls.join(",")));
-    let note = if longest + peers_width <= for_name { client_note(members) } else { None };
-    let name_width = longest.min(for_name).saturating_sub(2);
-    let peers_width = if note.is_some() { peers_width } else { 0 };
-    let line = |[id, status, name, peers, learner]: [&str; 5]| {
-        let name = text::pad_to_width(&text::fit_end(name, name_width), name_width + 2);
-        let peers = text::pad_to_width(peers, peers_width);
-        format!("{id:<ID_WIDTH$}{status:<status_width$}{name}{peers}{learner}")
-            .trim_end()
-            .to_owned()
-    };
-    let mut lines = vec![line(["ID", "STATUS", "NAME", "PEER ADDRS", title])];
+    let learner_title = if has_learners { LEARNER } else { "" };
+    let layout = CompactLayout::new(members, width.saturating_sub(learner_title.len()));
+
+    let mut lines = vec![layout.row(["ID", "STATUS", "NAME", "PEER ADDRS", learner_title])];
     for member in members {
         let id = member.id.to_string();
         let peers = member.peer_urls.join(",");
         let learner = if has_learners { member.learner.to_string() } else { String::new() };
-        lines.push(line([&id, status(member), &member.name, &peers, &learner]));
-        if note.is_none() {
-            let is_whole = text::width(&member.name) <= name_width;
-            let details = [
-                ("name  ", member.name.clone()),
-                ("peer  ", peers),
-                ("client", member.client_urls.join(",")),
-            ];
-            for (label, text) in details.into_iter().skip(usize::from(is_whole)) {
-                lines.extend(text::wrap_code(&format!("  {label} {text}"), width));
-            }
+        lines.push(layout.row([&id, status(member), &member.name, &peers, &learner]));
+        if layout.client_note.is_none() {
+            lines.extend(detail_lines(member, layout.name_width, width));
         }
     }
-    lines.extend(note);
+    lines.extend(layout.client_note);
     lines
+}
+
+struct CompactLayout {
+    status_width: usize,
+    /// Without the gap that follows the name.
+    name_width: usize,
+    /// Zero if the URLs get rows of their own.
+    peers_width: usize,
+    /// `None` if the URLs get rows of their own.
+    client_note: Option<String>,
+}
+
+impl CompactLayout {
+    /// `width` excludes the last column, LEARNER.
+    fn new(members: &[KnownMember], width: usize) -> Self {
+        let status_width = column_width(members, |member| status(member).len());
+        let full_name_width = column_width(members, |member| text::width(&member.name).max(4));
+        let peers_width = column_width(members, |member| text::width(&member.peer_urls.join(",")));
+
+        let available = width.saturating_sub(ID_WIDTH + status_width);
+        let fits_one_row = full_name_width + peers_width <= available;
+        let client_note = if fits_one_row { client_note(members) } else { None };
+        Self {
+            status_width,
+            name_width: full_name_width.min(available).saturating_sub(2),
+            peers_width: if client_note.is_some() { peers_width } else { 0 },
+            client_note,
+        }
+    }
+
+    fn row(&self, [id, status, name, peers, learner]: [&str; 5]) -> String {
+        let status_width = self.status_width;
+        let name = text::pad_to_width(&text::fit_end(name, self.name_width), self.name_width + 2);
+        let peers = text::pad_to_width(peers, self.peers_width);
+        let row = format!("{id:<ID_WIDTH$}{status:<status_width$}{name}{peers}{learner}");
+        row.trim_end().to_owned()
+    }
+}
+
+/// The widest cell of a column, plus the gap that follows it.
+fn column_width(members: &[KnownMember], cell_width: impl Fn(&KnownMember) -> usize) -> usize {
+    members.iter().map(cell_width).max().unwrap_or_default() + 2
+}
+
+fn status(member: &KnownMember) -> &'static str {
+    if member.name.is_empty() { "unstarted" } else { "started" }
+}
+
+/// A member's URLs, and its name if the table's row has truncated it.
+fn detail_lines(member: &KnownMember, name_width: usize, width: usize) -> Vec<String> {
+    let mut details = Vec::new();
+    if text::width(&member.name) > name_width {
+        details.push(format!("  name   {}", member.name));
+    }
+    details.push(format!("  peer   {}", member.peer_urls.join(",")));
+    details.push(format!("  client {}", member.client_urls.join(",")));
+    details.iter().flat_map(|detail| text::wrap_code(detail, width)).collect()
 }
 
 /// A note that replaces the column of client URLs. `None` unless all started members serve clients
 /// at their peer address, on the same port.
 fn client_note(members: &[KnownMember]) -> Option<String> {
-    let port = |member: &KnownMember| {
-        let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice())
-        else {
-            return None;
-        };
-        let peer = Url::parse(peer)?;
-        let client = Url::parse(client)?;
-        (peer.host == client.host && peer.has_tls == client.has_tls).then_some(client.port)
-    };
-    let mut ports = members.iter().filter(|member| !member.client_urls.is_empty()).map(port);
+    let started = members.iter().filter(|member| !member.client_urls.is_empty());
+    let mut ports = started.map(client_port);
     let first = ports.next()??;
     let is_shared = ports.all(|port| port == Some(first));
     is_shared.then(|| format!("clients: the same addresses, port {first}"))
+}
+
+/// `None` unless the member has one client URL, which differs from its peer URL only in the port.
+fn client_port(member: &KnownMember) -> Option<u16> {
+    let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice()) else {
+        return None;
+    };
+    let peer = Url::parse(peer)?;
+    let client = Url::parse(client)?;
+    (peer.host == client.host && peer.has_tls == client.has_tls).then_some(client.port)
 }
 
 #[cfg(test)]

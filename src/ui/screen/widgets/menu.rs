@@ -64,21 +64,12 @@ pub(crate) fn draw_folded(
     if cx.replay.is_some() {
         return rest;
     }
-    let shown =
-        visible(labels, fold, selected.unwrap_or(0), usize::from(row.width).saturating_sub(1));
-    let earlier = shown.start.checked_sub(1).map(|index| (index, theme.muted(EARLIER)));
-    let more = (shown.end < labels.len()).then(|| (shown.end, Span::raw(MORE)));
-    let entries =
-        labels.iter().enumerate().take(shown.end).skip(shown.start).map(|(index, label)| {
-            if selected == Some(index) {
-                (index, Span::styled(format!("▸ {label} "), theme.selected))
-            } else {
-                (index, Span::raw(format!("  {label} ")))
-            }
-        });
+
+    let available = usize::from(row.width).saturating_sub(1);
+    let shown = visible(labels, fold, selected.unwrap_or(0), available);
     let mut writer = RowWriter::new(row, buf);
     let mut column = 1;
-    for (index, span) in earlier.into_iter().chain(entries).chain(more) {
+    for (index, span) in entry_spans(labels, shown, selected, theme) {
         let width = span.width();
         cx.add_target(writer.next_cells(column, width), Target::Entry(index));
         writer.put(cells(column), span);
@@ -87,33 +78,67 @@ pub(crate) fn draw_folded(
     rest
 }
 
+/// The `shown` entries and the markers around them, each with the index that a click on it selects.
+fn entry_spans(
+    labels: &[String],
+    shown: Range<usize>,
+    selected: Option<usize>,
+    theme: &Theme,
+) -> Vec<(usize, Span<'static>)> {
+    let mut spans = Vec::new();
+    if shown.start > 0 {
+        spans.push((shown.start - 1, theme.muted(EARLIER)));
+    }
+
+    for (index, label) in labels.iter().enumerate().take(shown.end).skip(shown.start) {
+        let span = if selected == Some(index) {
+            Span::styled(format!("▸ {label} "), theme.selected)
+        } else {
+            Span::raw(format!("  {label} "))
+        };
+        spans.push((index, span));
+    }
+
+    if shown.end < labels.len() {
+        spans.push((shown.end, Span::raw(MORE)));
+    }
+    spans
+}
+
 /// The entries that share a row of `width` cells with the selected one.
 fn visible(labels: &[String], fold: usize, selected: usize, width: usize) -> Range<usize> {
-    let fits = |range: &Range<usize>| {
-        let count = range.len() + usize::from(range.end < labels.len());
-        if count > MAX_ENTRIES || range.start == 0 && range.end > fold {
-            return false;
-        }
-
-        // Each entry has room for the pointer before it, and a space after it.
-        let entries =
-            labels.iter().take(range.end).skip(range.start).map(|label| text::width(label) + 3);
-        let markers = [(range.start > 0, EARLIER), (range.end < labels.len(), MORE)];
-        let markers = markers
-            .into_iter()
-            .filter(|(is_shown, _)| *is_shown)
-            .map(|(_, marker)| text::width(marker));
-        entries.chain(markers).sum::<usize>() <= width
-    };
     let mut start = 0;
     loop {
-        let longest = (start + 1..=labels.len()).map(|end| start..end).rfind(fits);
+        let longest = (start + 1..=labels.len())
+            .map(|end| start..end)
+            .rfind(|range| fits(labels, range, fold, width));
         let row = longest.unwrap_or(start..labels.len().min(start + 1));
         if selected < row.end || row.end == labels.len() {
             return row;
         }
         start = row.end;
     }
+}
+
+/// Whether the entries in `range` can share a row of `width` cells with their markers.
+fn fits(labels: &[String], range: &Range<usize>, fold: usize, width: usize) -> bool {
+    let has_earlier = range.start > 0;
+    let has_more = range.end < labels.len();
+    let crosses_fold = !has_earlier && range.end > fold;
+    if range.len() + usize::from(has_more) > MAX_ENTRIES || crosses_fold {
+        return false;
+    }
+
+    // Each entry has room for the pointer before it, and a space after it.
+    let entries = labels.iter().take(range.end).skip(range.start);
+    let mut needed: usize = entries.map(|label| text::width(label) + 3).sum();
+    if has_earlier {
+        needed += text::width(EARLIER);
+    }
+    if has_more {
+        needed += text::width(MORE);
+    }
+    needed <= width
 }
 
 #[cfg(test)]

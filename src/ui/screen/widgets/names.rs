@@ -31,15 +31,16 @@ fn short_forms<'a, 'n>(
 ) -> Vec<&'n str> {
     let all = all.into_iter();
     let prefixes = name.match_indices(['-', '.', '_']).filter_map(|(at, _)| name.get(..=at));
-    let works = |prefix: &&str| {
-        let mut rests = all.clone().filter_map(|other| other.strip_prefix(prefix));
+    let can_drop = |prefix: &&str| {
+        let mut rests = all.clone().filter_map(|name| name.strip_prefix(prefix));
         let is_common = 2 * rests.clone().count() > all.clone().count();
-        let is_taken = |rest| !prefix.is_empty() && all.clone().any(|other| other == rest);
+        let is_taken = |rest| !prefix.is_empty() && all.clone().any(|name| name == rest);
         is_common && rests.all(|rest| text::width(rest) <= cells && !is_taken(rest))
     };
+
     std::iter::once("")
         .chain(prefixes)
-        .filter(works)
+        .filter(can_drop)
         .filter_map(|prefix| name.strip_prefix(prefix))
         .collect()
 }
@@ -48,7 +49,7 @@ fn short_forms<'a, 'n>(
 pub(crate) fn of_node(cx: &Context, name: &str, cells: usize) -> String {
     let all = || cx.run.nodes.iter().map(|node| node.plan.name.as_str());
     // Fast path: names usually fit, and this runs for every row of every frame.
-    if all().chain([name]).all(|other| other.len() <= cells) {
+    if all().chain([name]).all(|name| name.len() <= cells) {
         return name.to_owned();
     }
     fit(name, all(), cells)

@@ -46,31 +46,39 @@ pub(crate) fn failures(offer: &Offer) -> Vec<String> {
     }
 
     let keyless: Vec<_> = offer.pairs.iter().filter(|pair| !pair.has_key()).collect();
-    if let Some(OfferedPair { file, key, .. }) = keyless.first() {
-        let clause = match key {
-            None => format!("the key of {file} is missing"),
-            Some(key) if key.matches == KeyMatch::Encrypted => {
-                format!("{} has a passphrase, which etcd cannot ask for", key.name)
-            }
-            Some(key) => format!("{} is not the key of {file}", key.name),
-        };
-        failures.push(name_members(offer, &keyless, &clause));
+    if let Some(pair) = keyless.first() {
+        failures.push(name_members(offer, &keyless, &key_failure(pair)));
     }
 
     for check in [Check::Chain, Check::Dates, Check::Server, Check::Client, Check::Strength] {
         let pairs = failing(offer, check);
         let Some(pair) = pairs.first() else { continue };
-        let Some(row) = pair.checks.iter().find(|row| row.check == check) else { continue };
-        let clause = match check {
-            Check::Dates if pair.days_left.is_some_and(i64::is_negative) => {
-                format!("{} has expired", pair.file)
-            }
-            Check::Dates => format!("{} is not valid yet, by this computer's clock", pair.file),
-            _ => row.says.clone(),
-        };
-        failures.push(name_members(offer, &pairs, &clause));
+        if let Some(clause) = check_failure(pair, check) {
+            failures.push(name_members(offer, &pairs, &clause));
+        }
     }
     failures
+}
+
+fn key_failure(OfferedPair { file, key, .. }: &OfferedPair) -> String {
+    match key {
+        None => format!("the key of {file} is missing"),
+        Some(key) if key.matches == KeyMatch::Encrypted => {
+            format!("{} has a passphrase, which etcd cannot ask for", key.name)
+        }
+        Some(key) => format!("{} is not the key of {file}", key.name),
+    }
+}
+
+fn check_failure(pair: &OfferedPair, check: Check) -> Option<String> {
+    let row = pair.checks.iter().find(|row| row.check == check)?;
+    Some(match check {
+        Check::Dates if pair.days_left.is_some_and(i64::is_negative) => {
+            format!("{} has expired", pair.file)
+        }
+        Check::Dates => format!("{} is not valid yet, by this computer's clock", pair.file),
+        _ => row.says.clone(),
+    })
 }
 
 fn failing(offer: &Offer, check: Check) -> Vec<&OfferedPair> {
@@ -101,19 +109,12 @@ fn whereabouts(offer: &Offer) -> String {
 fn draw_files(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(first) = offer.pairs.first() else { return };
     let others = if offer.pairs.iter().all(|pair| pair.file == first.file) { "" } else { ", …" };
-    let kind =
-        if failing(offer, Check::Chain).is_empty() { "signed by it" } else { "a certificate" };
-    let days_left = offer.pairs.iter().filter_map(|pair| pair.days_left).min();
-    let certificate = match days_left.and_then(|days| usize::try_from(days).ok()) {
-        Some(days) => format!("{kind}, {} left", count(days, "day")),
-        None => kind.to_owned(),
-    };
 
     let mut rows = Vec::new();
     if let Some(ca) = &offer.ca {
         rows.push((ca.file.clone(), format!("the CA \"{}\"", ca.subject)));
     }
-    rows.push((format!("{}{others}", first.file), certificate));
+    rows.push((format!("{}{others}", first.file), describe_certificate(offer)));
     if let Some(key) = &first.key {
         let description = match key.matches {
             KeyMatch::Yes => "its key",
@@ -128,6 +129,16 @@ fn draw_files(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     for (name, description) in rows {
         let name = text::pad_to_width(&text::fit(&name, width), width + 3);
         writer.line(vec![Span::styled(name, theme.busy), Span::raw(description)]);
+    }
+}
+
+fn describe_certificate(offer: &Offer) -> String {
+    let kind =
+        if failing(offer, Check::Chain).is_empty() { "signed by it" } else { "a certificate" };
+    let days_left = offer.pairs.iter().filter_map(|pair| pair.days_left).min();
+    match days_left.and_then(|days| usize::try_from(days).ok()) {
+        Some(days) => format!("{kind}, {} left", count(days, "day")),
+        None => kind.to_owned(),
     }
 }
 
@@ -151,6 +162,16 @@ fn draw_checks(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     if offer.pairs.iter().any(|pair| pair.verdict(Check::Dates) == Some(Verdict::Look)) {
         writer.message(theme.warning(), "you will need a new certificate soon");
     }
+    draw_nodes_without_files(offer, theme, writer);
+
+    let has_ca_key = offer.ca.as_ref().is_some_and(|ca| ca.has_key);
+    let place = if has_ca_key { "stays where it is" } else { "is not here" };
+    let object = if offer.paths.per_member() { "them" } else { "it" };
+    let renewal = format!("the CA's key {place}, so quorate cannot renew {object}");
+    remark(writer, theme, theme.muted("·"), &renewal);
+}
+
+fn draw_nodes_without_files(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     for (presence, symbol, state) in [
         (Presence::Different, theme.warning(), "the files differ"),
         (Presence::Missing, theme.muted("·"), "missing or damaged"),
@@ -158,20 +179,10 @@ fn draw_checks(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     ] {
         let nodes = offer.nodes(presence);
         if !nodes.is_empty() {
-            remark(
-                writer,
-                theme,
-                symbol,
-                &format!("{state} on {}, which will get these", list(&nodes)),
-            );
+            let text = format!("{state} on {}, which will get these", list(&nodes));
+            remark(writer, theme, symbol, &text);
         }
     }
-
-    let has_ca_key = offer.ca.as_ref().is_some_and(|ca| ca.has_key);
-    let place = if has_ca_key { "stays where it is" } else { "is not here" };
-    let object = if offer.paths.per_member() { "them" } else { "it" };
-    let renewal = format!("the CA's key {place}, so quorate cannot renew {object}");
-    remark(writer, theme, theme.muted("·"), &renewal);
 }
 
 fn remark(writer: &mut RowWriter<'_>, theme: &Theme, symbol: Span<'static>, text: &str) {

@@ -21,6 +21,7 @@ pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, bel
         "all members together".to_owned(),
         "writes through one member, reads from another".to_owned(),
     ];
+
     let resumed = cx.resumed_step();
     let is_done = |step| step != Step::Preflight && Some(step) < resumed;
     let steps = Step::BOOTSTRAP.into_iter().zip(texts).map(|(step, summary)| NumberedStep {

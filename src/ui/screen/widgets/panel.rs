@@ -88,6 +88,7 @@ impl Panel {
                 buf[(area.left(), area.top())].set_symbol("├");
                 buf[(area.right() - 1, area.top())].set_symbol("┤");
             }
+
             let available = usize::from(area.width - FRAME_COLUMNS);
             let top = Rect { height: 1, ..area };
             RowWriter::new(top, buf).put(1, self.title_line(theme, title, available));
@@ -177,7 +178,11 @@ pub(crate) fn clear_for_dialog(area: Rect, theme: &Theme, buf: &mut Buffer) {
 }
 
 fn draw_frame(area: Rect, style: Style, buf: &mut Buffer) {
-    let (left, right, top, bottom) = (area.left(), area.right() - 1, area.top(), area.bottom() - 1);
+    let left = area.left();
+    let right = area.right() - 1;
+    let top = area.top();
+    let bottom = area.bottom() - 1;
+
     let horizontal = (left..right).flat_map(|x| [(x, top, "─"), (x, bottom, "─")]);
     let vertical = (top..bottom).flat_map(|y| [(left, y, "│"), (right, y, "│")]);
     let corners = [(left, top, "╭"), (right, top, "╮"), (left, bottom, "╰"), (right, bottom, "╯")];
@@ -195,6 +200,7 @@ fn draw_summary(mut summary: Line<'static>, frame: Style, area: Rect, buf: &mut 
     if summary.width() == 0 {
         return;
     }
+
     for span in summary.spans.iter_mut().filter(|span| span.style == Style::new()) {
         span.style = frame;
     }

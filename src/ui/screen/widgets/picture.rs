@@ -3,6 +3,7 @@
 
 use std::f64::consts::TAU;
 
+use itertools::Itertools;
 use ratatui::{
     buffer::Buffer,
     layout::{Position, Rect},
@@ -30,31 +31,50 @@ pub(crate) fn draw(
     buf: &mut Buffer,
 ) {
     let area = area.intersection(buf.area);
-    let full = cluster.members.iter().map(|member| member.name.clone()).collect();
-    let choices = [full, short_names(cluster, 12), short_names(cluster, 4)];
-    let ring = choices.into_iter().find_map(|names| Some((place_labels(&names, area)?, names)));
-    let Some((labels, names)) = ring.filter(|_| !cx.appearance.ascii) else {
+    let ring = if cx.appearance.ascii { None } else { fit_ring(cluster, area) };
+    let Some((labels, names)) = ring else {
         return draw_list(cluster, theme, RowWriter::new(area, buf));
     };
-    let ends = |from: usize, to: usize| labels.get(from).copied().zip(labels.get(to).copied());
-    let is_broken = |a, b| cluster.broken_paths.iter().any(|path| [(a, b), (b, a)].contains(path));
-    for (index, member) in cluster.members.iter().enumerate() {
-        let leader = cluster.leader().filter(|_| member.role == Some(Role::Follower));
-        let leader = leader.filter(|leader| !is_broken(index, *leader));
-        if let Some(ends) = leader.and_then(|leader| ends(index, leader)) {
-            draw_line(ends, &labels, look(member, cluster.health, theme).1, buf);
-        }
-    }
-    let broken = cluster.broken_paths.iter().filter_map(|(a, b)| ends(*a.min(b), *a.max(b)));
-    let middles: Vec<_> = broken.filter_map(|e| draw_line(e, &labels, theme.bad, buf)).collect();
-    for middle in middles {
-        buf[middle].set_symbol("×");
-    }
+
+    draw_lines_to_leader(cluster, &labels, theme, buf);
+    draw_broken_paths(cluster, &labels, theme, buf);
+
     for ((member, name), label) in cluster.members.iter().zip(names).zip(labels) {
         let (symbol, style) = look(member, cluster.health, theme);
         let style = if style == theme.dim { style } else { style.patch(theme.strong) };
         let text = Span::styled(format!("{symbol} {name}"), style);
         RowWriter::new(label, buf).line(text);
+    }
+}
+
+/// The labels' areas, and the longest form of the members' names with which the ring fits.
+fn fit_ring(cluster: &ClusterState, area: Rect) -> Option<(Vec<Rect>, Vec<String>)> {
+    let full = cluster.members.iter().map(|member| member.name.clone()).collect();
+    let choices = [full, short_names(cluster, 12), short_names(cluster, 4)];
+    choices.into_iter().find_map(|names| Some((place_labels(&names, area)?, names)))
+}
+
+fn draw_lines_to_leader(cluster: &ClusterState, labels: &[Rect], theme: &Theme, buf: &mut Buffer) {
+    let Some(leader) = cluster.leader() else { return };
+    for (index, member) in cluster.members.iter().enumerate() {
+        let paths = [(index, leader), (leader, index)];
+        let is_broken = cluster.broken_paths.iter().any(|path| paths.contains(path));
+        if member.role == Some(Role::Follower) && !is_broken {
+            let (_, style) = look(member, cluster.health, theme);
+            draw_line(index, leader, labels, style, buf);
+        }
+    }
+}
+
+fn draw_broken_paths(cluster: &ClusterState, labels: &[Rect], theme: &Theme, buf: &mut Buffer) {
+    let mut middles = Vec::new();
+    for &(from, to) in &cluster.broken_paths {
+        middles.extend(draw_line(from.min(to), from.max(to), labels, theme.bad, buf));
+    }
+
+    // The crosses come last, so that no line overwrites one.
+    for middle in middles {
+        buf[middle].set_symbol("×");
     }
 }
 
@@ -111,6 +131,7 @@ pub(crate) fn summary(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
 /// The row of dots, then the broken paths and each member in words, as far as they fit.
 fn draw_list(cluster: &ClusterState, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.line(dots(cluster, theme));
+
     let names = short_names(cluster, writer.width().saturating_sub(15).max(4));
     for (index, from) in names.iter().enumerate() {
         let paths = cluster.broken_paths.iter().filter(|(from, _)| *from == index);
@@ -119,6 +140,7 @@ fn draw_list(cluster: &ClusterState, theme: &Theme, mut writer: RowWriter<'_>) {
             writer.line(Span::styled(format!("{from} cannot reach {}", to.join(",")), theme.bad));
         }
     }
+
     if writer.rows_left() < names.len() {
         return;
     }
@@ -146,50 +168,81 @@ fn short_names(cluster: &ClusterState, cells: usize) -> Vec<String> {
 fn place_labels(names: &[String], area: Rect) -> Option<Vec<Rect>> {
     let count = u16::try_from(names.len()).ok()?;
     let width = u16::try_from(names.iter().map(|name| text::width(name)).max()? + 2).ok()?;
+
+    // Points on a unit circle whose top is at y = 0.
     let angles = (0..count).map(|index| TAU * f64::from(index) / f64::from(count));
     let points: Vec<_> = angles.map(|angle| (angle.sin(), 1.0 - angle.cos())).collect();
-    let (reach, depth) = points.iter().fold((0.01, 0.01), |(x, y), p| (p.0.max(x), p.1.max(y)));
+    let max_x = points.iter().map(|(x, _)| *x).fold(0.01, f64::max);
+    let max_y = points.iter().map(|(_, y)| *y).fold(0.01, f64::max);
+
     let margin = if area.height >= 13 { 2 } else { 0 };
-    let room = (area.width.checked_sub(width)?, area.height.checked_sub(1 + margin)?);
+    let max_columns = area.width.checked_sub(width)?;
+    let max_rows = area.height.checked_sub(1 + margin)?;
     // A cell is twice as high as wide. Beyond these proportions, the ring no longer looks like one.
-    let columns = room.0.min(room.1.saturating_mul(3).saturating_add(width));
-    let rows = if count == 1 { 0 } else { room.1.min((columns + width) * 2 / 5) };
-    let (left, top) = (area.x + (room.0 - columns) / 2, area.y + (area.height - 1 - rows) / 2);
-    let label = |(x, y): &(f64, f64)| {
-        let x = (f64::midpoint(x / reach, 1.0) * f64::from(columns) + 0.01).round() as u16;
-        let y = (y / depth * f64::from(rows) + 0.01).round() as u16;
-        Rect::new(left + x.min(columns), top + y.min(rows), width, 1)
-    };
-    let labels: Vec<_> = points.iter().map(label).collect();
-    let collides = |a: &Rect, b: &Rect| a.y == b.y && a.x.abs_diff(b.x) < width + LABEL_GAP;
-    let is_clear = |a: &Rect| labels.iter().filter(|b| collides(a, b)).count() == 1;
-    (labels.iter().all(is_clear) && (count == 1 || rows >= 2)).then_some(labels)
+    let columns = max_columns.min(max_rows.saturating_mul(3).saturating_add(width));
+    let rows = if count == 1 { 0 } else { max_rows.min((columns + width) * 2 / 5) };
+    let left = area.x + (max_columns - columns) / 2;
+    let top = area.y + (area.height - 1 - rows) / 2;
+
+    let mut labels = Vec::new();
+    for (x, y) in points {
+        let x = (f64::midpoint(x / max_x, 1.0) * f64::from(columns) + 0.01).round() as u16;
+        let y = (y / max_y * f64::from(rows) + 0.01).round() as u16;
+        labels.push(Rect::new(left + x.min(columns), top + y.min(rows), width, 1));
+    }
+
+    let is_tall_enough = count == 1 || rows >= 2;
+    (is_tall_enough && !has_collision(&labels)).then_some(labels)
 }
 
-/// Draws a dotted line between two labels, skipping the cells of all `labels`. Returns the line's
-/// middle cell.
+/// Whether two labels in the same row are too close for a line between them.
+fn has_collision(labels: &[Rect]) -> bool {
+    let mut pairs = labels.iter().tuple_combinations();
+    pairs.any(|(a, b)| a.y == b.y && a.x.abs_diff(b.x) < a.width + LABEL_GAP)
+}
+
+/// Draws a dotted line between the labels with the indexes `from` and `to`, skipping the cells of
+/// all `labels`. Returns the line's middle cell.
 fn draw_line(
-    (from, to): (Rect, Rect),
+    from: usize,
+    to: usize,
     labels: &[Rect],
     style: Style,
     buf: &mut Buffer,
 ) -> Option<Position> {
-    let center = |r: Rect| (i32::from(r.x) * 2 + i32::from(r.width), i32::from(r.y) * 4 + 2);
-    let (from, to) = (center(from), center(to));
-    let steps = (to.0 - from.0).abs().max((to.1 - from.1).abs()).max(1);
+    let (from_x, from_y) = center_dot(*labels.get(from)?);
+    let (to_x, to_y) = center_dot(*labels.get(to)?);
+    let steps = (to_x - from_x).abs().max((to_y - from_y).abs()).max(1);
+
     let mut cells = Vec::new();
     for step in 0..=steps {
         let between = |a: i32, b: i32| (a * (steps - step) + b * step + steps / 2) / steps;
-        let (x, y) = (between(from.0, to.0), between(from.1, to.1));
-        let (x, y) = (u16::try_from(x).ok()?, u16::try_from(y).ok()?);
+        let x = u16::try_from(between(from_x, to_x)).ok()?;
+        let y = u16::try_from(between(from_y, to_y)).ok()?;
+
         let at = Position::new(x / 2, y / 4);
         let covers = |label: &Rect| label.y == at.y && at.x + 1 >= label.x && at.x <= label.right();
-        let Some(cell) = buf.cell_mut(at).filter(|_| !labels.iter().any(covers)) else { continue };
-        let bit = BRAILLE_BITS.get(usize::from(y % 4))?.get(usize::from(x % 2))?;
-        let drawn = cell.symbol().chars().next().and_then(|c| u32::from(c).checked_sub(0x2800));
-        let bits = drawn.filter(|bits| *bits < 0x100).unwrap_or_default() | u32::from(*bit);
-        cell.set_char(char::from_u32(0x2800 + bits)?).set_style(style);
+        if labels.iter().any(covers) {
+            continue;
+        }
+        let Some(cell) = buf.cell_mut(at) else { continue };
+
+        let dotted = with_dot(cell.symbol(), x % 2, y % 4)?;
+        cell.set_char(dotted).set_style(style);
         cells.push(at);
     }
     cells.get(cells.len() / 2).copied()
+}
+
+/// The center of `label` in braille dots, of which a cell has two across and four down.
+fn center_dot(label: Rect) -> (i32, i32) {
+    (i32::from(label.x) * 2 + i32::from(label.width), i32::from(label.y) * 4 + 2)
+}
+
+/// Adds a dot to a braille symbol. Any other symbol counts as blank.
+fn with_dot(symbol: &str, column: u16, row: u16) -> Option<char> {
+    let bit = BRAILLE_BITS.get(usize::from(row))?.get(usize::from(column))?;
+    let drawn = symbol.chars().next().and_then(|c| u32::from(c).checked_sub(0x2800));
+    let bits = drawn.filter(|bits| *bits < 0x100).unwrap_or_default() | u32::from(*bit);
+    char::from_u32(0x2800 + bits)
 }

@@ -50,6 +50,7 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
         badge,
         Span::styled(format!(" {}", prediction.question.text), theme.strong),
     ]);
+
     let mut answers = Line::default();
     let mut widths = Vec::new();
     for (number, answer) in (1..).zip(&prediction.question.answers) {
@@ -63,6 +64,7 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
             ]);
         }
     }
+
     if question.width() + 1 + answers.width() <= width {
         question.extend([" ".into()].into_iter().chain(answers));
         return vec![(question, widths)];
@@ -86,12 +88,14 @@ fn result_lines(
         Some(answer) => (theme.warning(), format!("You predicted {predicted}; it is {answer}.")),
         None => ("?".into(), "Your prediction counts; you did nothing wrong.".to_owned()),
     };
+
     let mut line = theme.headline(symbol, &verdict, "");
     let reason = predictions::reason(cx, prediction).unwrap_or_default();
     let paragraph = format!("{}. {reason}", observed.evidence);
     let indent = " ".repeat(line.width() + 1);
     let mut rows = text::wrap(&paragraph, width, &indent, "  ");
     text::truncate_lines(&mut rows, MAX_RESULT_ROWS, width);
+
     let mut rows = rows.into_iter();
     line.extend(rows.next().map(|first| format!(" {}", first.trim_start()).into()));
     std::iter::once(line).chain(rows.map(Line::from)).collect()

@@ -88,7 +88,7 @@ pub(crate) fn draw_setup(
     let (table, rest) = split_top(rest.inner(Margin::new(1, 0)), table_rows);
     member_table::live::draw(cx, theme, None, table, buf);
 
-    let shows_picture = has_picture(cx, step) || is_roomy && step != Step::Preflight;
+    let shows_picture = has_picture(cx, step) || (is_roomy && step != Step::Preflight);
     let picture_width = if shows_picture { step_panels::last_two_width(cx, panels) } else { 0 };
     let (node, picture) = split_right(rest, picture_width);
     let above =
@@ -117,11 +117,13 @@ pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, 
     if is_tall(area) {
         return draw_tall_changes(cx, theme, step, area, buf);
     }
+
     let (main, side) = split_right(area, side_width(area.width));
     let wanted = change_list::rows(cx, theme, main.width);
     let rows = wanted.clamp(11, 13).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
     let (list, node) = split_top(main, rows);
     let (picture, why) = split_top(side, rows);
+
     change_list::draw(cx, theme, list, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw(cx, theme, node, buf);
@@ -136,14 +138,17 @@ fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
     let top_rows = (list_rows + SHORT_LESSON_ROWS).max(cluster_panel::rows(side));
     let max_rows = area.height.saturating_sub(table_rows + MIN_ACTIVITY_ROWS + 3);
     let (top, rest) = split_top(area, top_rows.min(max_rows));
+
     let (main, picture) = split_right(top, side);
     let has_lesson = main.height >= list_rows + SHORT_LESSON_ROWS;
     let (list, why) = split_top(main, if has_lesson { list_rows } else { main.height });
     change_list::draw(cx, theme, list, buf);
     draw_lesson(cx, theme, step, why, buf);
     cluster_panel::draw(cx, theme, picture, buf);
+
     let (table, rest) = split_top(rest, table_rows);
     member_table::live::draw(cx, theme, None, table, buf);
+
     let (node, changes) = split_right(rest, side);
     history::draw(cx, theme, changes, buf);
     activity::draw(cx, theme, node, buf);

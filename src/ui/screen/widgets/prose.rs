@@ -31,17 +31,7 @@ fn wrap_with_emphasis(text: &str, theme: &Theme, cells: usize) -> Vec<Line<'stat
     let mut lines = vec![Line::default()];
     let mut bold = false;
     for word in text.replace("**", "*").split_whitespace() {
-        let mut spans = Vec::new();
-        let mut piece = String::new();
-        for ch in word.chars() {
-            if matches!(ch, '*' | '`') {
-                flush_span(&mut spans, &mut piece, bold, theme);
-                bold = !bold;
-            } else {
-                piece.push(ch);
-            }
-        }
-        flush_span(&mut spans, &mut piece, bold, theme);
+        let spans = word_spans(word, &mut bold, theme);
         let width: usize = spans.iter().map(Span::width).sum();
         let Some(last) = lines.last_mut() else { break };
         if last.width() > 0 && last.width() + 1 + width > cells {
@@ -56,11 +46,19 @@ fn wrap_with_emphasis(text: &str, theme: &Theme, cells: usize) -> Vec<Line<'stat
     lines
 }
 
-fn flush_span(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool, theme: &Theme) {
-    if !piece.is_empty() {
-        let style = if bold { theme.strong } else { theme.plain };
-        spans.push(Span::styled(std::mem::take(piece), style));
+/// Splits `word` at its emphasis marks. Each toggles `bold`, which carries over to the next word.
+fn word_spans(word: &str, bold: &mut bool, theme: &Theme) -> Vec<Span<'static>> {
+    let mut spans = Vec::new();
+    for (index, piece) in word.split(['*', '`']).enumerate() {
+        if index > 0 {
+            *bold = !*bold;
+        }
+        if !piece.is_empty() {
+            let style = if *bold { theme.strong } else { theme.plain };
+            spans.push(Span::styled(piece.to_owned(), style));
+        }
     }
+    spans
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::logic::run_view::cluster::{ClusterHealth, ClusterState, MemberState};
 
-/// What the count means for clients, as a sentence; empty if it speaks for itself.
+/// What the count means for clients, as a sentence; empty if the count needs no explanation.
 pub(crate) fn meaning(cluster: &ClusterState) -> &'static str {
     let is_restarting = cluster.count(MemberState::Starting) > 0;
     match cluster.health {

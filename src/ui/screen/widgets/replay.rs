@@ -9,6 +9,7 @@ use ratatui::{
 use super::{header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     base::units,
+    runtime::history::chapters::Chapter,
     ui::screen::{Context, StepStatus, input::mouse::Target, replay::State},
 };
 
@@ -28,39 +29,43 @@ pub(crate) fn draw_progress_bar(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let speed = match (replay.speed / 100, replay.speed % 100) {
-        (whole, 0) => format!("{whole}×"),
-        (whole, rest) => format!("{whole}.{}×", format!("{rest:02}").trim_end_matches('0')),
-    };
     let state = if replay.playing_since.is_some() { "playing" } else { "paused" };
-    let text = format!(" {} {state} ", text::align_right(&speed, 5));
+    let text = format!(" {} {state} ", text::align_right(&speed_label(replay.speed), 5));
+
     // The titles share one column, so that the bar keeps its place.
     let titles = replay.chapters.iter().map(|chapter| text::width(&chapter.title));
     let column = titles.max().unwrap_or_default().min(usize::from(area.width) * 2 / 5);
     let available = usize::from(area.width).saturating_sub(text::width(&text) + column + 3);
-    let length = replay.length().max(1);
-    let cell = |ms: u64| {
-        let last = available.saturating_sub(1) as u64;
-        usize::try_from(ms.min(length).saturating_mul(last) / length).unwrap_or_default()
-    };
-    let current = cell(replay.position_ms);
-    let chapters: Vec<_> = replay.chapters.iter().map(|chapter| cell(chapter.ms)).collect();
-    let symbol = |index: usize| match (index == current, index < current, chapters.contains(&index))
-    {
-        (true, ..) => '●',
-        (_, true, true) => '┿',
-        (_, true, false) => '━',
-        (_, false, true) => '┼',
-        (_, false, false) => '─',
-    };
-    let [played, rest]: [String; 2] =
-        [0..current + 1, current + 1..available].map(|cells| cells.map(symbol).collect());
+    let (played, rest) = bar_symbols(replay, available);
+
     let title = replay.current_chapter().map_or("", |chapter| &chapter.title);
     let mut writer = RowWriter::new(area, buf);
     writer.put(1, Span::styled(text::fit(title, column), theme.accent));
     cx.add_target(writer.next_cells(column + 3, available), Target::Timeline);
     let bar = vec![Span::styled(played, theme.busy), theme.muted(rest), theme.muted(text)];
     writer.put(cells(column + 3), Line::from(bar));
+}
+
+/// Formats a speed in percent as `2×` or `0.25×`.
+fn speed_label(percent: u32) -> String {
+    match (percent / 100, percent % 100) {
+        (whole, 0) => format!("{whole}×"),
+        (whole, rest) => format!("{whole}.{}×", format!("{rest:02}").trim_end_matches('0')),
+    }
+}
+
+/// A bar of `width` cells that marks the chapters: the part up to the position, and the rest.
+fn bar_symbols(replay: &State, width: usize) -> (String, String) {
+    let length = replay.length().max(1);
+    let last = width.saturating_sub(1) as u64;
+    let cell =
+        |ms: u64| usize::try_from(ms.min(length).saturating_mul(last) / length).unwrap_or_default();
+    let current = cell(replay.position_ms);
+    let chapters: Vec<_> = replay.chapters.iter().map(|chapter| cell(chapter.ms)).collect();
+
+    let played = (0..current).map(|index| if chapters.contains(&index) { '┿' } else { '━' });
+    let rest = (current + 1..width).map(|index| if chapters.contains(&index) { '┼' } else { '─' });
+    (played.chain(['●']).collect(), rest.collect())
 }
 
 /// The chapters, scrolled to keep the current one centered.
@@ -73,8 +78,9 @@ pub(crate) fn draw_sidebar(
 ) {
     let current = replay.chapter().unwrap_or_default();
     let inner = Panel::inner(area);
-    let (width, height) =
-        (usize::from(inner.width).saturating_sub(LEAD_WIDTH), usize::from(inner.height));
+    let width = usize::from(inner.width).saturating_sub(LEAD_WIDTH);
+    let height = usize::from(inner.height);
+
     let mut rows = Vec::new();
     let mut focus = 0;
     let nearby = replay
@@ -87,22 +93,39 @@ pub(crate) fn draw_sidebar(
         if index == current {
             focus = rows.len();
         }
-        let style = if index == current { theme.accent } else { theme.plain };
-        let time = theme.muted(format!(" {:>5}  ", units::elapsed(chapter.ms)));
-        let mut lead = Some(vec![theme.status(StepStatus::for_index(index, current)), time]);
-        for title in text::wrap(&chapter.title, width, "", "") {
-            let mut spans = lead.take().unwrap_or_else(|| vec![" ".repeat(LEAD_WIDTH).into()]);
-            spans.push(Span::styled(title, style));
-            rows.push((chapter.ms, spans));
-        }
+        let lines = chapter_lines(chapter, StepStatus::for_index(index, current), theme, width);
+        rows.extend(lines.into_iter().map(|line| (chapter.ms, line)));
     }
+
     let first = focus.saturating_sub(height / 2).min(rows.len().saturating_sub(height));
     let mut column = RowWriter::new(area, buf);
     let mut writer = Panel::new("Chapters").around(theme, &mut column, rows.len());
-    for (ms, spans) in rows.into_iter().skip(first).take(height) {
+    for (ms, line) in rows.into_iter().skip(first).take(height) {
         if !replay.following {
             cx.add_target(writer.next_row(), Target::Chapter(ms));
         }
-        writer.line(spans);
+        writer.line(line);
     }
+}
+
+/// The chapter's symbol and time, and its title wrapped to `width`.
+fn chapter_lines(
+    chapter: &Chapter,
+    status: StepStatus,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let style = if status == StepStatus::Current { theme.accent } else { theme.plain };
+    let mut lines = Vec::new();
+    for title in text::wrap(&chapter.title, width, "", "") {
+        let mut spans = if lines.is_empty() {
+            let time = theme.muted(format!(" {:>5}  ", units::elapsed(chapter.ms)));
+            vec![theme.status(status), time]
+        } else {
+            vec![" ".repeat(LEAD_WIDTH).into()]
+        };
+        spans.push(Span::styled(title, style));
+        lines.push(Line::from(spans));
+    }
+    lines
 }

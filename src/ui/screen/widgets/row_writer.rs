@@ -123,7 +123,9 @@ impl<'a> RowWriter<'a> {
         if self.hidden > 0 || self.row >= self.area.height || column >= self.area.width {
             return;
         }
-        let (mut x, y) = (self.area.x + column, self.area.y + self.row);
+
+        let mut x = self.area.x + column;
+        let y = self.area.y + self.row;
         let line = line.into();
         let end = x + self.area.width - column;
         for span in &line {
@@ -134,6 +136,7 @@ impl<'a> RowWriter<'a> {
                 (x, _) = self.buf.set_stringn(x, y, &span.content, available, style);
                 continue;
             }
+
             // Each printable ASCII character is one cell. Measuring them took a fifth of the
             // drawing time.
             for (c, x) in span.content.chars().zip(x..end) {
@@ -141,6 +144,7 @@ impl<'a> RowWriter<'a> {
             }
             x += cells(span.content.len().min(available));
         }
+
         let available = usize::from(self.area.width - column);
         if x + 1 >= end && text::width(line.to_string().trim_end()) > available {
             self.buf[(end - 1, y)].set_char('…');

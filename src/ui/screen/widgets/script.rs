@@ -13,6 +13,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = model.selected() else { return };
     let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
+
     // Step by step, only the commands of the current step matter.
     let step = model.current_page().commands_step(model);
     let is_shown = |task: &&TaskState| {
@@ -55,9 +56,12 @@ fn write_tasks<'a>(
             }
         }
 
+        if task.holds {
+            continue;
+        }
         // A check that fails before its task has run is no fault.
         let symbol = if task.outcome.is_some() { theme.warning() } else { theme.muted("·") };
-        for message in task.says.iter().filter(|_| !task.holds) {
+        for message in &task.says {
             let line = Line::from(vec!["  ".into(), symbol.clone(), format!(" {message}").into()]);
             writer.line(line);
         }

@@ -33,10 +33,12 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
         model.current_page().draw_sidebar(model, theme, writer);
     });
     let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
+
     if model.overlay == Some(Overlay::Why) {
         return draw(model, theme, RowWriter::new(area, buf));
     }
     draw(model, theme, RowWriter::new(text, buf));
+
     if spare.height < MIN_SPARE_ROWS {
         return;
     }

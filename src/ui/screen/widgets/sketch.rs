@@ -13,6 +13,7 @@ use crate::{
 pub(crate) fn draw_example(cx: &Context, theme: &Theme, up: &[bool], area: Rect, buf: &mut Buffer) {
     let count = up.iter().filter(|is_up| **is_up).count();
     let leader = if count >= quorum(up.len()) { up.iter().position(|is_up| *is_up) } else { None };
+
     let members = up.iter().enumerate().map(|(index, is_up)| {
         let (state, role) = match leader {
             _ if !is_up => (MemberState::Down, None),
@@ -28,6 +29,7 @@ pub(crate) fn draw_example(cx: &Context, theme: &Theme, up: &[bool], area: Rect,
         Some(_) => ClusterHealth::Healthy,
     };
     let cluster = ClusterState { members: members.collect(), health, ..ClusterState::default() };
+
     let summary = picture::summary(&cluster, theme);
     Panel::new("Cluster").subtitle("an example").summary(summary).draw(theme, area, buf);
     picture::draw(cx, &cluster, theme, Panel::inner(area), buf);

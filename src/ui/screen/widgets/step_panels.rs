@@ -111,7 +111,8 @@ pub(crate) fn last_two_width(cx: &Context, area: Rect) -> u16 {
 fn columns(cx: &Context, count: usize, area: Rect) -> Vec<Rect> {
     let (_, mut rest) = split_left(split_right(area, 1).0, names_width(cx, area));
     let count = cells(count).max(1);
-    let (width, spare) = (rest.width / count, rest.width % count);
+    let width = rest.width / count;
+    let spare = rest.width % count;
     // The inner panels have the longest texts.
     let inner_width = width + u16::from(spare + 2 >= count);
 
@@ -149,7 +150,8 @@ fn name_limit(width: u16) -> usize {
 
 /// Empty if it is longer than `limit`, as an IPv6 address can be.
 fn address(node: &NodeState, limit: usize) -> String {
-    Some(node.plan.address.to_string()).filter(|address| address.len() <= limit).unwrap_or_default()
+    let address = node.plan.address.to_string();
+    if address.len() <= limit { address } else { String::new() }
 }
 
 /// The pointer, the names and the addresses, with space on each side.

@@ -24,7 +24,7 @@ fn is_comparing(cx: &Context, step: Step) -> bool {
     let has_empty_plan = cx.run.went && !cx.run.changes.voters().is_empty();
     step == Step::Preflight
         || cx.run.has_intent(Intent::Check)
-        || has_empty_plan && step != Step::Verify
+        || (has_empty_plan && step != Step::Verify)
 }
 
 fn activity(cx: &Context, step: Step) -> String {
@@ -32,7 +32,7 @@ fn activity(cx: &Context, step: Step) -> String {
         return CHECKING.to_owned();
     }
     let nodes = &cx.run.nodes;
-    if !nodes.iter().any(|node| node.is_past(step) || cx.run.went && node.step == Some(step)) {
+    if !nodes.iter().any(|node| node.is_past(step) || (cx.run.went && node.step == Some(step))) {
         return format!("Next: {}.", step.title());
     }
 

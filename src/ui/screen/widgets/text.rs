@@ -18,6 +18,7 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
     }
+
     let mut truncated = String::new();
     let mut used = 0;
     for grapheme in text.graphemes(true) {
@@ -39,6 +40,7 @@ pub(crate) fn fit_end(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
     }
+
     let mut from = text.len();
     let mut used = 1;
     for (offset, grapheme) in text.grapheme_indices(true).rev() {
@@ -88,6 +90,7 @@ pub(crate) fn truncate_lines(lines: &mut Vec<String>, max_lines: usize, cells: u
 pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
     let indent = line.len() - line.trim_start_matches(' ').len();
     let inset = " ".repeat((indent + 2).min(cells / 2));
+
     let mut lines = Vec::new();
     let mut remaining = line.to_owned();
     while width(&remaining) > cells {
@@ -97,6 +100,7 @@ pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
         let offset = |cells| break_offset(&remaining, cells, min_offset);
         let earlier = || offset(cells.saturating_sub(2));
         let Some(offset) = offset(cells).filter(is_whole).or_else(earlier) else { break };
+
         let rest = remaining.split_off(offset);
         lines.push(remaining.trim_end().to_owned());
         remaining = format!("{inset}{}", rest.trim_start_matches(' '));
@@ -118,6 +122,7 @@ pub(crate) fn wrap_command(command: &str, cells: usize) -> Vec<String> {
             .filter(fits)
             .or_else(|| offset(cells.saturating_sub(2)));
         let Some(end) = end.filter(|end| *end > 0) else { break };
+
         let rest = remaining.split_off(end);
         lines.push(std::mem::replace(&mut remaining, rest) + "\\");
     }

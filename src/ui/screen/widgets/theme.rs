@@ -78,9 +78,9 @@ impl Theme {
     ) -> Line<'static> {
         let style = symbol.style.patch(self.strong);
         let mut line = Line::from(vec![symbol, Span::styled(format!(" {event}"), style)]);
-        line.extend(
-            (!meaning.is_empty()).then(|| Span::styled(format!(" {meaning}"), self.strong)),
-        );
+        if !meaning.is_empty() {
+            line.push_span(Span::styled(format!(" {meaning}"), self.strong));
+        }
         line
     }
 

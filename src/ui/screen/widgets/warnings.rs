@@ -15,16 +15,18 @@ pub(crate) fn lines(
 ) -> Vec<Line<'static>> {
     let indent = " ".repeat(text::width(label));
     let available = width.saturating_sub(indent.len() + 3);
+
     let mut lines = Vec::new();
     for (index, warning) in warnings.iter().enumerate() {
         let mut wrapped = text::wrap(warning, available, "", "");
-        let left = warnings.len() - index;
-        let fits = lines.len() + wrapped.len() + usize::from(left > 1) <= max_rows;
+        let remaining = warnings.len() - index;
+        let fits = lines.len() + wrapped.len() + usize::from(remaining > 1) <= max_rows;
         if !fits {
             let noun = if index == 0 { "warning" } else { "more warning" };
-            let hint = if left == 1 { "; press w to see it" } else { "; press w to see them" };
-            wrapped = vec![count(left, noun) + theme.key_hint(hint)];
+            let hint = if remaining == 1 { "; press w to see it" } else { "; press w to see them" };
+            wrapped = vec![count(remaining, noun) + theme.key_hint(hint)];
         }
+
         for (row, text) in wrapped.into_iter().enumerate() {
             let lead = if lines.is_empty() { label.to_owned() } else { indent.clone() };
             let symbol = if row == 0 { theme.warning() } else { " ".into() };

@@ -1,4 +1,5 @@
-//! What was verified about the cluster. A tick needs evidence, and goes with the first fault.
+//! What was verified about the cluster. A check mark needs evidence, and disappears at the first
+//! fault.
 
 use ratatui::text::Line;
 
@@ -12,7 +13,7 @@ use crate::{
     },
 };
 
-/// Polls repeat only the first proof. From this age on, the others get their time.
+/// Polls repeat only the first proof. From this age on, the panel shows how old the others are.
 const RECENT_MS: u64 = 5 * 60_000;
 
 pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {

@@ -26,8 +26,9 @@ use crate::{
     },
 };
 
-/// The minimum and maximum gap between two columns, in cells.
-const GAP: (usize, usize) = (2, 10);
+/// The minimum gap between two columns, in cells.
+const MIN_GAP: usize = 2;
+const MAX_GAP: usize = 10;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Column {
@@ -92,6 +93,7 @@ pub(crate) fn draw(
     if area.is_empty() {
         return;
     }
+
     let mut members = cx.cluster().members;
     for member in members.iter_mut().filter(|member| member.entry.is_none()) {
         member.entry = planned_entry(cx, member);
@@ -101,23 +103,12 @@ pub(crate) fn draw(
 
     let rows = usize::from(inner.height).saturating_sub(1).max(1);
     let first = selected.unwrap_or(0).saturating_sub(rows - 1);
-    let has = |wanted| grid.columns.iter().any(|(column, _)| *column == wanted);
-    let entries: Vec<_> = members.iter().filter_map(|member| member.entry.clone()).collect();
-    let summary = match client_note(&entries) {
-        _ if rows < members.len() => {
-            format!("{rows} of {}{}", members.len(), theme.key_hint("; t shows all"))
-        }
-        _ if has(Column::ClientUrls) || has(Column::ClientAddresses) || entries.is_empty() => {
-            String::new()
-        }
-        Some(note) if has(Column::PeerUrls) || has(Column::PeerAddresses) => note,
-        _ => theme.key_hint("t shows all addresses").to_owned(),
-    };
+    let summary = summary(&members, &grid, rows, theme);
     Panel::new("Members").summary(summary).active(selected.is_some()).draw(theme, area, buf);
 
-    let width = inner.width + u16::from(has(Column::Response));
+    let width = inner.width + u16::from(grid.has(Column::Response));
     let mut writer = RowWriter::new(Rect { width, ..inner }, buf);
-    writer.line(grid.row(|column| theme.muted(column.title()).into()));
+    writer.line(grid.header(theme));
     for (index, member) in members.iter().enumerate().skip(first).take(rows) {
         if index < cx.run.nodes.len() {
             cx.add_target(writer.next_row(), Target::Node(index));
@@ -129,11 +120,31 @@ pub(crate) fn draw(
             _ => column.cell(cx, member, theme),
         }));
     }
+
     if let Some(index) = selected
         && inner.height > 1
     {
         let padding = Rect::new(area.x + 1, inner.y + 1 + cells(index - first), 1, 1);
         RowWriter::new(padding, buf).line(Span::styled("▸", theme.accent));
+    }
+}
+
+/// What a table with this many `rows` leaves out, for the panel's lower edge.
+fn summary(members: &[Member], grid: &Grid, rows: usize, theme: &Theme) -> String {
+    if rows < members.len() {
+        return format!("{rows} of {}{}", members.len(), theme.key_hint("; t shows all"));
+    }
+
+    let entries: Vec<_> = members.iter().filter_map(|member| member.entry.clone()).collect();
+    let shows_clients = grid.has(Column::ClientUrls) || grid.has(Column::ClientAddresses);
+    if shows_clients || entries.is_empty() {
+        return String::new();
+    }
+
+    let shows_peers = grid.has(Column::PeerUrls) || grid.has(Column::PeerAddresses);
+    match client_note(&entries) {
+        Some(note) if shows_peers => note,
+        _ => theme.key_hint("t shows all addresses").to_owned(),
     }
 }
 
@@ -145,7 +156,7 @@ pub(crate) fn readings(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'s
     // Unlike the panel, these lines cannot reach into the padding.
     let grid = Grid::fit(cx, theme, &members, (4..64).rev().map(layout), width.saturating_sub(1));
 
-    let mut lines = vec![grid.row(|column| theme.muted(column.title()).into())];
+    let mut lines = vec![grid.header(theme)];
     lines.extend(members.iter().map(|member| grid.row(|column| column.cell(cx, member, theme))));
     lines
 }
@@ -165,36 +176,30 @@ impl Grid {
         layouts: impl Iterator<Item = Vec<Column>>,
         available: usize,
     ) -> Self {
-        let mut measured = vec![(Column::Response, response::WIDTH)];
-        let mut width_of = |column: Column| {
-            let (whole, limit) = match column {
-                Column::Name(limit) => (Column::Name(usize::MAX), limit),
-                other => (other, usize::MAX),
-            };
-            let known = measured.iter().find(|(known, _)| *known == whole).map(|(_, width)| *width);
-            let width = known.unwrap_or_else(|| {
-                let widths = members.iter().map(|member| whole.cell(cx, member, theme).width());
-                let width = widths.fold(whole.title().len(), usize::max);
-                measured.push((whole, width));
-                width
-            });
-            width.min(limit)
-        };
-
+        let mut widths = ColumnWidths::new(cx, theme, members);
         let used =
             |columns: &[(Column, usize)]| columns.iter().map(|(_, width)| width).sum::<usize>();
+
         let mut columns = Vec::new();
         for layout in layouts {
             // The response may reach into the panel's padding, which it needs at 120 columns.
             let padding = usize::from(layout.contains(&Column::Response));
-            columns = layout.into_iter().map(|column| (column, width_of(column))).collect();
-            if used(&columns) + GAP.0 * (columns.len() - 1) <= available + padding {
+            columns = layout.into_iter().map(|column| (column, widths.of(column))).collect();
+            if used(&columns) + MIN_GAP * (columns.len() - 1) <= available + padding {
                 break;
             }
         }
 
         let gap = available.saturating_sub(used(&columns)) / (columns.len() - 1);
-        Self { columns, gap: gap.clamp(GAP.0, GAP.1) }
+        Self { columns, gap: gap.clamp(MIN_GAP, MAX_GAP) }
+    }
+
+    fn has(&self, wanted: Column) -> bool {
+        self.columns.iter().any(|(column, _)| *column == wanted)
+    }
+
+    fn header(&self, theme: &Theme) -> Line<'static> {
+        self.row(|column| theme.muted(column.title()).into())
     }
 
     fn row(&self, cell: impl Fn(Column) -> Line<'static>) -> Line<'static> {
@@ -202,12 +207,48 @@ impl Grid {
         for (column, width) in &self.columns {
             let cell = cell(*column);
             let padding = Span::raw(" ".repeat(width.saturating_sub(cell.width())));
-            let (before, after) =
-                if column.is_number() { (Some(padding), None) } else { (None, Some(padding)) };
-            line.extend(before.into_iter().chain(cell).chain(after));
+            if column.is_number() {
+                line.push_span(padding);
+                line.extend(cell);
+            } else {
+                line.extend(cell);
+                line.push_span(padding);
+            }
             line.push_span(" ".repeat(self.gap));
         }
         line
+    }
+}
+
+/// Measures each column only once, because a narrow panel tries many layouts.
+struct ColumnWidths<'a> {
+    cx: &'a Context,
+    theme: &'a Theme,
+    members: &'a [Member],
+    measured: Vec<(Column, usize)>,
+}
+
+impl<'a> ColumnWidths<'a> {
+    fn new(cx: &'a Context, theme: &'a Theme, members: &'a [Member]) -> Self {
+        Self { cx, theme, members, measured: vec![(Column::Response, response::WIDTH)] }
+    }
+
+    fn of(&mut self, column: Column) -> usize {
+        match column {
+            Column::Name(limit) => self.measure(Column::Name(usize::MAX)).min(limit),
+            _ => self.measure(column),
+        }
+    }
+
+    fn measure(&mut self, column: Column) -> usize {
+        if let Some((_, width)) = self.measured.iter().find(|(measured, _)| *measured == column) {
+            return *width;
+        }
+
+        let cells = self.members.iter().map(|member| column.cell(self.cx, member, self.theme));
+        let width = cells.map(|cell| cell.width()).fold(column.title().len(), usize::max);
+        self.measured.push((column, width));
+        width
     }
 }
 
@@ -238,12 +279,6 @@ impl Column {
     }
 
     fn cell(self, cx: &Context, member: &Member, theme: &Theme) -> Line<'static> {
-        let answers = matches!(
-            member.state,
-            MemberState::Up | MemberState::Waiting | MemberState::Electing | MemberState::Learner
-        );
-        let readings = || Some(live::member(cx, &member.name).filter(|_| answers)?.readings);
-        let report = || live::report(cx, &member.name).filter(|_| answers);
         let entry = member.entry.as_ref();
         let cell = match self {
             Self::Id => member.id.map(|id| theme.muted(id.to_string()).into()),
@@ -261,35 +296,58 @@ impl Column {
                 Some(Role::Follower) => theme.muted("follower").into(),
                 None => Line::default(),
             }),
+
+            // The other columns would be stale for a member that does not answer.
+            _ if !answers(member) => None,
             Self::Version => {
-                let surveyed = || cx.run.versions.get(&member.name).copied().filter(|_| answers);
-                let version = report().map(|seen| seen.version).or_else(surveyed);
+                let reported = live::report(cx, &member.name).map(|seen| seen.version);
+                let version = reported.or_else(|| cx.run.versions.get(&member.name).copied());
                 version.map(|version| version.to_string().into())
             }
-            Self::Database => report().map(|seen| units::bytes(seen.db_bytes).into()),
-            Self::Revision => {
-                readings().and_then(|readings| readings.revision).map(|n| n.to_string().into())
+            Self::Database => {
+                live::report(cx, &member.name).map(|seen| units::bytes(seen.db_bytes).into())
             }
-            Self::Response if answers => response::cell(cx, &member.name, theme),
-            Self::Response => None,
+            Self::Revision => {
+                let status = live::member(cx, &member.name);
+                let revision = status.and_then(|status| status.readings.revision);
+                revision.map(|revision| revision.to_string().into())
+            }
+            Self::Response => response::cell(cx, &member.name, theme),
         };
         cell.unwrap_or_else(|| theme.muted("-").into())
     }
+}
+
+fn answers(member: &Member) -> bool {
+    matches!(
+        member.state,
+        MemberState::Up | MemberState::Waiting | MemberState::Electing | MemberState::Learner
+    )
 }
 
 /// The URLs, with only their hosts bright. `None` if there are none.
 fn urls(urls: &[String], with_scheme: bool, theme: &Theme) -> Option<Line<'static>> {
     let mut line = Line::default();
     for url in urls {
-        line.extend((!line.spans.is_empty()).then(|| theme.muted(",")));
-        let (scheme, rest) = url.split_once("://").unzip();
-        line.extend(
-            scheme.filter(|_| with_scheme).map(|scheme| theme.muted(format!("{scheme}://"))),
-        );
-        let rest = rest.unwrap_or(url);
-        let (host, port) = rest.rsplit_once(':').unzip();
-        line.push_span(host.unwrap_or(rest).to_owned());
-        line.extend(port.map(|port| theme.muted(format!(":{port}"))));
+        if !line.spans.is_empty() {
+            line.push_span(theme.muted(","));
+        }
+
+        let mut address = url.as_str();
+        if let Some((scheme, rest)) = url.split_once("://") {
+            if with_scheme {
+                line.push_span(theme.muted(format!("{scheme}://")));
+            }
+            address = rest;
+        }
+
+        match address.rsplit_once(':') {
+            Some((host, port)) => {
+                line.push_span(host.to_owned());
+                line.push_span(theme.muted(format!(":{port}")));
+            }
+            None => line.push_span(address.to_owned()),
+        }
     }
     (!urls.is_empty()).then_some(line)
 }

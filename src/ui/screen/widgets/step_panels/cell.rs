@@ -99,7 +99,7 @@ impl Cells<'_> {
         let done = self.tasks(node).filter(|task| task.holds).count();
 
         match (&node.progress, self.step) {
-            // A full bar would say that the step is done.
+            // A full bar would suggest that the step is done.
             (Some((percent @ 1..100, _)), _) => self.bar((*percent).into()),
             (Some(_), _) if !self.tasks(node).any(|task| task.running) => running("waiting"),
             _ if done == total || !self.cx.run.went => running("checking"),
@@ -118,55 +118,67 @@ impl Cells<'_> {
     }
 
     fn finished(&self, node: &NodeState) -> Cell {
-        let (cx, step) = (self.cx, self.step);
-        let cell = |results: &[&str], detail: &str| Cell {
-            status: self.line(self.theme.ok(), &[results, &["done"]].concat()),
-            detail: self.line(" ".into(), &[detail]).style(self.theme.dim),
-        };
-
-        let is_unchanged = node.outcome(step) == Some(StepOutcome::Unchanged);
-        let was_by_user = is_unchanged
-            && step != Step::Verify
-            && cx.live.earlier.steps.contains(&(node.plan.name.clone(), step));
-        if was_by_user || node.by_hand.contains(&step) {
-            return cell(&["by you"], "");
+        if self.was_done_by_hand(node) {
+            return self.done(&["by you"], "");
         }
 
-        let took = took_ms(node, step).map(units::seconds).unwrap_or_default();
-        let changed =
-            self.tasks(node).filter(|task| matches!(task.outcome, Some((TaskOutcome::Changed, _))));
-        let changed: Vec<_> = changed.map(|task| task.plan.id.name.as_str()).collect();
-        let counted = |total, noun| if total > 0 { count(total, noun) } else { String::new() };
-        match step {
-            Step::Install => {
-                match node.seen.as_ref().and_then(|seen| seen.installed.or(seen.offered)) {
-                    Some(version) => {
-                        cell(&[&format!("etcd {version}"), &version.to_string()], &took)
-                    }
-                    None => cell(&[], &took),
-                }
-            }
+        let took = took_ms(node, self.step).map(units::seconds).unwrap_or_default();
+        let changed = self.changed_tasks(node);
+        match self.step {
+            Step::Install => self.installed(node, &took),
             Step::Verify => match &node.member {
-                Some(member) => cell(&[&units::millis(member.took_us)], "to answer"),
-                None => cell(&[], ""),
+                Some(member) => self.done(&[&units::millis(member.took_us)], "to answer"),
+                None => self.done(&[], ""),
             },
-            _ if is_unchanged => cell(&["unchanged"], ""),
+            _ if self.is_unchanged(node) => self.done(&["unchanged"], ""),
             Step::Certificates => {
                 let files = changed.iter().filter(|name| **name != task_name::DIRECTORY).count();
-                cell(&[&counted(files, "file")], "in /etc/etcd")
+                self.done(&[&count_or_empty(files, "file")], "in /etc/etcd")
             }
             Step::Configure if changed.contains(&task_name::SETTINGS) => {
-                let settings = cx
-                    .run
-                    .activities
-                    .settings(&node.plan.name)
-                    .map(|total| count(total, "setting"));
-                cell(&[&settings.unwrap_or_default(), "written"], ENV_FILE)
+                let total = self.cx.run.activities.settings(&node.plan.name);
+                let settings = total.map(|total| count(total, "setting")).unwrap_or_default();
+                self.done(&[&settings, "written"], ENV_FILE)
             }
-            Step::Start if self.has_details => cell(&["up"], &took),
-            Step::Start => cell(&[&format!("up {took}"), "up"], ""),
-            _ => cell(&[&counted(changed.len(), "task")], &took),
+            Step::Start if self.has_details => self.done(&["up"], &took),
+            Step::Start => self.done(&[&format!("up {took}"), "up"], ""),
+            _ => self.done(&[&count_or_empty(changed.len(), "task")], &took),
         }
+    }
+
+    fn installed(&self, node: &NodeState, took: &str) -> Cell {
+        match node.seen.as_ref().and_then(|seen| seen.installed.or(seen.offered)) {
+            Some(version) => self.done(&[&format!("etcd {version}"), &version.to_string()], took),
+            None => self.done(&[], took),
+        }
+    }
+
+    /// A check mark with the first of `results` that fits, or else with "done".
+    fn done(&self, results: &[&str], detail: &str) -> Cell {
+        Cell {
+            status: self.line(self.theme.ok(), &[results, &["done"]].concat()),
+            detail: self.line(" ".into(), &[detail]).style(self.theme.dim),
+        }
+    }
+
+    /// Whether the user has done the step on this node, in this run or on an earlier visit.
+    fn was_done_by_hand(&self, node: &NodeState) -> bool {
+        let was_done_earlier = self.is_unchanged(node)
+            && self.step != Step::Verify
+            && self.cx.live.earlier.steps.contains(&(node.plan.name.clone(), self.step));
+        was_done_earlier || node.by_hand.contains(&self.step)
+    }
+
+    fn is_unchanged(&self, node: &NodeState) -> bool {
+        node.outcome(self.step) == Some(StepOutcome::Unchanged)
+    }
+
+    /// The names of the step's tasks that have changed the node.
+    fn changed_tasks<'n>(&self, node: &'n NodeState) -> Vec<&'n str> {
+        self.tasks(node)
+            .filter(|task| matches!(task.outcome, Some((TaskOutcome::Changed, _))))
+            .map(|task| task.plan.id.name.as_str())
+            .collect()
     }
 
     fn tasks<'n>(&self, node: &'n NodeState) -> impl Iterator<Item = &'n TaskState> {
@@ -179,6 +191,10 @@ impl Cells<'_> {
             texts.iter().find(|text| !text.is_empty() && text::width(text) + 2 <= self.width);
         Line::from(vec![symbol, format!(" {}", text.unwrap_or(&"")).into()])
     }
+}
+
+fn count_or_empty(total: usize, noun: &str) -> String {
+    if total > 0 { count(total, noun) } else { String::new() }
 }
 
 fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
