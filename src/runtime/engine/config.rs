@@ -1,6 +1,6 @@
 //! The configuration of a run.
 
-use std::{error::Error, path::PathBuf, sync::Arc};
+use std::{error::Error, io, path::PathBuf, sync::Arc};
 
 use super::{node::Node, vault::Vault};
 use crate::{
@@ -57,10 +57,10 @@ pub struct RunConfig {
 pub trait LockFile: Send + Sync {
     fn path(&self) -> PathBuf;
     fn read(&self) -> Option<KnownCluster>;
-    /// `None` removes the file.
-    fn write(&self, known: Option<KnownCluster>);
+    /// `None` removes the file. Even if that fails, [`Self::read`] returns the new content.
+    fn write(&self, known: Option<KnownCluster>) -> io::Result<()>;
     /// Lets the next run drop the CAs that this one has kept for unknown clients.
-    fn release_former_cas(&self);
+    fn release_former_cas(&self) -> io::Result<()>;
 }
 
 /// The cluster's backups on this computer.

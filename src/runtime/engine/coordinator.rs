@@ -593,14 +593,16 @@ impl Coordinator {
     }
 
     fn emit(&mut self, entry: impl Into<Entry>) {
-        let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let mut entry = entry.into();
         if let Some(Detail::Diagnosis(diagnosis)) = entry.detail.as_deref() {
             entry = self.advice().adapt(diagnosis.clone()).into();
         }
 
+        // A warning about the lock has to come before the run's last event.
+        self.update_lock(&entry.event);
+
+        let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let record = Record::new(ms, entry);
-        self.update_lock(&record.event);
         self.state.apply(&record);
         // Without a listener, the run still comes to a safe end.
         let _ = self.events.send(record);

@@ -48,6 +48,7 @@ fn archive_in(cache: &Path, url: &str, cancel: &Cancel) -> Result<LocalFile, Str
     let sums = sanitize::decode(&fetch(&format!("{folder}/SHA256SUMS"), cancel)?);
     let expected = tarball::checksum(&sums, name).and_then(Digest::read);
     let expected = expected.ok_or_else(|| format!("SHA256SUMS does not have {name}"))?;
+
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = cache.join(expected.short());
     let path = dir.join(name);
@@ -77,6 +78,7 @@ fn fetch_within(timeout: Duration, url: &str, cancel: &Cancel) -> Result<Vec<u8>
     let file: PathBuf = folder.path().join("download");
     let output = File::create(&file).map_err(describe)?;
     let mut child = start_downloader(url, &output).ok_or("neither curl nor wget is installed")?;
+
     let status = loop {
         if let Some(status) = child.try_wait().map_err(describe)? {
             break status;
@@ -89,20 +91,24 @@ fn fetch_within(timeout: Duration, url: &str, cancel: &Cancel) -> Result<Vec<u8>
             child.kill().map_err(describe)?;
         }
     };
+
     if status.success() {
         return fs::read(file).map_err(describe);
     }
+    let reason = read_error(&mut child).map_err(describe)?;
+    Err(reason.unwrap_or_else(|| format!("the download ended with {status}")))
+}
+
+/// The first error message of a downloader that has ended.
+fn read_error(child: &mut Child) -> io::Result<Option<String>> {
     let mut errors = Vec::new();
-    child
-        .stderr
-        .take()
-        .map(|mut pipe| pipe.read_to_end(&mut errors))
-        .transpose()
-        .map_err(describe)?;
-    let lines = errors.split(|byte| *byte == b'\n').map(sanitize::line);
+    if let Some(mut pipe) = child.stderr.take() {
+        pipe.read_to_end(&mut errors)?;
+    }
+
+    let mut lines = errors.split(|byte| *byte == b'\n').map(sanitize::line);
     // wget first prints the URL, with a colon.
-    let mut reasons = lines.filter(|line| !line.is_empty() && !line.ends_with(':'));
-    Err(reasons.next().unwrap_or_else(|| format!("the download ended with {status}")))
+    Ok(lines.find(|line| !line.is_empty() && !line.ends_with(':')))
 }
 
 fn start_downloader(url: &str, output: &File) -> Option<Child> {
@@ -119,10 +125,12 @@ mod tests {
 
     #[test]
     fn only_an_archive_that_matches_its_checksum_is_kept_and_it_is_downloaded_once() {
-        let (source, cache) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let source = tempfile::tempdir().unwrap();
+        let cache = tempfile::tempdir().unwrap();
         let archive = source.path().join("etcd.tar.gz");
         let url = format!("file://{}", archive.display());
         let get = || archive_in(cache.path(), &url, &Cancel::default());
+
         assert!(get().unwrap_err().contains("SHA256SUMS"));
         let sums = source.path().join("SHA256SUMS");
         fs::write(&sums, "../../x  etcd.tar.gz\n").unwrap();

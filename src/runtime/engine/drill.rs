@@ -7,7 +7,7 @@ mod reader;
 mod writer;
 
 use std::{
-    sync::{Arc, Mutex, PoisonError, atomic::AtomicU64, mpsc::SyncSender},
+    sync::{Arc, PoisonError, mpsc::SyncSender},
     thread::{self, JoinHandle},
 };
 
@@ -19,7 +19,7 @@ use crate::{
     logic::training::drill,
     runtime::{
         engine::etcd::identity::TlsIdentity,
-        ssh::{Cancel, Host, HostError},
+        ssh::{Host, HostError},
     },
 };
 
@@ -45,21 +45,14 @@ impl Clients {
         reports: SyncSender<Message>,
     ) -> std::io::Result<Self> {
         let prefix = format!("{}{}/", drill::PREFIX, config.nonce);
-        let shared = Arc::new(ClientContext {
-            config: config.clone(),
+        let shared = Arc::new(ClientContext::new(
+            config.clone(),
             version,
-            prefix: prefix.clone(),
+            prefix.clone(),
             connector,
             reports,
-            cancel: Cancel::default(),
-            verify_through: Mutex::default(),
-            acked: AtomicU64::new(0),
-            writes_due: AtomicU64::new(0),
-            written: AtomicU64::new(0),
-            linearizable_reads: AtomicU64::new(0),
-            serializable_reads: AtomicU64::new(0),
-            mismatched_reads: AtomicU64::new(0),
-        });
+        ));
+
         let others: Vec<_> =
             config.cluster.members.iter().filter(|m| m.name != *avoid).cloned().collect();
         let nth = |n: usize| others.get(n % others.len().max(1)).cloned();
@@ -72,6 +65,7 @@ impl Clients {
             prefix,
             back_s: drill::RESTART_AFTER_SECS,
         });
+
         let clients: [(&str, Member, ClientLoop); 3] = [
             ("writer", writer, writer::write),
             ("reader", reader, reader::read),
@@ -83,6 +77,7 @@ impl Clients {
             let run = move || shared.run_client(name, &member, client_loop);
             threads.push(thread::Builder::new().name(format!("drill-{name}")).spawn(run)?);
         }
+
         let pulse = Arc::clone(&shared);
         let run = move || pulse.emit_pulses();
         threads.push(thread::Builder::new().name("drill-pulse".to_owned()).spawn(run)?);

@@ -95,7 +95,8 @@ pub(super) fn survey_after(
             clock_received_ms = unix_ms();
         }
     })?;
-    let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
+
+    let output = answers.pop().map(|answer| answer.stdout).unwrap_or_default();
     let surveyed = Facts::parse(&output, clock_received_ms).map(|mut facts| {
         facts.find_previous_data_dir(cluster);
         SurveyedNode::new(facts, etcd)
@@ -185,20 +186,23 @@ pub fn survey_all(
             .get(&member.name)
             .ok_or_else(|| survey_failed(&member.name, "it has no certificate"))?;
         let (mut connection, mut surveyed) = connect_and_survey(cluster, member, files, connector)?;
-        let host = connection.host.as_mut();
-        Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
-            .run(host, &mut surveyed, &mut None)
-            .and_then(|()| probe_readiness(host, cluster, member, &surveyed.facts, known))
-            .and_then(|readiness| {
-                surveyed.facts.obstacles.readiness = readiness;
-                check_release_download(host, cluster, member, &mut surveyed, &Cancel::default())
-            })
-            .map_err(|error| match error {
-                HostError::EtcdLogin(error) => etcd_login(&member.name, error),
-                error => survey_failed(&member.name, &error.to_string()),
-            })?;
-        Ok(surveyed)
+
+        let examination = Examination {
+            cluster,
+            member,
+            files,
+            vault,
+            known,
+            unreachable: &[],
+            intent: Intent::Up,
+        };
+        match complete_survey(&examination, connection.host.as_mut(), &mut surveyed) {
+            Ok(()) => Ok(surveyed),
+            Err(HostError::EtcdLogin(error)) => Err(etcd_login(&member.name, error).into()),
+            Err(error) => Err(survey_failed(&member.name, &error.to_string()).into()),
+        }
     };
+
     let mut surveys = BTreeMap::new();
     let mut findings = Vec::new();
     for (member, answer) in cluster.members.iter().zip(in_parallel(&cluster.members, survey_node)) {
@@ -212,10 +216,24 @@ pub fn survey_all(
             }
         }
     }
+
     if !findings.is_empty() {
         return Err(findings);
     }
     Ok(surveys)
+}
+
+/// Adds everything to a survey that `up` would know before it plans.
+fn complete_survey(
+    examination: &Examination<'_>,
+    host: &mut dyn Host,
+    surveyed: &mut SurveyedNode,
+) -> Result<(), HostError> {
+    let Examination { cluster, member, known, .. } = *examination;
+    examination.run(host, surveyed, &mut None)?;
+    surveyed.facts.obstacles.readiness =
+        probe_readiness(host, cluster, member, &surveyed.facts, known)?;
+    check_release_download(host, cluster, member, surveyed, &Cancel::default())
 }
 
 /// The probe results of one step on a node.
@@ -241,6 +259,7 @@ pub fn first_incomplete_step(
     let (mut connection, surveyed) = connect_and_survey(cluster, member, files, connector)?;
     let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();
+
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
         let step_tasks = manual::tasks(step, &node, Assistance::None, ShellUser(&connection.user));
         let mistake_probe = common_mistakes::probe(step);
@@ -250,7 +269,8 @@ pub fn first_incomplete_step(
         let answers = host
             .run(&calls, &mut |_, _, _| {})
             .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
-        if answers.iter().zip(&step_tasks).any(|(answer, _)| answer.status != 0) {
+
+        if answers.iter().take(step_tasks.len()).any(|answer| answer.status != 0) {
             let mistake_output =
                 answers.get(step_tasks.len()).map(output_lines).unwrap_or_default();
             let seen = |(task, answer): (Task, &ScriptOutput)| {

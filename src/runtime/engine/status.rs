@@ -22,7 +22,7 @@ use self::{route::Detour, tunnels::Tunnels};
 use crate::{
     base::parallel::in_parallel,
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
-    event::observation::MemberSeen,
+    event::observation::{KnownMember, MemberSeen},
     logic::{
         diagnose::{
             evidence::{self, Evidence},
@@ -45,7 +45,7 @@ use crate::{
             connector::Connector,
             etcd::{
                 RequestError,
-                client::{identity_for, query_as_client},
+                client::{PolledMember, identity_for, query_as_client},
             },
             exec::unix_ms,
             node::{Failure, Node},
@@ -114,25 +114,18 @@ impl StatusReader {
         network: Network,
         connector: Option<Arc<dyn Connector>>,
     ) -> Self {
-        let tunnels = connector.clone().map(Tunnels::new);
-        let detours = Mutex::default();
-        let nodes = Mutex::default();
-        let causes = Mutex::default();
-        let constants = Mutex::default();
-        let strain = Mutex::default();
-        let quiet_polls = AtomicUsize::new(0);
         Self {
             cluster,
             vault,
             network,
+            tunnels: connector.clone().map(Tunnels::new),
             connector,
-            tunnels,
-            detours,
-            nodes,
-            causes,
-            constants,
-            strain,
-            quiet_polls,
+            detours: Mutex::default(),
+            nodes: Mutex::default(),
+            causes: Mutex::default(),
+            constants: Mutex::default(),
+            strain: Mutex::default(),
+            quiet_polls: AtomicUsize::new(0),
         }
     }
 
@@ -157,6 +150,7 @@ impl StatusReader {
         for (member, _) in up {
             self.causes().known.remove(&member.name);
         }
+
         self.diagnose_all(down.iter().map(|(member, _)| (*member).clone()), wait);
         for (member, member_status) in down {
             member_status.cause = self.causes().known.get(&member.name).cloned();
@@ -179,13 +173,16 @@ impl StatusReader {
                 let mut causes = reader.causes();
                 causes.pending.remove(&member.name);
                 causes.known.remove(&member.name);
-                causes.known.extend(cause.map(|cause| (member.name, cause)));
+                if let Some(cause) = cause {
+                    causes.known.insert(member.name, cause);
+                }
                 drop(causes);
                 // The receiver is gone if the answer is late.
                 let _ = done.send(());
             });
             pending += usize::from(spawned.is_ok());
         }
+
         let deadline = Instant::now() + wait;
         for _ in 0..pending {
             let remaining = deadline.saturating_duration_since(Instant::now());
@@ -242,6 +239,7 @@ impl StatusReader {
         if !metrics.values().any(|sample| sample.show_overload(now_unix)) && !status.is_slow() {
             return Vec::new();
         }
+
         let may_run = |member: &MemberStatus| {
             member.reach != Reach::Unreachable && !member.fails_with(NoAnswerKind::NotListening)
         };
@@ -251,6 +249,7 @@ impl StatusReader {
                 Some((member, polled, NodeOverload::parse(outputs.get(&member.name)?)?))
             });
         let nodes: Vec<_> = nodes.collect();
+
         let inspected = nodes.iter().map(|(member, polled, node)| InspectedMember {
             name: &member.name,
             ip: member.address.ip(),
@@ -285,6 +284,7 @@ impl StatusReader {
             });
         }
         drop(done);
+
         let deadline = Instant::now() + wait;
         let next = || answers.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok();
         std::iter::from_fn(next).flatten().collect()
@@ -318,46 +318,55 @@ impl StatusReader {
     /// Polls the members in the cluster file, then any others in etcd's member list. Does not
     /// diagnose those that are down.
     pub fn poll(&self) -> Status {
-        let in_file = &self.cluster.members;
-        let mut status = Status { members: self.query_each(in_file, &[]) };
+        let mut status = Status { members: self.query_each(&self.cluster.members, &[]) };
         status.complete_leaders();
         status.exclude_strangers(self.vault.listed_cluster());
-        let unlisted = status.member_list().iter().filter_map(|known| {
-            // quorate's own requests never use a client address.
-            let has_client_addresses = !self.vault.spec().client_addresses.is_empty();
-            let urls = if has_client_addresses { &known.peer_urls } else { &known.client_urls };
-            let address = urls.iter().find_map(|url| Address::in_url(url))?;
-            // A member that advertises a client address has been asked at its own.
-            let was_asked = |member: &Member| {
-                let has_answered =
-                    |polled: &MemberStatus| polled.address == member.address && polled.is_up();
-                known.peer_urls.contains(&member.address.peer_url())
-                    && (self.vault.spec().client_addresses.contains_key(&member.name)
-                        || status.members.iter().any(has_answered))
-            };
-            let is_in_file =
-                in_file.iter().any(|member| member.address == address || was_asked(member));
-            if is_in_file {
-                return None;
-            }
-            let first = in_file.first()?;
-            let name = known.name.parse().unwrap_or_else(|_| first.name.clone());
-            Some(Member { name, address, ssh_host: None, ..first.clone() })
-        });
-        let unlisted: Vec<_> = unlisted.collect();
-        let unlisted = self.query_each(&unlisted, &status.members);
-        status.members.extend(unlisted);
+
+        let listed = status.member_list().iter();
+        let not_in_file: Vec<_> =
+            listed.filter_map(|listed| self.member_outside_file(listed, &status)).collect();
+        let others = self.query_each(&not_in_file, &status.members);
+        status.members.extend(others);
         status.mark_out_of_reach();
+
         for member_status in &mut status.members {
-            member_status.quota_bytes =
-                self.constants().get(&member_status.address).and_then(|known| known.quota_bytes);
+            let constants = self.constants().get(&member_status.address).copied();
+            member_status.quota_bytes = constants.and_then(|constants| constants.quota_bytes);
         }
+
         if status.members.iter().any(|member| member.stall().is_some()) {
             self.quiet_polls.store(0, Ordering::Relaxed);
         } else {
             self.quiet_polls.fetch_add(1, Ordering::Relaxed);
         }
         status
+    }
+
+    /// How to reach an entry of etcd's member list. `None` if `status` already covers it.
+    fn member_outside_file(&self, listed: &KnownMember, status: &Status) -> Option<Member> {
+        let client_addresses = &self.vault.spec().client_addresses;
+        // quorate's own requests never use a client address.
+        let urls =
+            if client_addresses.is_empty() { &listed.client_urls } else { &listed.peer_urls };
+        let address = urls.iter().find_map(|url| Address::in_url(url))?;
+
+        // A member that advertises a client address has been asked at its main address.
+        let was_asked = |member: &Member| {
+            let has_answered = status
+                .members
+                .iter()
+                .any(|polled| polled.address == member.address && polled.is_up());
+            listed.peer_urls.contains(&member.address.peer_url())
+                && (client_addresses.contains_key(&member.name) || has_answered)
+        };
+        let in_file = &self.cluster.members;
+        if in_file.iter().any(|member| member.address == address || was_asked(member)) {
+            return None;
+        }
+
+        let first = in_file.first()?;
+        let name = listed.name.parse().unwrap_or_else(|_| first.name.clone());
+        Some(Member { name, address, ssh_host: None, ..first.clone() })
     }
 
     /// Each test of the write path adds a Raft entry, so the members take turns while all is well.
@@ -378,16 +387,19 @@ impl StatusReader {
 
     fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?;
-        let known = self.constants().remove(&member.address);
-        let write_path = known.is_none() || self.tests_write_path(member);
-        let (seen, readings, metrics) =
-            query_as_client(host, member, identity, known.map(|known| known.version), write_path)?;
+        let cached = self.constants().remove(&member.address);
+        let version = cached.map(|cached| cached.version);
+        let write_path = cached.is_none() || self.tests_write_path(member);
+        let PolledMember { seen, readings, metrics } =
+            query_as_client(host, member, identity, version, write_path)?;
+
         // A restart between two polls may have raised the quota.
-        if known.is_some_and(|known| is_at_quota(seen.db_bytes, known.quota_bytes)) {
+        if cached.is_some_and(|cached| is_at_quota(seen.db_bytes, cached.quota_bytes)) {
             return self.query_one(host, member);
         }
-        let quota_bytes = known.map_or(metrics.quota_bytes, |known| known.quota_bytes);
-        if known.is_none() {
+
+        let quota_bytes = cached.map_or(metrics.quota_bytes, |cached| cached.quota_bytes);
+        if cached.is_none() {
             let mut strain = self.strain.lock().unwrap_or_else(PoisonError::into_inner);
             strain.insert(member.address, metrics.strain);
         }
@@ -398,12 +410,13 @@ impl StatusReader {
     /// Takes the cached connection to a member's node, or opens a new one.
     fn take_node(&self, member: &Member) -> Result<Node, RequestError> {
         let cached = self.nodes().remove(&member.name);
-        let log_in = || {
-            let connector = self.connector.as_deref().ok_or(RequestError::TimedOut)?;
-            Node::connect(connector, member)
-                .map_err(|error| RequestError::Unusable(error.failure.to_string()))
-        };
-        cached.map_or_else(log_in, Ok)
+        if let Some(node) = cached {
+            return Ok(node);
+        }
+
+        let connector = self.connector.as_deref().ok_or(RequestError::TimedOut)?;
+        Node::connect(connector, member)
+            .map_err(|error| RequestError::Unusable(error.failure.to_string()))
     }
 
     /// Keeps a working connection for the next poll.

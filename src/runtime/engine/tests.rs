@@ -35,11 +35,13 @@ fn promise_1_only_the_logged_scripts_run() {
     let secret = String::from_utf8(config.vault.tls(&member).unwrap().1.reveal().to_vec()).unwrap();
     let world = Arc::new(FakeCluster::new(&config));
     let mut shown = BTreeSet::new();
+
     run(config, &world, no_faults(), |event, _| {
         if let RunEvent::Planned { tasks, .. } = event {
             shown.extend(tasks.iter().flat_map(|t| [t.holds.clone(), t.change.clone()]));
         }
     });
+
     let placeholder = format!("{}\n", key.placeholder());
     let sent: BTreeSet<_> = shown.iter().map(|t| t.replace(&placeholder, &secret)).collect();
     assert!(sent != shown, "a key was copied");
@@ -93,7 +95,9 @@ fn a_failed_node_stops_the_others_at_the_barrier_only() {
     let behavior: Behavior = Arc::new(|node, script| {
         (node.as_str() == "icc-etcd-4" && script.contains("apt-get install")).then_some(Ok(100))
     });
+
     let (state, ended) = run(config, &world, behavior, |_, _| {});
+
     assert_eq!(ended, Ended::Incomplete);
     for node in &state.nodes {
         let failed = node.plan.name.as_str() == "icc-etcd-4";
@@ -132,7 +136,9 @@ fn a_task_that_always_loses_its_connection_is_given_up_and_named() {
         // Without a limit, the test must fail, and not hang.
         (is_target && *attempts < 20).then(|| Err(HostError::Lost { reason: "reset".to_owned() }))
     });
+
     let (state, _) = run(config, &world, behavior, |_, _| {});
+
     let node = state.node(&"icc-etcd-2".parse().unwrap()).unwrap();
     assert_eq!(node.outcome(Step::Install), Some(StepOutcome::Failed));
     let crate::event::state::Link::Lost(reason) = &node.link else { panic!("{:?}", node.link) };
@@ -201,6 +207,7 @@ fn a_panic_fails_only_its_node() {
     let config = RunConfig { intent: Intent::Up, ..config };
     let mut lost = 0;
     let mut ended = std::collections::BTreeSet::new();
+
     let (state, _) = run(config, &world, behavior, |event, commands| {
         match event {
             RunEvent::Lost { reason, .. } => {
@@ -217,6 +224,7 @@ fn a_panic_fails_only_its_node() {
             commands.send(RunCommand::Stop { at_once: true }).unwrap();
         }
     });
+
     assert!(lost > 0);
     let others = state.nodes.iter().filter(|n| n.plan.name.as_str() != "icc-etcd-3");
     assert!(others.into_iter().all(|n| n.outcome(Step::Certificates) == Some(StepOutcome::Done)));
@@ -238,6 +246,7 @@ fn a_stop_begins_no_new_change() {
         }
         None
     });
+
     let (state, ended) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::TaskStarted { task, .. } if task.name == "packages" => {
             let _ = commands.send(RunCommand::Stop { at_once: false });
@@ -248,6 +257,7 @@ fn a_stop_begins_no_new_change() {
         }
         _ => {}
     });
+
     assert_eq!(ended, Ended::Stopped);
     assert!(state.nodes.iter().all(|n| n.outcome(Step::Start).is_none()));
 }
@@ -259,6 +269,7 @@ fn run_until_stops_at_the_given_step() {
     let names: Vec<_> = config.cluster.members.iter().map(|m| m.name.clone()).collect();
     let world = Arc::new(FakeCluster::new(&config));
     let mut ended_certificates = 0;
+
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let one = names.iter().take(1).cloned().collect();
@@ -270,6 +281,7 @@ fn run_until_stops_at_the_given_step() {
         }
         _ => {}
     });
+
     assert_eq!(ended_certificates, 1);
     let entered = state.nodes.iter().filter(|n| n.tasks.iter().any(|t| t.outcome.is_some()));
     assert_eq!(entered.count(), 1);
@@ -301,6 +313,7 @@ fn promise_8_a_log_replays_to_the_state_it_recorded() {
     let config = config(dir.path());
     let world = Arc::new(FakeCluster::new(&config));
     let mut log = String::new();
+
     let run = start(config, Arc::new(FakeConnector(no_faults(), world))).unwrap();
     let mut live = RunView::default();
     for record in &run.events {
@@ -311,6 +324,7 @@ fn promise_8_a_log_replays_to_the_state_it_recorded() {
         }
     }
     run.join();
+
     let mut replayed = RunView::default();
     for line in log.lines() {
         let record: Record = serde_json::from_str(line).unwrap();
@@ -330,6 +344,7 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
     let node: MemberName = "icc-etcd-4".parse().unwrap();
     let mut verdicts = Vec::new();
     let mut retried = 0;
+
     let (state, ended) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::Judged { ended } => {
             verdicts.push(*ended);
@@ -341,6 +356,7 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
         RunEvent::Retried { .. } => retried += 1,
         _ => {}
     });
+
     assert_eq!((verdicts.len(), retried, ended), (2, 1, Ended::Incomplete));
     // Every node reached the verify step, which always fails on fake hosts.
     assert!(state.nodes.iter().all(|n| n.outcome(Step::Start) == Some(StepOutcome::Done)));
@@ -353,6 +369,7 @@ fn a_drill_is_refused_on_an_unhealthy_cluster() {
     let world = Arc::new(FakeCluster::new(&config));
     let node: MemberName = "icc-etcd-1".parse().unwrap();
     let mut refused = 0;
+
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         // Fake hosts run no etcd, so the cluster is unhealthy.
         RunEvent::Judged { .. } => {
@@ -365,6 +382,7 @@ fn a_drill_is_refused_on_an_unhealthy_cluster() {
         }
         _ => {}
     });
+
     assert_eq!((refused, state.state.drill), (1, None));
     let is_drill = |script: &String| script.contains("quorate-drill");
     assert!(!world.executed.lock().unwrap().iter().any(|(_, script)| is_drill(script)));

@@ -12,6 +12,7 @@ use std::{
     sync::{Arc, Mutex, OnceLock, PoisonError},
 };
 
+use itertools::Itertools;
 use openssl::error::ErrorStack;
 
 use self::{
@@ -49,7 +50,7 @@ pub struct Vault {
     members_with_tls: OnceLock<Vec<KnownMember>>,
 }
 
-/// What `cluster.lock` says about the way to the members. The default is quorate's own setup.
+/// What `cluster.lock` says about how to reach the members. The default is quorate's own setup.
 #[derive(Clone, Debug, Default)]
 pub struct Listing {
     pub cluster: Option<ClusterId>,
@@ -60,6 +61,14 @@ pub struct Listing {
     pub lacks_certificates: bool,
     /// The replaced CAs that unknown clients may still need, as PEM.
     pub former_cas: BTreeSet<String>,
+}
+
+/// The credentials of etcd's user root.
+pub struct RootUser<'a> {
+    /// The CA that signs the certificate, as PEM.
+    pub ca: &'a str,
+    pub files: &'a RootUserFiles,
+    pub key: &'a Secret,
 }
 
 pub(crate) type ReadFile<'a> = dyn Fn(&Path) -> io::Result<Vec<u8>> + 'a;
@@ -101,8 +110,6 @@ impl Vault {
         key_gaps: KeyGaps,
         read: &ReadFile<'_>,
     ) -> Result<Self, VaultError> {
-        let cluster = &spec.cluster;
-        let etcd = &spec.etcd;
         let mut vault = Self {
             spec: spec.clone(),
             node_files: BTreeMap::new(),
@@ -115,40 +122,57 @@ impl Vault {
             listing,
             members_with_tls: OnceLock::new(),
         };
-        let archives = match (&etcd.source, etcd.version) {
+
+        let archives = Arc::new(match (&spec.etcd.source, spec.etcd.version) {
             (Source::Folder(folder), Some(version)) => archives::read(folder, version)?,
             _ => BTreeMap::new(),
-        };
-        let archives = Arc::new(archives);
+        });
         if vault.lacks_certificates() {
-            for Member { name, .. } in &cluster.members {
-                let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
-                let client_address = spec.client_addresses.get(name).copied();
-                let files = NodeFiles { archives: Arc::clone(&archives), client_address, ..files };
-                vault.node_files.insert(name.clone(), files);
-            }
-            return Ok(vault);
+            vault.add_placeholder_files(spec, &archives);
+        } else {
+            vault.read_node_files(spec, &archives, read)?;
         }
+        Ok(vault)
+    }
+
+    fn add_placeholder_files(&mut self, spec: &Spec, archives: &Arc<BTreeMap<String, LocalFile>>) {
+        let Spec { cluster, etcd, .. } = spec;
+        for Member { name, .. } in &cluster.members {
+            let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
+            let client_address = spec.client_addresses.get(name).copied();
+            let files = NodeFiles { archives: Arc::clone(archives), client_address, ..files };
+            self.node_files.insert(name.clone(), files);
+        }
+    }
+
+    fn read_node_files(
+        &mut self,
+        spec: &Spec,
+        archives: &Arc<BTreeMap<String, LocalFile>>,
+        read: &ReadFile<'_>,
+    ) -> Result<(), VaultError> {
+        let Spec { cluster, etcd, .. } = spec;
         let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
-        let client = vault.read_client_files(read, cluster, etcd)?;
-        let root_user = vault.read_root_user_files(read, cluster)?;
+        let client = self.read_client_files(read, cluster, etcd)?;
+        let root_user = self.read_root_user_files(read, cluster)?;
+
         for member in &cluster.members {
             let cert = read_pem_string(read, "tls.cert", &cluster.tls.cert_of(&member.name))?;
             let path = cluster.tls.key_of(&member.name);
-            let key_file = vault.read_key(read, "tls.key", path, "kubernetes-key.pem")?;
+            let key = self.read_key(read, "tls.key", path, "kubernetes-key.pem")?;
             let node_files = NodeFiles {
                 ca: ca.clone(),
                 cert,
-                key: key_file,
+                key,
                 etcd: Arc::clone(etcd),
                 client_address: spec.client_addresses.get(&member.name).copied(),
-                archives: Arc::clone(&archives),
+                archives: Arc::clone(archives),
                 client: client.clone(),
                 root_user: root_user.clone(),
             };
-            vault.node_files.insert(member.name.clone(), node_files);
+            self.node_files.insert(member.name.clone(), node_files);
         }
-        Ok(vault)
+        Ok(())
     }
 
     /// Adds the connected applications. The members keep the old CAs that those still need, and
@@ -286,13 +310,13 @@ impl Vault {
 
     /// The client addresses that their members' certificates lack, as `ADDRESS (MEMBER), …`.
     pub fn uncertified_client_addresses(&self) -> Option<String> {
-        let missing = self.node_files.iter().filter_map(|(name, files)| {
+        let mut missing = self.node_files.iter().filter_map(|(name, files)| {
             let address = files.client_address?;
             let wanted = [ExtraName::Ip(address.ip())];
             let is_missing = !extra_names::missing_in(files.cert.as_bytes(), &wanted).is_empty();
             is_missing.then(|| format!("{address} ({name})"))
         });
-        Some(missing.collect::<Vec<_>>().join(", ")).filter(|list| !list.is_empty())
+        Some(missing.join(", ")).filter(|list| !list.is_empty())
     }
 
     /// The files to install on each node.
@@ -317,11 +341,12 @@ impl Vault {
         Some((client, self.keys.get(&client.key.path)?))
     }
 
-    /// The certificate and key of etcd's user root, if the cluster has them, and the CA that signs them.
-    pub fn root_user(&self) -> Option<(&str, &RootUserFiles, &Secret)> {
+    /// The certificate and key of etcd's user root, if the cluster has them.
+    pub fn root_user(&self) -> Option<RootUser<'_>> {
         let files = self.node_files.values().next()?;
         let root_user = files.root_user.as_ref()?;
-        Some((files.clients_ca(), root_user, self.keys.get(&root_user.key.path)?))
+        let key = self.keys.get(&root_user.key.path)?;
+        Some(RootUser { ca: files.clients_ca(), files: root_user, key })
     }
 
     /// Whether the folder has a certificate for etcd's user root, with or without its key.
@@ -336,17 +361,17 @@ impl Vault {
 
     /// The certificate and key with which to connect to `member`: its own, or else another member's.
     pub(super) fn member_pair(&self, member: &MemberName) -> Option<(&str, &Secret)> {
-        let own =
+        let in_folder =
             [member].into_iter().chain(self.node_files.keys()).find_map(|name| self.tls(name));
-        let own = own.map(|(files, key)| (files.cert.as_str(), key));
-        own.or(self.key_gaps.stand_ins.member.as_ref().map(StandIn::pair))
+        let in_folder = in_folder.map(|(files, key)| (files.cert.as_str(), key));
+        in_folder.or(self.key_gaps.stand_ins.member.as_ref().map(StandIn::pair))
     }
 
     /// Like [`Self::member_pair`], for the client port, if clients have a separate CA.
     pub(super) fn client_pair(&self) -> Option<(&str, &Secret)> {
-        let own = self.node_files.keys().find_map(|name| self.client(name));
-        let own = own.map(|(files, key)| (files.cert.as_str(), key));
-        own.or(self.key_gaps.stand_ins.client.as_ref().map(StandIn::pair))
+        let in_folder = self.node_files.keys().find_map(|name| self.client(name));
+        let in_folder = in_folder.map(|(files, key)| (files.cert.as_str(), key));
+        in_folder.or(self.key_gaps.stand_ins.client.as_ref().map(StandIn::pair))
     }
 
     /// Returns a cached TLS client: OpenSSL 3 takes milliseconds to parse each key.
@@ -356,7 +381,8 @@ impl Vault {
         cert: &str,
         key: &Secret,
     ) -> Result<TlsClient, ErrorStack> {
-        let (ca, cert) = (ca.as_bytes(), cert.as_bytes());
+        let ca = ca.as_bytes();
+        let cert = cert.as_bytes();
         let digests = [ca, cert, key.reveal()].map(|pem| Digest::of(pem).to_string());
         let mut clients = self.tls_clients.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(match clients.entry(digests) {

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{Intent, Observation, RunEvent},
+    event::{Intent, Observation, RunEvent, observation::MemberSeen},
     logic::{
         findings::Diagnosis,
         record::Entry,
@@ -100,11 +100,13 @@ impl Verifier {
         let identity = TlsIdentity::for_member(&config.vault, &member.name).map_err(|error| {
             Box::new(failures::unusable_certificate(&member.name, &error.to_string()))
         })?;
+
         // Start with the next member, so that each client port is checked by exactly one node.
         let members = &config.cluster.members;
         let own_index = members.iter().position(|m| m.name == member.name).unwrap_or_default();
         let after = members.iter().skip(own_index + 1);
         let others = after.chain(members.iter().take(own_index)).cloned().collect();
+
         let vault = Arc::clone(&config.vault);
         Ok(Self {
             member: member.clone(),
@@ -147,54 +149,99 @@ impl Verifier {
                         self.check_paths(&mut node, hash.as_ref(), cancel, measurement, emit)?;
                     measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
                 }
-                let elapsed = started_at.elapsed();
-                let unit = uptime_script(node.active_pid);
-                let strain = strain::script(node.active_pid);
-                let has_answered = !matches!(outcome, QueryOutcome::NoResponse);
-                let scripts = [(has_answered, &unit), (self.is_check, &strain)];
-                let scripts = scripts.iter().filter(|(is_due, _)| *is_due);
-                let scripts: Vec<_> = scripts.map(|(_, script)| script.text.as_str()).collect();
-                let mut outputs = run_all(node.host.as_mut(), &scripts)?;
-                if self.is_check {
-                    measurement.strain = outputs.pop().and_then(|o| NodeOverload::parse(&o.stdout));
-                }
-                if has_answered {
-                    let unit = outputs.pop().map(|answer| answer.stdout).unwrap_or_default();
-                    let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
-                    measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
-                    measurement.recent_restarts = recent_restarts(&unit);
-                    if !ran_for(&unit, elapsed) {
-                        let finding = failures::restarted(&self.member.name, &unit);
-                        emit(finding.into());
-                    }
-                }
+
+                self.inspect_process(&mut node, &outcome, started_at.elapsed(), measurement, emit)?;
                 Ok(JobResult::Verified)
             }
             VerifyCheck::Write(value) => {
-                let started_at = Instant::now();
-                let value = verify::pad_beyond_mtu(value);
-                let answer = self
-                    .client(version, node.host.as_mut())
-                    .call::<IgnoredAny>(&Query::Write(&value))
-                    .map_err(|error| blame(node.host.as_mut(), error));
-                self.report_outcome(answer.map(|_| JobResult::Written), measurement, emit, |by| {
-                    Observation::Written { by, took_us: elapsed_micros(started_at) }
-                })
+                self.write(value, version, node.host.as_mut(), measurement, emit)
             }
             VerifyCheck::Read(value) => {
-                let started_at = Instant::now();
-                let value = verify::pad_beyond_mtu(value);
-                let answer = self
-                    .client(version, node.host.as_mut())
-                    .call::<RangeResponse>(&Query::Read)
-                    .map_err(|error| blame(node.host.as_mut(), error));
-                let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
-                let done = if same { JobResult::ReadBack } else { JobResult::Failed };
-                self.report_outcome(answer.map(|_| done), measurement, emit, |by| {
-                    Observation::Read { by, same, took_us: elapsed_micros(started_at) }
-                })
+                self.read_back(value, version, node.host.as_mut(), measurement, emit)
             }
         }
+    }
+
+    /// Checks that an etcd that has answered has run for all of `elapsed`. A check also measures the
+    /// node's load, in the same round trip.
+    fn inspect_process(
+        &self,
+        node: &mut NodeConnection<'_>,
+        outcome: &QueryOutcome,
+        elapsed: Duration,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+    ) -> Result<(), HostError> {
+        let has_answered = !matches!(outcome, QueryOutcome::NoResponse);
+        let unit = uptime_script(node.active_pid);
+        let strain = strain::script(node.active_pid);
+        let mut scripts = Vec::new();
+        if has_answered {
+            scripts.push(unit.text.as_str());
+        }
+        if self.is_check {
+            scripts.push(strain.text.as_str());
+        }
+        let mut outputs = run_all(node.host.as_mut(), &scripts)?;
+
+        if self.is_check {
+            measurement.strain =
+                outputs.pop().and_then(|output| NodeOverload::parse(&output.stdout));
+        }
+        if has_answered {
+            let unit = outputs.pop().map(|answer| answer.stdout).unwrap_or_default();
+            let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
+            measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
+            measurement.recent_restarts = recent_restarts(&unit);
+            if !ran_for(&unit, elapsed) {
+                emit(failures::restarted(&self.member.name, &unit).into());
+            }
+        }
+        Ok(())
+    }
+
+    fn write(
+        &self,
+        value: &str,
+        version: EtcdVersion,
+        host: &mut dyn Host,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+    ) -> Result<JobResult, HostError> {
+        let started_at = Instant::now();
+        let value = verify::pad_beyond_mtu(value);
+        let answer = self
+            .client(version, host)
+            .call::<IgnoredAny>(&Query::Write(&value))
+            .map_err(|error| blame(host, error));
+
+        self.report_outcome(answer.map(|_| JobResult::Written), measurement, emit, |by| {
+            Observation::Written { by, took_us: elapsed_micros(started_at) }
+        })
+    }
+
+    fn read_back(
+        &self,
+        value: &str,
+        version: EtcdVersion,
+        host: &mut dyn Host,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+    ) -> Result<JobResult, HostError> {
+        let started_at = Instant::now();
+        let value = verify::pad_beyond_mtu(value);
+        let answer = self
+            .client(version, host)
+            .call::<RangeResponse>(&Query::Read)
+            .map_err(|error| blame(host, error));
+
+        let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
+        let done = if same { JobResult::ReadBack } else { JobResult::Failed };
+        self.report_outcome(answer.map(|_| done), measurement, emit, |by| Observation::Read {
+            by,
+            same,
+            took_us: elapsed_micros(started_at),
+        })
     }
 
     /// Queries the member's state. Retries until it has a leader, serves a linearizable read, and
@@ -208,37 +255,19 @@ impl Verifier {
         measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
     ) -> Result<QueryOutcome, HostError> {
-        let (started_at, host) = (Instant::now(), node.host.as_mut());
+        let started_at = Instant::now();
+        let host = node.host.as_mut();
         for attempt in 1.. {
             let answer =
                 self.client(version, host).query(Extras { metrics: true, write_path: true });
             match answer.map_err(|error| blame(host, error)) {
                 Ok(details) => {
                     measurement.position = details.position();
-                    let MemberDetails { observation: seen, metrics, .. } = details;
-                    // The cluster may have more members than the cluster file.
-                    let started = seen.knows.iter().filter(|known| !known.client_urls.is_empty());
-                    let knows_all = started.count() > self.others.len();
-                    let settled = seen.leader.is_some() && seen.reads && knows_all;
                     let is_overdue = attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT;
-                    let may_resume = stall::may_be_cut_off(&seen)
+                    let may_resume = stall::may_be_cut_off(&details.observation)
                         && node.firewall_changed_at.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
-                    if (settled || is_overdue) && !may_resume {
-                        let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);
-                        emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
-                        measurement.quota_bytes = metrics.quota_bytes;
-                        measurement.revisions = metrics.revisions;
-                        measurement.strain_metrics = Some(metrics.strain);
-                        if let Some((p99_us, samples)) = metrics.fsync {
-                            let node = self.member.name.clone();
-                            let observation = Observation::Fsync { node, p99_us, of: samples };
-                            emit(RunEvent::Seen { what: observation }.into());
-                        }
-                        return Ok(if accepted {
-                            QueryOutcome::Responded
-                        } else {
-                            QueryOutcome::CertificateRejected
-                        });
+                    if (self.has_settled(&details.observation) || is_overdue) && !may_resume {
+                        return Ok(self.report_member(details, measurement, emit));
                     }
                 }
                 Err(RequestError::Node(error)) if is_fatal(&error) => return Err(error),
@@ -248,11 +277,40 @@ impl Verifier {
                     return Ok(QueryOutcome::NoResponse);
                 }
             }
+
             if cancel.sleep(RETRY_INTERVAL) {
                 return Err(HostError::Cancelled);
             }
         }
         Ok(QueryOutcome::NoResponse)
+    }
+
+    fn has_settled(&self, seen: &MemberSeen) -> bool {
+        // The cluster may have more members than the cluster file.
+        let started = seen.knows.iter().filter(|listed| !listed.client_urls.is_empty());
+        let knows_all = started.count() > self.others.len();
+        seen.leader.is_some() && seen.reads && knows_all
+    }
+
+    fn report_member(
+        &self,
+        details: MemberDetails,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+    ) -> QueryOutcome {
+        let MemberDetails { observation: seen, metrics, .. } = details;
+        let is_rejected = seen.errors.iter().any(|error| error == response::OLD_CA);
+        emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
+
+        measurement.quota_bytes = metrics.quota_bytes;
+        measurement.revisions = metrics.revisions;
+        measurement.strain_metrics = Some(metrics.strain);
+        if let Some((p99_us, samples)) = metrics.fsync {
+            let node = self.member.name.clone();
+            emit(RunEvent::Seen { what: Observation::Fsync { node, p99_us, of: samples } }.into());
+        }
+
+        if is_rejected { QueryOutcome::CertificateRejected } else { QueryOutcome::Responded }
     }
 
     fn client<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> EtcdClient<'a> {

@@ -70,18 +70,14 @@ pub struct SshConnector {
 impl SshConnector {
     /// Uses `login` unless the member overrides it, and asks `prompter` for what is missing.
     pub fn new(login: Login, prompter: Arc<dyn Prompter>, accept_new: bool) -> Self {
-        let prompter = Arc::new(PasswordCache::new(prompter));
-        let off = (Vec::new(), String::new());
-        let keys = KeyCache::default();
-        let replaced = None;
         Self {
             login,
-            keys,
+            keys: KeyCache::default(),
             etcd_login: Arc::default(),
-            prompter,
+            prompter: Arc::new(PasswordCache::new(prompter)),
             accept_new_host_keys: accept_new,
-            replaced,
-            powered_off: off,
+            replaced: None,
+            powered_off: (Vec::new(), String::new()),
             network: Network::Host,
             jump: None,
             fallback_known_hosts: None,
@@ -219,6 +215,23 @@ impl SshConnector {
         if off.contains(&member.name) {
             return Err(Box::new(failures::switched_off(&member.name, start)));
         }
+
+        let spec = self.login_spec(member);
+        let prompter = LoginPrompter { cache: &self.prompter, cancel };
+        let ssh = log_in(&spec, &self.keys, &prompter, cancel);
+        self.prompter.finish_login(ssh.is_ok());
+        let ssh = ssh.map_err(|error| Box::new(failures::connect_failed(&member.name, &error)))?;
+
+        if let Some(allows) = &self.guard
+            && !allows(member, &ssh.connection_info.fingerprint)
+        {
+            return Err(Box::new(failures::not_disposable(&member.name)));
+        }
+        Ok(ssh)
+    }
+
+    /// The member's SSH settings, with its jump host and the rules for its host key.
+    fn login_spec(&self, member: &Member) -> HostSpec {
         let mut spec = self.host_spec(member);
         spec.accept_new_host_keys = self.accept_new_host_keys;
         spec.replaced = self.replaced.as_ref() == Some(&member.name);
@@ -228,18 +241,7 @@ impl SshConnector {
             let jump = Member { login: Login::default(), ssh_host, ..member.clone() };
             Box::new(self.host_spec(&jump))
         });
-        let prompter = LoginPrompter { cache: &self.prompter, cancel };
-        let ssh = log_in(&spec, &self.keys, &prompter, cancel);
-        self.prompter.finish_login(ssh.is_ok());
-        let ssh = ssh.map_err(|error| Box::new(failures::connect_failed(&member.name, &error)))?;
-        if self
-            .guard
-            .as_ref()
-            .is_some_and(|allows| !allows(member, &ssh.connection_info.fingerprint))
-        {
-            return Err(Box::new(failures::not_disposable(&member.name)));
-        }
-        Ok(ssh)
+        spec
     }
 
     fn host_spec(&self, member: &Member) -> HostSpec {
@@ -344,12 +346,10 @@ impl PasswordCache {
         let mut passwords = self.passwords();
         for (account, password) in std::mem::take(&mut *passwords) {
             let password = match password {
-                Password::Unverified(owner, secret) if owner == this_thread => {
-                    match secret.filter(|_| succeeded) {
-                        Some(secret) => Password::Verified(secret),
-                        None => continue,
-                    }
-                }
+                Password::Unverified(owner, secret) if owner == this_thread => match secret {
+                    Some(secret) if succeeded => Password::Verified(secret),
+                    _ => continue,
+                },
                 other => other,
             };
             passwords.insert(account, password);
@@ -386,22 +386,10 @@ impl PasswordCache {
     }
 
     fn ask(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
-        let (account, is_retry) = match prompt {
-            Prompt::Password { user, host, is_jump_host: true, is_retry } => {
-                (Account::JumpHost { host: host.clone(), user: user.clone() }, *is_retry)
-            }
-            Prompt::Password { user, is_retry, .. } => (Account::Login(user.clone()), *is_retry),
-            Prompt::SudoPassword { owner, is_retry, .. } => {
-                (Account::Sudo(owner.clone()), *is_retry)
-            }
-            // Replies to these prompts are not cached here.
-            Prompt::HostKey { .. }
-            | Prompt::Passphrase { .. }
-            | Prompt::Interactive { .. }
-            | Prompt::EtcdLogin { .. } => {
-                return self.prompt_user(prompt, cancel);
-            }
+        let Some((account, is_retry)) = password_request(prompt) else {
+            return self.prompt_user(prompt, cancel);
         };
+
         let this_thread = thread::current().id();
         let mut passwords = self.passwords();
         loop {
@@ -424,6 +412,7 @@ impl PasswordCache {
                 _ => break,
             }
         }
+
         passwords.insert(account.clone(), Password::Unverified(this_thread, None));
         drop(passwords);
         let reply = self.prompt_user(prompt, cancel);
@@ -432,6 +421,24 @@ impl PasswordCache {
                 .insert(account, Password::Unverified(this_thread, Some(secret.clone())));
         }
         reply
+    }
+}
+
+/// The account whose password the prompt asks for, and whether the last one was rejected. `None` for
+/// the prompts whose replies are not cached here.
+fn password_request(prompt: &Prompt) -> Option<(Account, bool)> {
+    match prompt {
+        Prompt::Password { user, host, is_jump_host: true, is_retry } => {
+            Some((Account::JumpHost { host: host.clone(), user: user.clone() }, *is_retry))
+        }
+        Prompt::Password { user, is_retry, .. } => Some((Account::Login(user.clone()), *is_retry)),
+        Prompt::SudoPassword { owner, is_retry, .. } => {
+            Some((Account::Sudo(owner.clone()), *is_retry))
+        }
+        Prompt::HostKey { .. }
+        | Prompt::Passphrase { .. }
+        | Prompt::Interactive { .. }
+        | Prompt::EtcdLogin { .. } => None,
     }
 }
 
@@ -456,7 +463,8 @@ mod tests {
         let prompter = Arc::new(HostNamePrompter::default());
         let cache = PasswordCache::new(Arc::clone(&prompter) as Arc<_>);
         let password_for = |host: &str, hop| {
-            let (user, host) = ("ops".to_owned(), host.to_owned());
+            let user = "ops".to_owned();
+            let host = host.to_owned();
             let prompt = Prompt::Password { user, host, is_jump_host: hop, is_retry: false };
             match cache.ask(&prompt, &Cancel::default()) {
                 Some(Reply::Secret(secret)) => secret.reveal().to_vec(),
@@ -465,6 +473,7 @@ mod tests {
         };
         assert_eq!(password_for("bastion", true), b"bastion");
         assert_eq!(password_for("n1", false), b"n1", "not what was typed for the bastion");
+
         cache.finish_login(true);
         assert_eq!(password_for("bastion", true), b"bastion");
         assert_eq!(password_for("n2", false), b"n1", "the nodes share theirs");

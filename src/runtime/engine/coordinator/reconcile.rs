@@ -1,6 +1,6 @@
 //! The loop that changes an existing cluster: survey all nodes, ask the planner, run one round.
 
-use std::time::Duration;
+use std::{io, path::Path, time::Duration};
 
 use super::{Coordinator, change_report};
 use crate::{
@@ -10,6 +10,7 @@ use crate::{
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
         record::{Detail, Entry, change::clauses, guidance::PausedChange},
+        script::quote,
         survey::records::FileVersion,
         training::manual,
     },
@@ -315,7 +316,7 @@ impl Coordinator {
     }
 
     /// Writes `cluster.lock` once a member has been verified, and removes it after a reset.
-    pub(super) fn update_lock(&self, event: &RunEvent) {
+    pub(super) fn update_lock(&mut self, event: &RunEvent) {
         match (event, self.config.intent, &self.overview) {
             (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
                 if seen.reads
@@ -338,26 +339,47 @@ impl Coordinator {
         }
     }
 
-    fn release_former_cas(&self) {
+    fn release_former_cas(&mut self) {
         let config = &self.config;
         let has_applied_ca = config.applies_file() || config.request.operation.snapshot().is_some();
         if has_applied_ca
             && config.vault.keeps_former_ca()
             && let Some(lock) = &config.lock
+            && let Err(error) = lock.release_former_cas()
         {
-            lock.release_former_cas();
+            self.warn_of_lock(lock_not_written(&lock.path(), &error));
         }
     }
 
     /// `None` removes the file.
-    fn write_lock(&self, mut known: Option<KnownCluster>) {
+    fn write_lock(&mut self, mut known: Option<KnownCluster>) {
         if let Some(known) = &mut known {
             known.accepts_old_ca |= self.config.vault.keeps_former_ca();
         }
-        if let Some(lock) = &self.config.lock {
-            lock.write(known);
+
+        let diagnose = if known.is_some() { lock_not_written } else { lock_not_removed };
+        if let Some(lock) = &self.config.lock
+            && let Err(error) = lock.write(known)
+        {
+            self.warn_of_lock(diagnose(&lock.path(), &error));
         }
     }
+
+    /// A read-only folder does not stop the run, and is reported once.
+    fn warn_of_lock(&mut self, warning: Diagnosis) {
+        if self.state.findings.iter().all(|finding| finding.id != warning.id()) {
+            self.emit(warning);
+        }
+    }
+}
+
+fn lock_not_written(path: &Path, error: &io::Error) -> Diagnosis {
+    found(Key::LOCK_NOT_WRITTEN, None, values!(file = path.display(), reason = error))
+}
+
+fn lock_not_removed(path: &Path, error: &io::Error) -> Diagnosis {
+    let path = path.to_string_lossy();
+    found(Key::LOCK_NOT_REMOVED, None, values!(file = quote(&path), reason = error))
 }
 
 /// The new contents of `cluster.lock`: the cluster as a verified member reports it.

@@ -51,6 +51,30 @@ pub(super) struct ClientContext {
 }
 
 impl ClientContext {
+    pub(super) fn new(
+        config: RunConfig,
+        version: EtcdVersion,
+        prefix: String,
+        connector: Arc<dyn Connector>,
+        reports: SyncSender<Message>,
+    ) -> Self {
+        Self {
+            config,
+            version,
+            prefix,
+            connector,
+            reports,
+            cancel: Cancel::default(),
+            verify_through: Mutex::default(),
+            acked: AtomicU64::new(0),
+            writes_due: AtomicU64::new(0),
+            written: AtomicU64::new(0),
+            linearizable_reads: AtomicU64::new(0),
+            serializable_reads: AtomicU64::new(0),
+            mismatched_reads: AtomicU64::new(0),
+        }
+    }
+
     pub(super) fn emit(&self, event: Drilled) {
         // The channel closes only during shutdown.
         let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }.into()));
@@ -86,6 +110,7 @@ impl ClientContext {
                 }
                 Err(_) => {}
             }
+
             if self.cancel.sleep(Duration::from_secs(1)) {
                 return;
             }

@@ -13,6 +13,12 @@ use crate::{
     },
 };
 
+/// A member has caught up when its Raft index is within this many entries of the highest.
+const MAX_LAG: u64 = 20;
+
+/// The members that have answered one poll.
+type Statuses<'a> = BTreeMap<&'a MemberName, RaftStatus>;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct RaftStatus {
     id: MemberId,
@@ -28,67 +34,110 @@ pub(super) fn poll(
     host: &mut dyn Host,
     tls: &TlsIdentity,
 ) -> Result<(), HostError> {
-    let members = &shared.config.cluster.members;
-    let mut last_reported: BTreeMap<MemberName, Option<(Option<MemberId>, u64)>> = BTreeMap::new();
-    let mut last_leader: Option<(MemberId, u64)> = None;
-    let mut behind: Vec<MemberName> = Vec::new();
+    let mut monitor =
+        Monitor { shared, last_reported: BTreeMap::new(), last_leader: None, behind: Vec::new() };
     loop {
-        let mut statuses: BTreeMap<&MemberName, RaftStatus> = BTreeMap::new();
-        for member in members {
-            let status = match connect(host, tls, member)? {
-                Some(mut connection) => connection
-                    .call(&post(verify::status(shared.version)))
-                    .ok()
-                    .as_ref()
-                    .map(raft_status),
-                None => None,
-            };
+        let mut statuses = Statuses::new();
+        for member in &shared.config.cluster.members {
+            let status = query_status(shared, host, tls, member)?;
             if shared.cancel.is_cancelled() {
                 return Ok(());
             }
-            let leadership = status.map(|s| (s.leader, s.term));
-            if last_reported.insert(member.name.clone(), leadership) != Some(leadership) {
-                let (leader, term) = leadership.unwrap_or_default();
-                let node = member.name.clone();
-                let up = status.is_some();
-                if !up && !behind.contains(&node) {
-                    behind.push(node.clone());
-                }
-                shared.emit(Drilled::Member { node, up, leader, term });
-            }
+            monitor.report_member(&member.name, status);
             if let Some(status) = status {
                 statuses.insert(&member.name, status);
             }
         }
-        for (id, term) in statuses.values().filter_map(|s| Some((s.leader?, s.term))) {
-            let follow = |s: &&RaftStatus| (s.leader, s.term) == (Some(id), term);
-            let quorum = statuses.values().filter(follow).count() > members.len() / 2;
-            // Match on the reported ID, because a rejoined member's ID cannot be predicted.
-            let leader = statuses.iter().find(|(_, status)| status.id == id && follow(status));
-            if let (true, Some((node, _))) = (quorum && last_leader != Some((id, term)), leader) {
-                last_leader = Some((id, term));
-                let followers = statuses.iter().filter(|(name, s)| follow(s) && *name != node);
-                let followers = followers.map(|(name, _)| (*name).clone()).collect();
-                shared.emit(Drilled::Leads { node: (*node).clone(), term, followers });
-            }
-        }
-        // A member has caught up when its Raft index is close to the highest. Also wait until all
-        // agree on the leader, so that no member's last reported state is mid-election.
-        let max_index = statuses.values().map(|s| s.index).max().unwrap_or_default();
-        let mut leaders = statuses.values().map(|s| (s.leader, s.term));
-        let first = leaders.next().filter(|(leader, _)| leader.is_some());
-        let agreed = first.is_some_and(|first| leaders.all(|other| other == first));
-        behind.retain(|name| {
-            let caught_up = statuses.get(name).filter(|s| agreed && s.index + 20 >= max_index);
-            if let Some(status) = caught_up {
-                shared.emit(Drilled::CaughtUp { node: name.clone(), index: status.index });
-            }
-            caught_up.is_none()
-        });
+
+        monitor.report_new_leader(&statuses);
+        monitor.report_caught_up(&statuses);
         if shared.cancel.sleep(REQUEST_INTERVAL) {
             return Ok(());
         }
     }
+}
+
+/// Remembers what was reported, so that only changes are.
+struct Monitor<'a> {
+    shared: &'a ClientContext,
+    /// Each member's leader and term, or `None` if it was down.
+    last_reported: BTreeMap<MemberName, Option<(Option<MemberId>, u64)>>,
+    last_leader: Option<(MemberId, u64)>,
+    /// Members that were down, and have not caught up since.
+    behind: Vec<MemberName>,
+}
+
+impl Monitor<'_> {
+    fn report_member(&mut self, node: &MemberName, status: Option<RaftStatus>) {
+        let leadership = status.map(|status| (status.leader, status.term));
+        if self.last_reported.insert(node.clone(), leadership) == Some(leadership) {
+            return;
+        }
+
+        let up = status.is_some();
+        if !up && !self.behind.contains(node) {
+            self.behind.push(node.clone());
+        }
+        let (leader, term) = leadership.unwrap_or_default();
+        self.shared.emit(Drilled::Member { node: node.clone(), up, leader, term });
+    }
+
+    /// Reports a leader once a quorum follows it.
+    fn report_new_leader(&mut self, statuses: &Statuses<'_>) {
+        let member_count = self.shared.config.cluster.members.len();
+        for (id, term) in statuses.values().filter_map(|status| Some((status.leader?, status.term)))
+        {
+            let following = || {
+                statuses
+                    .iter()
+                    .filter(|(_, status)| status.leader == Some(id) && status.term == term)
+            };
+            let has_quorum = following().count() > member_count / 2;
+            if !has_quorum || self.last_leader == Some((id, term)) {
+                continue;
+            }
+            // Match on the reported ID, because a rejoined member's ID cannot be predicted.
+            let Some((&leader, _)) = following().find(|(_, status)| status.id == id) else {
+                continue;
+            };
+
+            self.last_leader = Some((id, term));
+            let followers = following().map(|(&name, _)| name).filter(|name| *name != leader);
+            let followers = followers.cloned().collect();
+            self.shared.emit(Drilled::Leads { node: leader.clone(), term, followers });
+        }
+    }
+
+    /// Waits until all agree on the leader, so that no member's last reported state is mid-election.
+    fn report_caught_up(&mut self, statuses: &Statuses<'_>) {
+        let mut leaders = statuses.values().map(|status| (status.leader, status.term));
+        let first = leaders.next().filter(|(leader, _)| leader.is_some());
+        let all_agree = first.is_some_and(|first| leaders.all(|other| other == first));
+        if !all_agree {
+            return;
+        }
+
+        let max_index = statuses.values().map(|status| status.index).max().unwrap_or_default();
+        self.behind.retain(|name| {
+            let caught_up = statuses.get(name).filter(|status| status.index + MAX_LAG >= max_index);
+            if let Some(status) = caught_up {
+                self.shared.emit(Drilled::CaughtUp { node: name.clone(), index: status.index });
+            }
+            caught_up.is_none()
+        });
+    }
+}
+
+/// Returns `None` if the member does not answer.
+fn query_status(
+    shared: &ClientContext,
+    host: &mut dyn Host,
+    tls: &TlsIdentity,
+    member: &Member,
+) -> Result<Option<RaftStatus>, HostError> {
+    let Some(mut connection) = connect(host, tls, member)? else { return Ok(None) };
+    let response = connection.call(&post(verify::status(shared.version)));
+    Ok(response.ok().as_ref().map(raft_status))
 }
 
 fn raft_status(status: &StatusResponse) -> RaftStatus {

@@ -31,12 +31,9 @@ pub(super) fn read(
             if shared.finishing().is_some() {
                 continue;
             }
-            match connection.call(&post(drill::read(
-                shared.version,
-                &shared.prefix,
-                sequence,
-                false,
-            ))) {
+
+            let request = post(drill::read(shared.version, &shared.prefix, sequence, false));
+            match connection.call(&request) {
                 Ok(response) if drill::stored_writes(&response, &shared.prefix) == [sequence] => {
                     shared.linearizable_reads.fetch_add(1, SeqCst);
                 }
@@ -47,6 +44,7 @@ pub(super) fn read(
             }
         }
         drop(session);
+
         read_serializable(shared, host, tls, endpoint)?;
         if shared.cancel.sleep(Duration::from_millis(20)) {
             return Ok(());

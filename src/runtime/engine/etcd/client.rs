@@ -60,26 +60,32 @@ pub(crate) fn query_member(
     vault: &Vault,
 ) -> Result<RunningEtcd, RequestError> {
     let identity = identity_for(vault, &member.name)?;
-    with_certificate_fallback(identity, |identity| {
+    let details = with_certificate_fallback(identity, |identity| {
         EtcdClient { host, member, version: Some(version), identity }.query(Extras::default())
-    })
-    .map(|details| {
-        let access = if details.is_read_denied() {
-            Access::Denied
-        } else if host.has_etcd_login() {
-            Access::Password
-        } else if details.auth_enabled {
-            Access::Granted
-        } else {
-            Access::Open
-        };
-        RunningEtcd::new(&details.observation, &details.status, access)
-    })
+    })?;
+
+    let access = if details.is_read_denied() {
+        Access::Denied
+    } else if host.has_etcd_login() {
+        Access::Password
+    } else if details.auth_enabled {
+        Access::Granted
+    } else {
+        Access::Open
+    };
+    Ok(RunningEtcd::new(&details.observation, &details.status, access))
 }
 
 pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdentity, RequestError> {
     TlsIdentity::for_member(vault, name)
         .map_err(|reason| RequestError::LocalCertificate(reason.to_string()))
+}
+
+/// A member's answer to [`query_as_client`].
+pub(crate) struct PolledMember {
+    pub(crate) seen: MemberSeen,
+    pub(crate) readings: Readings,
+    pub(crate) metrics: Metrics,
 }
 
 /// Queries a member. Without the `version` from an earlier answer, asks for it first, and also
@@ -93,7 +99,7 @@ pub(crate) fn query_as_client(
     identity: TlsIdentity,
     version: Option<EtcdVersion>,
     write_path: bool,
-) -> Result<(MemberSeen, Readings, Metrics), RequestError> {
+) -> Result<PolledMember, RequestError> {
     let has_client_ca = identity.has_client();
     with_certificate_fallback(identity, |identity| {
         let mut client = EtcdClient { host, member, version, identity };
@@ -104,7 +110,7 @@ pub(crate) fn query_as_client(
                 }
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
                 let readings = Readings { revision, read_us };
-                Ok((observation, readings, metrics))
+                Ok(PolledMember { seen: observation, readings, metrics })
             }
             // The member has gone since its last answer, so asking again would only take time.
             Err(error @ (RequestError::TimedOut | RequestError::NotListening(_)))
@@ -115,7 +121,11 @@ pub(crate) fn query_as_client(
             Err(error) if client.version.is_none() => Err(error),
             Err(error) => {
                 let seen = client.query_learner().ok_or(error)?;
-                Ok((seen, Readings::default(), Metrics::default()))
+                Ok(PolledMember {
+                    seen,
+                    readings: Readings::default(),
+                    metrics: Metrics::default(),
+                })
             }
         }
     })
@@ -288,10 +298,12 @@ impl EtcdClient<'_> {
                 Ok(details) => details.is_read_denied().then_some(Denial::Minor),
                 Err(error) => error.denial(),
             };
-            match denial.map(|denial| self.host.next_etcd_login(denial)) {
-                Some(Ok(())) => {}
-                Some(Err(error)) if result.is_err() => return Err(HostError::from(error).into()),
-                _ => return result,
+            let Some(denial) = denial else { return result };
+
+            match self.host.next_etcd_login(denial) {
+                Ok(()) => {}
+                Err(error) if result.is_err() => return Err(HostError::from(error).into()),
+                Err(_) => return result,
             }
         }
     }
@@ -350,7 +362,8 @@ impl EtcdClient<'_> {
 
     /// A learner has the member list only on its peer port, which refuses a client's address.
     fn query_learner(&mut self) -> Option<MemberSeen> {
-        let (started_at, request) = (Instant::now(), self.request(&Query::Status));
+        let started_at = Instant::now();
+        let request = self.request(&Query::Status);
         let status: StatusResponse = self.open(Port::Client).ok()?.call(&request).ok()?;
         let seen = status.observation(&self.member.name, status.list_of_learner()?)?;
         Some(MemberSeen { took_us: elapsed_micros(started_at), ..seen })
@@ -376,10 +389,11 @@ impl EtcdClient<'_> {
 
     /// Pipelines the requests on one connection, and reconnects only if the read times out.
     fn query_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
-        let (mut started_at, member) = (Instant::now(), self.member);
+        let mut started_at = Instant::now();
+        let member = self.member;
         let mut connection = self.identity.open(self.host, member, Port::Client, TIMEOUT)?;
-        let version = if let Some(known) = self.version {
-            known
+        let version = if let Some(version) = self.version {
+            version
         } else {
             let asked_at = Instant::now();
             let VersionResponse { server, .. } = connection.call(&get("/version"))?;
@@ -389,14 +403,8 @@ impl EtcdClient<'_> {
         };
         let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
         let took_us = elapsed_micros(started_at);
-        // The list comes after the read, so that it is at least as new.
-        let mut requests = vec![post(Query::Members.request(version))];
-        if version.lacks(Feature::AlarmsInStatus) {
-            requests.push(post(Query::Alarms.request(version)));
-        }
-        if extras.metrics {
-            requests.push(get("/metrics"));
-        }
+
+        let requests = requests_after_read(version, extras);
         // Sent last, so that its timeout costs no other answer.
         let write_path = extras.write_path.then(|| post(Query::Alarms.request(version)));
         let read_started_at = Instant::now();
@@ -410,11 +418,13 @@ impl EtcdClient<'_> {
             None
         };
         let read_us = matches!(read, Some(Ok(_))).then(|| elapsed_micros(read_started_at));
+
         if matches!(read, Some(Err(RequestError::TimedOut))) {
             drop(connection);
             connection = self.open(Port::Client)?;
             connection.pipeline(&requests)?;
         }
+
         let list = connection.receive();
         let alarms = if version.has(Feature::AlarmsInStatus) {
             AlarmResponse::default()
@@ -427,6 +437,7 @@ impl EtcdClient<'_> {
             && matches!(read, Some(Ok(_)))
             && has_timed_out(&connection.receive::<IgnoredAny>());
         drop(connection);
+
         let list = match list {
             // A learner serves the member list only on its peer port.
             Err(error) if error.mentions("learner") => self.list_on_peer_port()?,
@@ -450,7 +461,8 @@ impl EtcdClient<'_> {
     }
 
     fn query_etcdctl(&mut self) -> Result<MemberDetails, RequestError> {
-        let (started_at, member) = (Instant::now(), self.member);
+        let started_at = Instant::now();
+        let member = self.member;
         let status: StatusResponse =
             decode_next(&mut self.etcdctl(&[&Query::Status])?.into_iter())?;
 
@@ -490,6 +502,7 @@ impl EtcdClient<'_> {
             let scripts: Vec<_> = questions.iter().map(|question| script(question)).collect();
             run_all(host, &scripts.iter().map(String::as_str).collect::<Vec<_>>())
         };
+
         let mut outputs = Vec::new();
         if self.identity.endpoint(member, Port::Client) == Endpoint::standard(member, Port::Client)
         {
@@ -500,6 +513,7 @@ impl EtcdClient<'_> {
                 }
             }
         }
+
         // A member that was not taken over has its files elsewhere, and its etcdctl may be off the path.
         let lacks_files = |output: &ScriptOutput| {
             output.status == 127 || output.stderr.to_lowercase().contains("no such file")
@@ -513,6 +527,18 @@ impl EtcdClient<'_> {
         }
         Ok(outputs.iter().map(parse_etcdctl_output).collect())
     }
+}
+
+/// The list comes after the linearizable read, so that it is at least as new.
+fn requests_after_read(version: EtcdVersion, extras: Extras) -> Vec<Request> {
+    let mut requests = vec![post(Query::Members.request(version))];
+    if version.lacks(Feature::AlarmsInStatus) {
+        requests.push(post(Query::Alarms.request(version)));
+    }
+    if extras.metrics {
+        requests.push(get("/metrics"));
+    }
+    requests
 }
 
 fn observe_member(

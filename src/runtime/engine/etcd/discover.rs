@@ -42,19 +42,12 @@ pub(crate) fn running_etcd(
     vault: Option<&Vault>,
 ) -> Result<Option<RunningEtcd>, HostError> {
     // etcd serves no clients until it first reaches a quorum.
-    let Some(process) = facts.process.as_ref().filter(|_| facts.may_be_ready()) else {
-        return Ok(None);
+    let process = match &facts.process {
+        Some(process) if facts.may_be_ready() => process,
+        _ => return Ok(None),
     };
-    let version = facts.installed.unwrap_or(releases::ASSUMED);
-    let mut result = vault.map(|vault| query_member(host, member, version, vault));
-    if let (Some(vault), Some(Err(error))) = (vault, &result)
-        && error.is_ca_mismatch()
-        && let Some((old_ca, files)) =
-            facts.inspection.pem.get(PEER_CA.0).zip(vault.files_for(&member.name))
-    {
-        vault.old_ca.record(old_ca, &files.ca);
-        result = Some(query_member(host, member, version, vault));
-    }
+
+    let result = vault.map(|vault| query_with_either_ca(host, member, facts, vault));
     let tls_error = match result {
         Some(Ok(running)) if !needs_password(&running, process) => return Ok(Some(running)),
         Some(Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled)))) => {
@@ -63,9 +56,29 @@ pub(crate) fn running_etcd(
         Some(Err(error)) if error.is_ca_mismatch() => Some(error.to_string()),
         _ => None,
     };
-    Ok(query_on_node(host, facts, process)?
-        .ok()
-        .map(|running| RunningEtcd { tls_error, ..running }))
+
+    let running = query_on_node(host, facts, process)?.ok();
+    Ok(running.map(|running| RunningEtcd { tls_error, ..running }))
+}
+
+/// Queries the member. If it has another CA than this computer, trusts that one too, and tries again.
+fn query_with_either_ca(
+    host: &mut dyn Host,
+    member: &Member,
+    facts: &Facts,
+    vault: &Vault,
+) -> Result<RunningEtcd, RequestError> {
+    let version = facts.installed.unwrap_or(releases::ASSUMED);
+    let result = query_member(host, member, version, vault);
+
+    if result.as_ref().is_err_and(RequestError::is_ca_mismatch)
+        && let Some(old_ca) = facts.inspection.pem.get(PEER_CA.0)
+        && let Some(files) = vault.files_for(&member.name)
+    {
+        vault.old_ca.record(old_ca, &files.ca);
+        return query_member(host, member, version, vault);
+    }
+    result
 }
 
 /// Runs `etcdctl` with the process's own URL and certificates.
@@ -76,8 +89,9 @@ pub(crate) fn query_on_node(
 ) -> Result<Result<RunningEtcd, EtcdctlError>, HostError> {
     loop {
         let output = run_one(host, &local_etcd::query_local(facts))?;
-        let (mut running, error) =
-            (local_etcd::parse(&output, LOCAL_LABEL), local_etcd::error(&output));
+        let mut running = local_etcd::parse(&output, LOCAL_LABEL);
+        let error = local_etcd::error(&output);
+
         let denial = match &running {
             Some(running) if needs_password(running, process) => Some(Denial::Blocking),
             Some(running) if running.access == Access::Denied && !running.members.is_empty() => {
@@ -85,14 +99,16 @@ pub(crate) fn query_on_node(
             }
             _ => denial(error),
         };
-        match denial.map(|denial| (denial, host.next_etcd_login(denial))) {
-            Some((_, Ok(()))) => continue,
-            Some((Denial::Blocking | Denial::WrongPassword, Err(error))) => {
-                return Err(error.into());
+        if let Some(denial) = denial {
+            match (host.next_etcd_login(denial), denial) {
+                (Ok(()), _) => continue,
+                (Err(error), Denial::Blocking | Denial::WrongPassword) => return Err(error.into()),
+                (Err(_), Denial::Minor) => {}
             }
-            _ => {}
         }
-        if let Some(running) = running.as_mut().filter(|running| running.access == Access::Open)
+
+        if let Some(running) = &mut running
+            && running.access == Access::Open
             && host.has_etcd_login()
         {
             running.access = Access::Password;

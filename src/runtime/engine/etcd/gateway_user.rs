@@ -30,15 +30,18 @@ pub(crate) fn find(
     let Some((running, script)) = running.zip(process.and_then(certificates_script)) else {
         return Ok(Vec::new());
     };
+
     let has_authentication = running.access != Access::Open;
     if !has_authentication && tls::has_gateway_cert(files, facts) {
         return Ok(Vec::new());
     }
+
     let names = tls::user_names(run_one(host, &script)?.as_bytes());
     let planned = tls::user_name(files.gateway_cert().as_bytes());
     if !has_authentication && names.first() == planned.as_ref() {
         return Ok(Vec::new());
     }
+
     let ask = |name: String| {
         let output = run_one(host, &roles_script(facts, &name))?;
         Ok(GatewayUser::parse(name, &output))

@@ -51,11 +51,12 @@ impl TlsIdentity {
     /// # Errors
     /// If the certificate is missing, or OpenSSL rejects it or its key.
     pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, IdentityError> {
-        let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
+        let old_ca = vault.old_ca.is_known();
+        let listed = vault.listed_members().to_vec();
         let listeners = vault.client_listeners();
         let has_root_user = vault.has_root_user();
         if vault.lacks_certificates()
-            || vault.member_pair(member).is_none() && is_all_plain(&listed)
+            || (vault.member_pair(member).is_none() && is_all_plain(&listed))
         {
             return Ok(Self {
                 member: None,
@@ -101,7 +102,7 @@ impl TlsIdentity {
     }
 
     pub fn endpoint(&self, member: &Member, port: Port) -> Endpoint {
-        let listener = self.listeners.get(&member.name).filter(|_| port == Port::Client);
+        let listener = if port == Port::Client { self.listeners.get(&member.name) } else { None };
         Endpoint::listed(member, port, &self.listed).at_listener(listener)
     }
 
@@ -133,7 +134,11 @@ impl TlsIdentity {
         if !has_tls {
             return Ok(PendingHandshake::plain(wire, address.ip()));
         }
-        let tls = self.client.as_ref().filter(|_| port == Port::Client).or(self.member.as_ref());
+
+        let tls = match &self.client {
+            Some(client) if port == Port::Client => Some(client),
+            _ => self.member.as_ref(),
+        };
         Ok(tls.ok_or(RequestError::NoCa)?.start_handshake(wire, address.ip(), name.as_deref())?)
     }
 }

@@ -10,7 +10,7 @@ use crate::{
         steps::SurveyedNode,
     },
     pki::{Bundle, Verdict, root_user},
-    runtime::engine::{config::RunConfig, observe::tls},
+    runtime::engine::{config::RunConfig, observe::tls, vault::RootUser},
 };
 
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
@@ -21,7 +21,7 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
         unusable(config)
     } else {
         only_on_nodes(surveys)
-            .or_else(|| changed_user(config, surveys))
+            .or_else(|| check_gateway_user_change(config, surveys))
             .or_else(|| restored_without_root(config))
     };
     finding.map(|finding| if config.is_mutating() { finding } else { finding.look() })
@@ -29,7 +29,7 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
 
 /// Checks the pair on this computer.
 fn unusable(config: &RunConfig) -> Option<Diagnosis> {
-    let (ca, files, key) = config.vault.root_user()?;
+    let RootUser { ca, files, key } = config.vault.root_user()?;
     let report = |reason: &str| found(Key::ROOT_USER_UNUSABLE, None, values!(reason = reason));
     let bundle = match Bundle::read(ca.as_bytes(), files.cert.as_bytes(), key) {
         Ok(bundle) => bundle,
@@ -38,6 +38,7 @@ fn unusable(config: &RunConfig) -> Option<Diagnosis> {
     if tls::user_name(files.cert.as_bytes()).as_deref() != Some(root_user::NAME) {
         return Some(report("its common name is not root"));
     }
+
     let rows = bundle.inspect_client(config.started_unix).into_iter();
     let worst = rows.max_by_key(|row| row.verdict)?;
     match worst.verdict {
@@ -56,14 +57,15 @@ fn only_on_nodes(surveys: &Surveys) -> Option<Diagnosis> {
 }
 
 /// The nodes have their rights from the gateway's certificate, and the next one has another common name.
-fn changed_user(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
+fn check_gateway_user_change(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
     surveys.iter().find_map(|(member, SurveyedNode { facts, .. })| {
         let old = facts.gateway_users.first()?;
         let new = tls::user_name(config.vault.files_for(member)?.gateway_cert().as_bytes());
-        let is_root = old.roles.as_ref().map_or_else(
-            |_| facts.running.as_ref().is_some_and(|etcd| etcd.access == Access::Granted),
-            |roles| roles.iter().any(|role| role == "root"),
-        );
+        let is_root = match &old.roles {
+            Ok(roles) => roles.iter().any(|role| role == "root"),
+            Err(_) => facts.running.as_ref().is_some_and(|etcd| etcd.access == Access::Granted),
+        };
+
         let values = values!(old = old.name);
         (is_root && new.as_ref() != Some(&old.name))
             .then(|| found(Key::ROOT_ROLE_LOST, None, values))

@@ -38,7 +38,7 @@ const SHORT_READ_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
 /// How long a probe's result is cached.
 const MAX_OUTPUT_AGE: Duration = Duration::from_secs(3);
-/// Is logged as the output of a probe that did not run.
+/// The logged output of a probe that did not run.
 const SKIPPED: &str = "probe skipped: the survey has just checked this\n";
 
 pub(crate) struct Examination<'a> {
@@ -66,14 +66,14 @@ impl ProbeCache {
         if !self.is_recent() {
             return None;
         }
-        let cached = self.outputs.get(&task.probe.text).map(|(_, answer)| answer.clone());
-        cached.or_else(|| {
-            task.passed_in_survey.then(|| ScriptOutput {
-                status: 0,
-                stdout: SKIPPED.to_owned(),
-                stderr: String::new(),
-                duration: Duration::ZERO,
-            })
+        if let Some((_, answer)) = self.outputs.get(&task.probe.text) {
+            return Some(answer.clone());
+        }
+        task.passed_in_survey.then(|| ScriptOutput {
+            status: 0,
+            stdout: SKIPPED.to_owned(),
+            stderr: String::new(),
+            duration: Duration::ZERO,
         })
     }
 
@@ -89,8 +89,11 @@ impl ProbeCache {
     fn is_valid_for(&self, now: &Facts) -> bool {
         let old = &self.facts;
         self.probed_at.elapsed() < MAX_DRIFT_AGE
-            && (&old.unit, &old.process, &old.files, &old.settings_lines, old.interrupted)
-                == (&now.unit, &now.process, &now.files, &now.settings_lines, now.interrupted)
+            && old.unit == now.unit
+            && old.process == now.process
+            && old.files == now.files
+            && old.settings_lines == now.settings_lines
+            && old.interrupted == now.interrupted
             && old.leftovers == now.leftovers
     }
 
@@ -116,6 +119,7 @@ impl Examination<'_> {
         if facts.tls_move.is_some() && facts.process.is_none() {
             return Ok(());
         }
+
         if facts.data.is_some() {
             self.inspect(host, facts, inputs, probes, timeout)?;
         } else if inspect::has_flags_to_check(facts, &inputs.etcd)
@@ -125,39 +129,52 @@ impl Examination<'_> {
                 run_one(host, &inspect::script(self.cluster, facts, &inputs.etcd, timeout, false))?;
             facts.inspection = Inspection::parse(&output);
         }
-        let wanted = side_ports::new_metrics_listeners(&inputs.etcd, facts);
-        if !wanted.is_empty() {
-            let output = run_one(host, &listener::script(&wanted))?;
-            facts.obstacles.on_metrics_port = listener::in_the_way(&output, &wanted, facts);
-        }
+        check_metrics_ports(host, facts, inputs)?;
+
         facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
         if matches!(self.intent, Intent::Up | Intent::Check) {
             facts.gateway_users = gateway_user::find(host, self.files, facts)?;
             facts.attempt = self.read_attempt(host, facts, inputs)?;
         }
+
         let is_restore =
             matches!(inputs.request.operation, Operation::Restore(_) | Operation::Recover)
                 || facts.restored.as_ref().is_some_and(|record| record.pending.is_some());
         if is_restore && facts.owner().is_some() {
             facts.authentication = database::authentication(host, facts.data_dir(self.cluster));
         }
+
         // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {
             facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
         }
+        self.query_peer_port(host, facts, timeout);
+        self.query_remote_members(host, facts, inputs)
+    }
+
+    /// Asks a member that has given no member list on its peer port, which needs no quorum.
+    fn query_peer_port(&self, host: &mut dyn Host, facts: &mut Facts, timeout: Duration) {
+        let Some(vault) = self.vault else { return };
         let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
         let listens = facts.process.is_some() && !facts.is_stranded();
-        if listens
-            && !has_list
-            && self.intent == Intent::Up
-            && let Some(vault) = self.vault
-        {
-            facts.peer_members = client::members_without_quorum(host, self.member, vault);
-            if facts.is_unresponsive() && facts.peer_members.is_some() {
-                facts.inspection.revision =
-                    client::revision_without_quorum(host, self.member, vault, timeout);
-            }
+        if has_list || !listens || self.intent != Intent::Up {
+            return;
         }
+
+        facts.peer_members = client::members_without_quorum(host, self.member, vault);
+        if facts.is_unresponsive() && facts.peer_members.is_some() {
+            facts.inspection.revision =
+                client::revision_without_quorum(host, self.member, vault, timeout);
+        }
+    }
+
+    /// Asks, from this node, the members that the run does not survey itself.
+    fn query_remote_members(
+        &self,
+        host: &mut dyn Host,
+        facts: &mut Facts,
+        inputs: &NodeInputs,
+    ) -> Result<(), HostError> {
         let others = reconcile::addresses_to_query(
             self.cluster,
             facts,
@@ -165,12 +182,14 @@ impl Examination<'_> {
             self.unreachable,
             Rules::ALL,
         );
-        if !others.is_empty() && facts.owner().is_some() {
-            let output =
-                run_one(host, &survey::local_etcd::query_remote(facts, &inputs.etcd, &others))?;
-            let answer = |address: &_| survey::local_etcd::parse(&output, &format!("{address}"));
-            facts.remote_members = others.iter().filter_map(answer).collect();
+        if others.is_empty() || facts.owner().is_none() {
+            return Ok(());
         }
+
+        let output =
+            run_one(host, &survey::local_etcd::query_remote(facts, &inputs.etcd, &others))?;
+        let answer = |address: &_| survey::local_etcd::parse(&output, &format!("{address}"));
+        facts.remote_members = others.iter().filter_map(answer).collect();
         Ok(())
     }
 
@@ -192,7 +211,8 @@ impl Examination<'_> {
 
     /// Adds the hash of a serving member's data to its facts.
     pub(crate) fn hash_data(&self, host: &mut dyn Host, facts: &mut Facts, revision: u64) {
-        let vault = self.vault.filter(|_| facts.running.as_ref().is_some_and(|etcd| etcd.quorum));
+        let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+        let vault = if serves { self.vault } else { None };
         let identity = vault.and_then(|vault| client::identity_for(vault, &self.member.name).ok());
         let timeout = inspect::read_timeout(facts);
         facts.data_hash = identity.and_then(|identity| {
@@ -219,6 +239,7 @@ impl Examination<'_> {
             tasks.retain(|task| !task.passed_in_survey);
             tasks
         });
+
         let script = inspect::script(
             cluster,
             facts,
@@ -229,6 +250,7 @@ impl Examination<'_> {
         let scripts = tasks.iter().flatten().map(|task| &task.probe).chain([&script]);
         let mut answers =
             host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
+
         if let Some(answer) = answers.pop() {
             facts.inspection = Inspection::parse(&answer.stdout);
         }
@@ -243,13 +265,33 @@ impl Examination<'_> {
             });
         }
         facts.drift = probes.as_ref().map(ProbeCache::drift);
+
+        self.compare_certificates(facts);
+        Ok(())
+    }
+
+    fn compare_certificates(&self, facts: &mut Facts) {
         let vault = self.vault.filter(|vault| !vault.lacks_certificates());
-        facts.tls = vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
+        facts.tls =
+            vault.map(|_| tls::compare(self.files, facts, (unix_ms() + facts.ahead_ms) / 1000));
         facts.refuses_local_certificates = vault.is_some_and(|vault| {
             restriction::refuses_local_certificates(facts, vault.node_files())
         });
-        Ok(())
     }
+}
+
+/// Finds other programs on the ports where etcd would begin to serve its metrics.
+fn check_metrics_ports(
+    host: &mut dyn Host,
+    facts: &mut Facts,
+    inputs: &NodeInputs,
+) -> Result<(), HostError> {
+    let wanted = side_ports::new_metrics_listeners(&inputs.etcd, facts);
+    if !wanted.is_empty() {
+        let output = run_one(host, &listener::script(&wanted))?;
+        facts.obstacles.on_metrics_port = listener::in_the_way(&output, &wanted, facts);
+    }
+    Ok(())
 }
 
 #[cfg(test)]

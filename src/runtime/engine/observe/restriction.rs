@@ -35,7 +35,7 @@ impl Restriction {
     }
 
     /// The value with which the node's etcd runs.
-    pub(crate) fn in_force<'a>(&self, facts: &'a Facts) -> Option<&'a str> {
+    pub(crate) fn running_value<'a>(&self, facts: &'a Facts) -> Option<&'a str> {
         facts.process.as_ref()?.setting(&variable(self.flag))
     }
 
@@ -69,7 +69,7 @@ pub(crate) fn refuses_local_certificates(
     RESTRICTIONS.iter().any(|restriction| {
         let in_file = files.values().find_map(|files| files.etcd.settings.get(restriction.flag));
         let value =
-            restriction.in_force(facts).filter(|value| in_file.is_none_or(|new| new != value));
+            restriction.running_value(facts).filter(|value| in_file.is_none_or(|new| new != value));
         value.is_some_and(|value| !restriction.refused_members(value, files).is_empty())
     })
 }
@@ -95,6 +95,7 @@ fn host_names(cert: &X509) -> Vec<String> {
 fn allows(value: &str, name: &str) -> bool {
     value.split(',').chain([value]).any(|allowed| {
         let domain = allowed.split_once('.').map(|(_, domain)| domain);
-        allowed.eq_ignore_ascii_case(name) || domain.is_some() && name.strip_prefix("*.") == domain
+        let matches_wildcard = domain.is_some() && name.strip_prefix("*.") == domain;
+        allowed.eq_ignore_ascii_case(name) || matches_wildcard
     })
 }

@@ -13,7 +13,7 @@ use crate::{
     logic::{
         plan::{CertificateState, Trust},
         script::layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, KEY, gateway_pair},
-        steps::NodeFiles,
+        steps::{ClientFiles, NodeFiles},
         survey::{
             Facts,
             facts::{Expiries, Replacement, Tls},
@@ -72,88 +72,186 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             certificate_change: None,
         };
     }
-    let on_node = |(setting, _): (&str, &str)| {
-        facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
-    };
-    let (local_cas, local_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
-    let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
-    let local_client_cas = parse(files.clients_ca().as_bytes());
-    let node_client_cas = on_node(CLIENTS_CA);
-    let mut other_cas = only_in(&cas, &local_cas);
-    let mut other_client_cas = only_in(&node_client_cas, &local_client_cas);
-    if facts.is_foreign() {
-        other_cas.append(&mut other_client_cas);
+
+    Comparison {
+        files,
+        facts,
+        local: Certificates::local(files),
+        node: Certificates::on_node(facts),
+        now: Asn1Time::from_unix(now_unix).ok(),
     }
-    // The first separate CA for clients needs no stages: the nodes fall back to the members' pair.
-    let client = files.client.as_ref().filter(|_| facts.has_client_ca());
-    other_client_cas.retain(|_| client.is_some());
-    let refuses_client = client.is_some_and(|client| {
-        !node_client_cas.is_empty() && !is_signed(&parse(client.cert.as_bytes()), &node_client_cas)
-    });
-    let has_old_client = (refuses_client || !other_client_cas.is_empty())
-        && client.is_some_and(|client| !has_text(facts, CLIENT_CERT, &client.cert));
-    let now = Asn1Time::from_unix(now_unix).ok();
-    let is_valid = |cert: &X509| now.as_ref().is_some_and(|now| cert.not_after() > *now);
-    // The signatures lead to one of the CAs, but only through a certificate that has expired.
-    let has_lapsed = |chain: &[X509], cas: &[X509]| {
-        is_signed(chain, cas) && !has_valid_path(chain, cas, &is_valid)
-    };
-    // A CA that was issued again with its old key signs the same certificates as the expired one.
-    let needs_local_ca = has_lapsed(&local_chain, &cas) && !has_lapsed(&local_chain, &local_cas);
-    let trust =
-        if !cas.is_empty() && !is_signed(&local_chain, &cas) || needs_local_ca || refuses_client {
+    .classify()
+}
+
+/// A member's certificates, on its node or on this computer.
+struct Certificates {
+    /// The member's certificate, and any intermediate CAs.
+    chain: Vec<X509>,
+    /// The CAs that are trusted for peers.
+    cas: Vec<X509>,
+    client_cas: Vec<X509>,
+}
+
+impl Certificates {
+    fn local(files: &NodeFiles) -> Self {
+        Self {
+            chain: parse(files.cert.as_bytes()),
+            cas: parse(files.ca.as_bytes()),
+            client_cas: parse(files.clients_ca().as_bytes()),
+        }
+    }
+
+    fn on_node(facts: &Facts) -> Self {
+        Self {
+            chain: parse_on_node(facts, PEER_CERT),
+            cas: parse_on_node(facts, PEER_CA),
+            client_cas: parse_on_node(facts, CLIENTS_CA),
+        }
+    }
+
+    fn all_cas(&self) -> Vec<X509> {
+        [self.cas.as_slice(), &self.client_cas].concat()
+    }
+}
+
+/// The certificates in the file that one of etcd's settings names.
+fn parse_on_node(facts: &Facts, (setting, _): (&str, &str)) -> Vec<X509> {
+    facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
+}
+
+struct Comparison<'a> {
+    files: &'a NodeFiles,
+    facts: &'a Facts,
+    local: Certificates,
+    node: Certificates,
+    /// By the node's clock.
+    now: Option<Asn1Time>,
+}
+
+impl Comparison<'_> {
+    fn classify(&self) -> Tls {
+        let Self { files, facts, local, node, .. } = self;
+
+        let mut other_cas = only_in(&node.cas, &local.cas);
+        let mut other_client_cas = only_in(&node.client_cas, &local.client_cas);
+        if facts.is_foreign() {
+            other_cas.append(&mut other_client_cas);
+        }
+        if self.client_files().is_none() {
+            other_client_cas.clear();
+        }
+
+        let refuses_member = !node.cas.is_empty() && !is_signed(&local.chain, &node.cas);
+        let refuses_client = self.refuses_local_client();
+        let trust = if refuses_member || self.needs_local_ca() || refuses_client {
             Trust::Old
         } else if other_cas.is_empty() && other_client_cas.is_empty() {
             Trust::New
         } else {
             Trust::Both
         };
-    // The local file can have a second CA, for clients that have not moved to the new one yet.
-    let mut own_cas = local_cas.clone();
-    own_cas.retain(|ca| is_signed(&local_chain, std::slice::from_ref(ca)));
-    let keeps_old_ca = is_signed(&chain, &local_cas) && !is_signed(&chain, &own_cas);
-    let certificate =
-        match (has_text(facts, CERT, &files.cert), has_digest(facts, KEY, &files.key.digest)) {
-            _ if facts.is_foreign() && is_signed(&chain, &local_cas) => CertificateState::Differs,
-            (true, true) if !needs_local_ca => CertificateState::Current,
-            (true, _) => CertificateState::Unusable,
-            _ if !chain.first().is_some_and(is_valid) || has_lapsed(&chain, &cas) => {
-                CertificateState::Unusable
-            }
-            _ if is_signed(&chain, &own_cas) => CertificateState::Differs,
-            _ => CertificateState::OldCa,
+
+        // The local file can have a second CA, for clients that have not moved to the new one yet.
+        let mut issuers = local.cas.clone();
+        issuers.retain(|ca| is_signed(&local.chain, std::slice::from_ref(ca)));
+        let has_old_client = (refuses_client || !other_client_cas.is_empty())
+            && self
+                .client_files()
+                .is_some_and(|client| !has_text(facts, CLIENT_CERT, &client.cert));
+        let certificate = match self.certificate_state(&issuers) {
+            CertificateState::Unusable => CertificateState::Unusable,
+            _ if has_old_client => CertificateState::OldCa,
+            state => state,
         };
-    let is_usable = certificate != CertificateState::Unusable;
-    let certificate =
-        if has_old_client && is_usable { CertificateState::OldCa } else { certificate };
-    let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
-    Tls {
-        trust,
-        certificate,
-        has_same_cas: has_same_cas(files, facts),
-        keeps_old_ca,
-        other_cas,
-        other_client_cas,
-        local_names: names(&local_chain),
-        other_names: [PEER_CERT, SERVER_CERT]
-            .into_iter()
-            .filter_map(|(setting, _)| facts.inspection.pem.get(setting))
-            .flat_map(|pem| extra_names::lost(pem, files.cert.as_bytes()))
-            .collect(),
-        new_names: if chain.is_empty() {
-            BTreeSet::new()
+
+        Tls {
+            trust,
+            certificate,
+            has_same_cas: has_same_cas(files, facts),
+            keeps_old_ca: is_signed(&node.chain, &local.cas) && !is_signed(&node.chain, &issuers),
+            other_cas,
+            other_client_cas,
+            local_names: names(&local.chain),
+            other_names: self.lost_names(),
+            new_names: self.new_names(),
+            ca_change: self.ca_change(),
+            certificate_change: replacement(leaf(&node.chain), leaf(&local.chain), |leaf| {
+                identify(leaf.first()?)
+            }),
+        }
+    }
+
+    /// The first separate CA for clients needs no stages: the nodes fall back to the members' pair.
+    fn client_files(&self) -> Option<&ClientFiles> {
+        if self.facts.has_client_ca() { self.files.client.as_ref() } else { None }
+    }
+
+    fn refuses_local_client(&self) -> bool {
+        let Some(client) = self.client_files() else { return false };
+        let cas = &self.node.client_cas;
+        !cas.is_empty() && !is_signed(&parse(client.cert.as_bytes()), cas)
+    }
+
+    /// A CA that was issued again with its old key signs the same certificates as the expired one.
+    fn needs_local_ca(&self) -> bool {
+        let chain = &self.local.chain;
+        self.has_lapsed(chain, &self.node.cas) && !self.has_lapsed(chain, &self.local.cas)
+    }
+
+    /// `issuers` are the local CAs that have signed the local certificate.
+    fn certificate_state(&self, issuers: &[X509]) -> CertificateState {
+        let Self { files, facts, local, node, .. } = self;
+        if facts.is_foreign() && is_signed(&node.chain, &local.cas) {
+            return CertificateState::Differs;
+        }
+
+        if has_text(facts, CERT, &files.cert) {
+            let is_usable = has_digest(facts, KEY, &files.key.digest) && !self.needs_local_ca();
+            return if is_usable { CertificateState::Current } else { CertificateState::Unusable };
+        }
+
+        let has_valid_leaf = node.chain.first().is_some_and(|leaf| self.is_valid(leaf));
+        if !has_valid_leaf || self.has_lapsed(&node.chain, &node.cas) {
+            CertificateState::Unusable
+        } else if is_signed(&node.chain, issuers) {
+            CertificateState::Differs
         } else {
-            &names(&local_chain) - &node_names
-        },
-        ca_change: replacement(
-            &[cas, node_client_cas].concat(),
-            &[local_cas, local_client_cas].concat(),
-            identify_cas,
-        )
-        .filter(|_| !has_same_cas(files, facts)),
-        certificate_change: replacement(leaf(&chain), leaf(&local_chain), |leaf| {
-            identify(leaf.first()?)
-        }),
+            CertificateState::OldCa
+        }
+    }
+
+    fn is_valid(&self, cert: &X509) -> bool {
+        self.now.as_ref().is_some_and(|now| cert.not_after() > *now)
+    }
+
+    /// Whether the signatures lead to one of the CAs, but only through a certificate that has expired.
+    fn has_lapsed(&self, chain: &[X509], cas: &[X509]) -> bool {
+        is_signed(chain, cas) && !has_valid_path(chain, cas, &|cert| self.is_valid(cert))
+    }
+
+    /// The names in the node's certificates that the local one lacks.
+    fn lost_names(&self) -> BTreeSet<String> {
+        [PEER_CERT, SERVER_CERT]
+            .into_iter()
+            .filter_map(|(setting, _)| self.facts.inspection.pem.get(setting))
+            .flat_map(|pem| extra_names::lost(pem, self.files.cert.as_bytes()))
+            .collect()
+    }
+
+    /// The names in the local certificate that the node's certificates lack.
+    fn new_names(&self) -> BTreeSet<String> {
+        if self.node.chain.is_empty() {
+            return BTreeSet::new();
+        }
+        let node_names = &names(&self.node.chain) | &names(&parse_on_node(self.facts, SERVER_CERT));
+        &names(&self.local.chain) - &node_names
+    }
+
+    fn ca_change(&self) -> Option<Replacement> {
+        if has_same_cas(self.files, self.facts) {
+            return None;
+        }
+        replacement(&self.node.all_cas(), &self.local.all_cas(), identify_cas)
     }
 }
 
@@ -180,7 +278,8 @@ fn replacement(
     };
     let expiries = Expiries { removed: days_only_in(old, new), added: days_only_in(new, old) };
 
-    let (old, new) = (identify(old), identify(new)?);
+    let old = identify(old);
+    let new = identify(new)?;
     (old.as_ref() != Some(&new)).then_some(Replacement { old, new, expiries })
 }
 
@@ -232,6 +331,7 @@ fn has_valid_path(chain: &[X509], cas: &[X509], is_valid: &dyn Fn(&X509) -> bool
     let Some((leaf, rest)) = chain.split_first().filter(|(leaf, _)| is_valid(leaf)) else {
         return false;
     };
+
     let mut path = vec![leaf.clone()];
     let mut unused = valid(rest);
     while let Some(at) = unused.iter().position(|ca| path.iter().any(|cert| signs(ca, cert))) {
@@ -265,12 +365,14 @@ mod tests {
 
     #[test]
     fn a_certificate_is_unusable_once_its_ca_has_expired() {
-        let ([old_ca, old_cert], [ca, cert]) = (issue(10), issue(900));
+        let [old_ca, old_cert] = issue(10);
+        let [ca, cert] = issue(900);
         let files = NodeFiles { ca, cert, ..NodeFiles::placeholder("key".into(), Arc::default()) };
         let mut facts = Facts::default();
         facts.inspection.pem =
             [(PEER_CA.0.to_owned(), old_ca.into()), (PEER_CERT.0.to_owned(), old_cert.into())]
                 .into();
+
         let after = |days: i64| compare(&files, &facts, NOW + days * DAY);
         assert_eq!((after(9).trust, after(9).certificate), (Trust::Old, CertificateState::OldCa));
         assert_eq!(

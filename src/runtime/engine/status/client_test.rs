@@ -56,6 +56,13 @@ pub enum Entry {
     MetricsPort(u16),
 }
 
+/// A request from this computer, without SSH.
+struct DirectAttempt {
+    result: Result<Answer, RequestError>,
+    /// See [`DirectHost::is_shut_out`].
+    is_shut_out: bool,
+}
+
 impl StatusReader {
     /// Asks each member directly, or over SSH if this computer cannot reach it.
     ///
@@ -68,31 +75,22 @@ impl StatusReader {
         let members = &self.cluster.members;
         let direct = in_parallel(members, |member| {
             let mut host = DirectHost::new(&self.network);
-            (self.ask(&mut host, member, test), host.is_shut_out())
+            let result = self.ask(&mut host, member, test);
+            DirectAttempt { result, is_shut_out: host.is_shut_out() }
         });
-        let direct: Vec<_> = direct
-            .into_iter()
-            .map(|asked| asked.unwrap_or_else(|_| (Err(internal_error()), false)))
-            .collect();
-        let is_silent = direct.iter().all(|(result, _)| {
-            matches!(result, Err(RequestError::TimedOut | RequestError::NotListening(_)))
+        let panicked = || DirectAttempt { result: Err(internal_error()), is_shut_out: false };
+        let direct: Vec<_> =
+            direct.into_iter().map(|attempt| attempt.unwrap_or_else(|_| panicked())).collect();
+
+        let is_silent = direct.iter().all(|attempt| {
+            matches!(attempt.result, Err(RequestError::TimedOut | RequestError::NotListening(_)))
         });
-        let results = in_parallel(members.iter().zip(direct), |(member, (direct, is_shut_out))| {
-            let tunnels = self.tunnels.as_ref().filter(|_| is_shut_out || is_silent);
-            let Some(tunnels) = tunnels else { return (direct, false) };
-            // One member that refuses is probably down, which is not worth a prompt.
-            let is_refused = matches!(direct, Err(RequestError::NotListening(_)));
-            let effort = if is_refused && !is_silent { Effort::BRIEF } else { Effort::FULL };
-            match tunnels.ask(member, effort, &|host| self.ask(host, member, test)) {
-                Ok(answer) => (answer.result, true),
-                Err(reason) if is_shut_out && !is_refused => {
-                    let message = format!("this computer cannot reach it; over SSH, {reason}");
-                    (Err(RequestError::Unusable(message)), false)
-                }
-                Err(_) => (direct, false),
-            }
+        let results = in_parallel(members.iter().zip(direct), |(member, direct)| {
+            self.retry_over_ssh(member, test, direct, is_silent)
         });
-        let (mut answers, mut failures) = (Vec::new(), Vec::new());
+
+        let mut answers = Vec::new();
+        let mut failures = Vec::new();
         let mut route =
             if self.network == Network::Host { Route::Direct } else { Route::Namespace };
         for (member, result) in members.iter().zip(results) {
@@ -106,6 +104,33 @@ impl StatusReader {
             }
         }
         if failures.is_empty() { Ok(Proof { answers, route }) } else { Err(failures) }
+    }
+
+    /// Asks again over SSH if this computer cannot reach the member, or if no member has answered
+    /// (`is_silent`). Returns the final result, and whether it came through a tunnel.
+    fn retry_over_ssh(
+        &self,
+        member: &Member,
+        test: &ClientTest<'_>,
+        direct: DirectAttempt,
+        is_silent: bool,
+    ) -> (Result<Answer, RequestError>, bool) {
+        let tunnels = match &self.tunnels {
+            Some(tunnels) if direct.is_shut_out || is_silent => tunnels,
+            _ => return (direct.result, false),
+        };
+
+        // One member that refuses is probably down, which is not worth a prompt.
+        let is_refused = matches!(direct.result, Err(RequestError::NotListening(_)));
+        let effort = if is_refused && !is_silent { Effort::BRIEF } else { Effort::FULL };
+        match tunnels.ask(member, effort, &|host| self.ask(host, member, test)) {
+            Ok(answer) => (answer.result, true),
+            Err(reason) if direct.is_shut_out && !is_refused => {
+                let message = format!("this computer cannot reach it; over SSH, {reason}");
+                (Err(RequestError::Unusable(message)), false)
+            }
+            Err(_) => (direct.result, false),
+        }
     }
 
     fn ask(
@@ -123,17 +148,15 @@ impl StatusReader {
             version,
             authentication,
         };
+
         let tls = match &test.entry {
             Entry::ClientPort(tls) => tls,
             Entry::MetricsPort(port) => {
-                let wire = host.dial(SocketAddr::new(ip, *port), tunnels::TIMEOUT)?;
-                let handshake = PendingHandshake::plain(wire, ip);
-                let metrics = read_metrics(&mut EtcdConnection::from_handshake(handshake)?)?;
-                let version = version_in_metrics(&metrics)
-                    .ok_or_else(|| RequestError::Unusable("its metrics have no version".into()))?;
+                let version = query_metrics_port(host, SocketAddr::new(ip, *port))?;
                 return Ok(answer(version, Authentication::Off));
             }
         };
+
         let wire = host.dial(SocketAddr::new(ip, address.port()), tunnels::TIMEOUT)?;
         let handshake = tls.start_handshake(wire, ip, test.server_name.or(name.as_deref()))?;
         let mut connection = EtcdConnection::from_handshake(handshake)?;
@@ -141,6 +164,7 @@ impl StatusReader {
         let version: EtcdVersion = server
             .parse()
             .map_err(|_| RequestError::Unusable(format!("unknown version {server:?}")))?;
+
         let authentication = match test.api {
             Api::Metrics => read_metrics(&mut connection).map(|_| Authentication::Off)?,
             api => read_key(&mut connection, version, api)?,
@@ -149,11 +173,21 @@ impl StatusReader {
         if authentication == Authentication::IgnoresCertificate {
             return Ok(answer(version, authentication));
         }
+
         let files = self.vault.files_for(&member.name);
         let gateway_user = files.and_then(|files| tls::user_name(files.gateway_cert().as_bytes()));
         let bypass = find_bypass(&mut connection, version, gateway_user);
         Ok(answer(version, bypass.unwrap_or(authentication)))
     }
+}
+
+/// Reads a member's metrics without TLS, and returns the version in them.
+fn query_metrics_port(host: &mut dyn Host, to: SocketAddr) -> Result<EtcdVersion, RequestError> {
+    let wire = host.dial(to, tunnels::TIMEOUT)?;
+    let handshake = PendingHandshake::plain(wire, to.ip());
+    let metrics = read_metrics(&mut EtcdConnection::from_handshake(handshake)?)?;
+    version_in_metrics(&metrics)
+        .ok_or_else(|| RequestError::Unusable("its metrics have no version".into()))
 }
 
 fn read_metrics(connection: &mut EtcdConnection<'_>) -> Result<String, RequestError> {
@@ -177,6 +211,7 @@ fn find_bypass(
 ) -> Option<Authentication> {
     let read = post(Query::Read.request(version));
     connection.call::<IgnoredAny>(&read).err().filter(RequestError::is_permission_denied)?;
+
     let reads = connection.call_as_gateway::<IgnoredAny>(&read).is_ok();
     // A role need not cover the key that was read.
     let with_roles = gateway_user.filter(|name| {
@@ -187,6 +222,7 @@ fn find_bypass(
         let user = with_roles.filter(|name| name != root_user::NAME);
         return Some(Authentication::BorrowsRoles { user });
     }
+
     let nested = connection.call_as_gateway::<IgnoredAny>(&post(verify::nested_read(version)));
     nested.is_ok().then_some(Authentication::SkipsChecks)
 }

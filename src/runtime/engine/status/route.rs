@@ -34,8 +34,8 @@ pub(super) struct Detour {
 }
 
 impl StatusReader {
-    /// Asks each of `members` the way that has worked last, and then over SSH if that has failed.
-    /// `earlier` has the answers that this poll has got already.
+    /// Asks each of `members` by the route that worked last time, and then over SSH if that has failed.
+    /// `earlier` has the answers that this poll already has.
     pub(super) fn query_each(
         &self,
         members: &[Member],
@@ -46,6 +46,7 @@ impl StatusReader {
             status.unwrap_or_else(|_| member_status(member, Err(internal_error()), Reach::Direct))
         });
         let first: Vec<_> = first.collect();
+
         let so_far = Status { members: first.iter().chain(earlier).cloned().collect() };
         let is_silent = so_far.members.iter().all(|member| member.response.is_err());
         // A poll that has answers is not worth a prompt, or the wait for a machine that is off.
@@ -54,17 +55,17 @@ impl StatusReader {
             (_, true) => Effort::PATIENT,
             _ => Effort::BRIEF,
         };
-        let needs_ssh = |direct: &&MemberStatus| {
-            direct.reach == Reach::Unreachable
-                || is_silent
-                    && direct.reach == Reach::Direct
-                    && direct.fails_with(NoAnswerKind::TimedOut)
+        let needs_ssh = |direct: &MemberStatus| {
+            let has_timed_out =
+                direct.reach == Reach::Direct && direct.fails_with(NoAnswerKind::TimedOut);
+            direct.reach == Reach::Unreachable || (is_silent && has_timed_out)
         };
-        if !first.iter().any(|direct| needs_ssh(&direct)) {
+        if !first.iter().any(needs_ssh) {
             return first;
         }
+
         let second = in_parallel(members.iter().zip(&first), |(member, direct)| {
-            needs_ssh(&direct).then(|| self.query_after(direct, member, effort))
+            needs_ssh(direct).then(|| self.query_after(direct, member, effort))
         });
         first
             .into_iter()
@@ -80,21 +81,25 @@ impl StatusReader {
             }
             self.detours().remove(&member.address);
         }
+
         // On this computer, a loopback address would lead to some other etcd.
         let ip = self.client_address(member).ip();
         if ip.is_loopback() && ip != member.address.ip() {
             let answer = self.take_node(member).and_then(|node| self.query_over_ssh(node, member));
             return member_status(member, answer, Reach::Direct);
         }
+
+        self.query_directly(member)
+    }
+
+    fn query_directly(&self, member: &Member) -> MemberStatus {
         let mut host = DirectHost::new(&self.network);
-        let answer = self.or_as_root(member, self.query_one(&mut host, member));
-        let answer = answer.or_else(|error| {
-            if lacks_root(&error) {
+        let answer = match self.or_as_root(member, self.query_one(&mut host, member)) {
+            Err(error) if lacks_root(&error) => {
                 self.query_monitoring(&mut host, member).ok_or(error)
-            } else {
-                Err(error)
             }
-        });
+            answer => answer,
+        };
 
         let reach = if host.is_shut_out() { Reach::Unreachable } else { Reach::Direct };
         let mut status = member_status(member, answer, reach);
@@ -224,6 +229,7 @@ fn member_status(
 ) -> MemberStatus {
     let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
     let response = answer.map(|(seen, _)| seen).map_err(NoAnswer::from);
-    let (name, address) = (member.name.to_string(), member.address);
+    let name = member.name.to_string();
+    let address = member.address;
     MemberStatus { name, address, response, quota_bytes: None, cause: None, readings, reach }
 }

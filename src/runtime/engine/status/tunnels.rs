@@ -42,7 +42,7 @@ impl Effort {
     pub(super) const FULL: Self = Self { login: TunnelLogin::Full, wait: Duration::MAX };
 }
 
-/// What a member has said through a tunnel.
+/// A member's answer through a tunnel.
 pub(super) struct TunnelAnswer<T> {
     pub(super) result: Result<T, RequestError>,
     /// See [`Tunnel::address`].
@@ -83,6 +83,7 @@ impl Tunnels {
         let mut tunnel = self.take(member, effort)?;
         let started_at = Instant::now();
         let result = request(&mut DialOnly(tunnel.host.as_mut()));
+
         let reason = match &result {
             // A node refuses a connection to itself at once, so this was a timeout of SSH.
             Err(RequestError::NotListening(_)) if started_at.elapsed() >= TIMEOUT => {
@@ -99,6 +100,7 @@ impl Tunnels {
                 return Ok(TunnelAnswer { result, node_address });
             }
         };
+
         // A connection from an earlier poll may just have gone stale.
         if was_open {
             return self.ask(member, effort, request);
@@ -243,11 +245,13 @@ mod tests {
             let answer = tunnels.ask(&member, Effort::PATIENT, &request);
             (answer.map(|answer| answer.result), connector.logins.load(Ordering::SeqCst))
         };
+
         for succeeds in [true, true, false] {
             sender.send(succeeds).unwrap();
         }
         let down = || Err(RequestError::NotListening(2379));
         let lost = || Err(RequestError::Node(HostError::Lost { reason: String::new() }));
+
         assert_eq!(ask(&[Ok(())]), (Ok(Ok(())), 1));
         assert_eq!(ask(&[down()]), (Ok(down()), 1));
         assert_eq!(ask(&[lost(), Ok(())]), (Ok(Ok(())), 2));

@@ -103,6 +103,7 @@ impl Host for FakeHost {
             } else {
                 0
             };
+
             if status == 0 {
                 self.world.executed.lock().unwrap().push((self.node.clone(), script));
             }
@@ -146,9 +147,11 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     ] {
         *path = dir.join(name);
     }
+
     let now = now();
     let set = crate::pki::issue_for(&cluster, crate::pki::Pairs::Shared, now, 30).unwrap();
     set.write_set(dir).unwrap();
+
     RunConfig {
         vault: Arc::new(Vault::open(&Spec::new(cluster.clone(), Etcd::default())).unwrap()),
         argument: cluster.name.to_string(),

@@ -21,6 +21,7 @@ fn a_manual_step_is_credited_to_the_user() {
     let shared_world = Arc::clone(&world);
     let mut probes = Vec::new();
     let mut checks = 0;
+
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
@@ -40,6 +41,7 @@ fn a_manual_step_is_credited_to_the_user() {
         }
         _ => {}
     });
+
     assert_eq!(checks, 2, "one failing check, then one passing");
     let node = state.node(&first).unwrap();
     assert_eq!(node.outcome(Step::Certificates), Some(StepOutcome::Done));
@@ -96,6 +98,7 @@ fn all_members_are_verified_even_after_manual_verification() {
     let first = all[0].clone();
     let world = Arc::new(FakeCluster::new(&config));
     let task = crate::logic::steps::verify::manual_task();
+
     let written = Arc::new(std::sync::atomic::AtomicBool::new(false));
     let mut checks = 0;
     let holds = task.probe.text.clone();
@@ -105,6 +108,7 @@ fn all_members_are_verified_even_after_manual_verification() {
         text.contains(&holds).then(|| Ok(i32::from(!written)))
     });
     let mut verified = Vec::new();
+
     let (state, _) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::Ready => {
             let nodes = all.clone();
@@ -131,6 +135,7 @@ fn all_members_are_verified_even_after_manual_verification() {
         RunEvent::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
         _ => {}
     });
+
     assert!(world.applied_changes().iter().all(|(_, text)| *text != task.change.text));
     assert_eq!(verified.len(), 5, "{verified:?}");
     for (node, by) in verified {
@@ -147,6 +152,7 @@ fn watching_is_read_only_and_quorate_can_take_over() {
     let world = Arc::new(FakeCluster::new(&config));
     let shared_world = Arc::clone(&world);
     let mut changed_before = None;
+
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
@@ -163,6 +169,7 @@ fn watching_is_read_only_and_quorate_can_take_over() {
         }
         _ => {}
     });
+
     assert_eq!(changed_before, Some(vec![]));
     let node = state.node(&first).unwrap();
     assert_eq!(node.outcome(Step::Certificates), Some(StepOutcome::Done));
@@ -176,6 +183,7 @@ fn undo_runs_in_reverse_and_returns_to_the_previous_step() {
     let first = config.cluster.members[0].name.clone();
     let world = Arc::new(FakeCluster::new(&config));
     let mut undone = Vec::new();
+
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
@@ -192,6 +200,7 @@ fn undo_runs_in_reverse_and_returns_to_the_previous_step() {
         RunEvent::StepUndone { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
         _ => {}
     });
+
     let install_tasks = ["install.packages", "install.hold-back", "install.after-boot"];
     let files = ["certificates.key", "certificates.certificate", "certificates.ca"];
     assert_eq!(undone, [&install_tasks[..], &files].concat());
@@ -214,6 +223,7 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
     let shared_world = Arc::clone(&world);
     let mut probe = String::new();
     let mut results = Vec::new();
+
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
@@ -236,6 +246,7 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
         RunEvent::Watched { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
         _ => {}
     });
+
     assert_eq!(results, [false, false, true], "initial, broken, fixed");
     let node = state.node(&first).unwrap();
     assert_eq!(node.outcome(Step::Certificates), Some(StepOutcome::Done));
@@ -255,6 +266,7 @@ fn a_manually_fixed_step_continues_only_on_retry() {
     let shared_world = Arc::clone(&world);
     let mut probe = String::new();
     let mut log = Vec::new();
+
     let (state, ended) = run(config, &world, fails, |event, commands| match event {
         RunEvent::Planned { node: name, tasks, .. } if *name == node => {
             let packages = tasks.iter().find(|task| task.id.name == "packages");
@@ -283,6 +295,7 @@ fn a_manually_fixed_step_continues_only_on_retry() {
         }
         _ => {}
     });
+
     assert_eq!(&log[..4], ["judged", "differs", "holds", "retried"]);
     assert_eq!(ended, Ended::Incomplete, "fake hosts fail verification");
     let node = state.node(&node).unwrap();

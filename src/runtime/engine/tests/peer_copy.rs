@@ -44,6 +44,7 @@ impl Host for Donor {
             answers[0].stdout = answers[0].stdout.replace("survey ends", &packages);
             return Ok(answers);
         }
+
         let stdout = if self.node.as_str() == "icc-etcd-4" && text.contains("--no-download") {
             assert!(!text.contains("apt-get update"), "{text}");
             self.installed = true;
@@ -65,6 +66,7 @@ impl Host for Donor {
             }
             return Ok(answers);
         };
+
         stdout.lines().for_each(|line| sink(0, Stream::Out, line));
         let status = i32::from(stdout.starts_with("E:")) * 100;
         let output = |stdout| ScriptOutput {
@@ -113,12 +115,14 @@ fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
         let change = format!("{before}{}{after}", transfer::encode_base64(DEB));
         world.changes.insert(task.probe.text.clone(), change);
     }
+
     let world = Arc::new(world);
     let donors = DonorConnector(
         FakeConnector(no_faults(), Arc::clone(&world)),
         Arc::new(AtomicBool::new(corrupt)),
     );
     let run = start(config, Arc::new(donors)).unwrap();
+
     let mut events = Vec::new();
     let mut offers = Vec::new();
     let mut verdicts = 0;
@@ -157,6 +161,7 @@ fn copied_packages_are_installed_and_the_run_continues() {
     });
     let Some(Remedy::Packages { from, bytes }) = with else { panic!("{with:?}") };
     assert_eq!(bytes, 2 * DEB.len() as u64);
+
     let changed = |node: &str, name: &str| {
         events.iter().any(|event| {
             matches!(event, RunEvent::TaskEnded { node: n, task, outcome: TaskOutcome::Changed, .. }
@@ -164,6 +169,7 @@ fn copied_packages_are_installed_and_the_run_continues() {
         })
     };
     assert!(changed(from.as_str(), "lend"));
+
     let ran = world.executed.lock().unwrap();
     let sent = ran.iter().filter(|(node, _)| node.as_str() == "icc-etcd-4");
     let encoded = transfer::encode_base64(DEB);

@@ -16,6 +16,7 @@ fn format_event(event: &RunEvent) -> Option<(String, String)> {
     if let Some(finding) = finding {
         write!(line, " {}", finding["id"]).unwrap();
     }
+
     for (name, value) in fields {
         match name.as_str() {
             // Addresses and timings vary between nodes.
@@ -39,12 +40,14 @@ fn event_trace(
 ) -> String {
     let world = Arc::new(FakeCluster::new(&config));
     let mut nodes = BTreeMap::<String, String>::new();
+
     let (_, ended) = run(config, &world, behavior, |event, commands| {
         if let Some((node, line)) = format_event(event) {
             writeln!(nodes.entry(node).or_default(), "  {line}").unwrap();
         }
         react(event, commands);
     });
+
     let mut groups = BTreeMap::<String, Vec<String>>::new();
     for (node, lines) in nodes {
         groups.entry(lines).or_default().push(node);

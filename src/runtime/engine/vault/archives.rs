@@ -51,6 +51,7 @@ pub(crate) fn read(
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => return Err(ArchiveError::Unreadable { path, error }),
         };
+
         let bytes = content.len();
         let digest = Digest::of(&content);
         if let Some(expected) = tarball::checksum(&sums, &name)

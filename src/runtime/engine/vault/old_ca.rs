@@ -12,7 +12,8 @@ impl OldCa {
     /// Stores the certificates that are in a member's `trusted` bundle, but not in `new`. That is
     /// none if `new` keeps the old CA.
     pub(crate) fn record(&self, trusted: &[u8], new: &str) {
-        let (trusted, new) = (trust::cas(trusted), trust::cas(new.as_bytes()));
+        let trusted = trust::cas(trusted);
+        let new = trust::cas(new.as_bytes());
         if !trusted.is_empty() && trusted != new {
             let old = trusted.difference(&new).map(String::as_str).collect();
             // The first value is enough, because all members of a cluster trust the same CA.

@@ -30,7 +30,7 @@ use crate::{
             exec::{elapsed_micros, run_all},
             scheduler::HashRequest,
         },
-        ssh::{Cancel, Host, HostError},
+        ssh::{Cancel, Host, HostError, https::Request},
     },
 };
 
@@ -58,42 +58,33 @@ impl Verifier {
         emit: &mut EventSink<'_>,
     ) -> Result<Option<DataHash>, HostError> {
         let started_at = Instant::now();
-        let ports = [Port::Peer, Port::Client];
-        let paths = self.others.iter().enumerate().flat_map(|(index, other)| {
-            ports.iter().take(if index == 0 { 2 } else { 1 }).map(move |port| (other, *port))
-        });
-        let paths: Vec<Path<'_>> =
-            paths.filter(|(to, port)| self.identity.can_reach(to, *port)).collect();
+        let paths = self.paths();
         let mut target = wanted.and_then(|wanted| {
             Some((self.others.iter().find(|other| other.name == wanted.member)?, wanted))
         });
+
         // A small database is hashed on the probe's connection, which saves a handshake.
         let quick = target.filter(|(_, wanted)| wanted.timeout <= QUICK_HASH_TIMEOUT);
         let quick = quick.map(|(other, wanted)| ((other, Port::Peer), wanted.revision));
         let (answers, hash) = self.probe_all(node.host.as_mut(), &paths, quick);
-        let answered =
-            paths.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
-        let answered: Vec<_> = answered.collect();
+        let answered: Vec<_> = paths
+            .iter()
+            .zip(answers)
+            .filter(|(_, answer)| answer.is_ok())
+            .map(|(to, _)| to)
+            .collect();
+
         for other in self.others.iter().filter(|other| paths.iter().any(|(to, _)| to == other)) {
-            let mut fault = None;
-            for (_, port) in paths.iter().filter(|path| path.0 == other && !answered.contains(path))
-            {
-                // Retry this address alone, to classify the failure.
-                fault = self.diagnose_path(node, other, *port)?;
-                // Tolerate a brief network outage.
-                if matches!(fault, Some(PathFault::Timeout(_)))
-                    && started_at.elapsed() < SETTLE_TIMEOUT
-                {
-                    fault = self.diagnose_path(node, other, *port)?;
-                }
-                if fault.is_some() {
-                    break;
-                }
-            }
+            let unanswered =
+                paths.iter().filter(|path| path.0 == other && !answered.contains(path));
+            let fault = self.first_fault(node, unanswered.copied(), started_at)?;
             if cancel.is_cancelled() {
                 return Err(HostError::Cancelled);
             }
-            target.take_if(|(member, _)| member.name == other.name && fault.is_some());
+            if fault.is_some() {
+                target.take_if(|(member, _)| member.name == other.name);
+            }
+
             let observation = Observation::Path(PathSeen {
                 from: self.member.name.clone(),
                 to: other.name.clone(),
@@ -104,10 +95,45 @@ impl Verifier {
             emit(RunEvent::Seen { what: observation }.into());
             measurement.path_faults.extend(fault.map(|fault| (other.name.clone(), fault)));
         }
+
         Ok(hash.or_else(|| {
             let (member, HashRequest { revision, timeout, .. }) = target?;
             data_hash(node.host.as_mut(), member, &self.identity, *revision, *timeout)
         }))
+    }
+
+    /// Every other member's peer port, and the next member's client port.
+    fn paths(&self) -> Vec<Path<'_>> {
+        let mut paths = Vec::new();
+        for (index, other) in self.others.iter().enumerate() {
+            paths.push((other, Port::Peer));
+            if index == 0 {
+                paths.push((other, Port::Client));
+            }
+        }
+        paths.retain(|(to, port)| self.identity.can_reach(to, *port));
+        paths
+    }
+
+    /// Retries each path alone, to classify its failure. `started_at` is the time of the first probe.
+    fn first_fault<'a>(
+        &self,
+        node: &mut NodeConnection<'_>,
+        paths: impl Iterator<Item = Path<'a>>,
+        started_at: Instant,
+    ) -> Result<Option<PathFault>, HostError> {
+        for (other, port) in paths {
+            let mut fault = self.diagnose_path(node, other, port)?;
+            // Tolerate a brief network outage.
+            if matches!(fault, Some(PathFault::Timeout(_))) && started_at.elapsed() < SETTLE_TIMEOUT
+            {
+                fault = self.diagnose_path(node, other, port)?;
+            }
+            if fault.is_some() {
+                return Ok(fault);
+            }
+        }
+        Ok(None)
     }
 
     fn diagnose_path(
@@ -125,6 +151,7 @@ impl Verifier {
             Some(Err(fault)) => fault,
             None => RequestError::TimedOut,
         };
+
         Ok(Some(match fault {
             RequestError::NotListening(_) if started_at.elapsed() >= TIMEOUT => {
                 // sshd is still trying to connect, which blocks other tunnels on this connection.
@@ -150,28 +177,25 @@ impl Verifier {
         hash_at: Option<(Path<'_>, Option<u64>)>,
     ) -> (Vec<Result<(), RequestError>>, Option<DataHash>) {
         let revision_for = |to: &Path<'_>| Some(hash_at.filter(|(at, _)| at == to)?.1);
-        // Without TLS, etcd takes a request with such a long first line for another protocol.
-        let request = |(member, port): &Path<'_>| {
-            let padding =
-                if self.identity.endpoint(member, *port).has_tls { PADDING_BYTES } else { 0 };
-            get(&format!("/version?{}", "0".repeat(padding)))
-        };
+
         let addresses =
             to.iter().map(|(member, port)| self.identity.endpoint(member, *port).address);
         let dialed = host.dial_all(&addresses.collect::<Vec<_>>(), TIMEOUT).into_iter().zip(to);
         let handshakes: Vec<Result<_, RequestError>> = dialed
             .map(|(wire, (member, port))| self.identity.start_handshake(wire?, member, *port))
             .collect();
+
         let connections: Vec<Result<_, RequestError>> = handshakes
             .into_iter()
             .zip(to)
             .map(|(handshake, to)| {
                 let mut connection = EtcdConnection::from_handshake(handshake?)?;
                 let second = revision_for(to).map(hash_request);
-                connection.pipeline([&request(to)].into_iter().chain(&second))?;
+                connection.pipeline([&self.padded_request(*to)].into_iter().chain(&second))?;
                 Ok(connection)
             })
             .collect();
+
         let mut hash = None;
         let answers = connections.into_iter().zip(to).map(|(connection, to)| {
             let mut connection = connection?;
@@ -184,6 +208,12 @@ impl Verifier {
         });
         (answers.collect(), hash)
     }
+
+    fn padded_request(&self, (member, port): Path<'_>) -> Request {
+        // Without TLS, etcd takes a request with such a long first line for another protocol.
+        let padding = if self.identity.endpoint(member, port).has_tls { PADDING_BYTES } else { 0 };
+        get(&format!("/version?{}", "0".repeat(padding)))
+    }
 }
 
 /// Asks the node why it cannot connect, because sshd reports every error in the same way.
@@ -194,6 +224,7 @@ fn connection_fault(host: &mut dyn Host, to: SocketAddr) -> Result<PathFault, Ho
     let script =
         format!("LC_ALL=C timeout {seconds} bash -c 'exec 3<>/dev/tcp/{ip}/{port}' 2>&1\n");
     let output = run_all(host, &[&script])?.pop();
+
     let error =
         output.as_ref().and_then(|output| output.stdout.lines().next()?.split_once("connect: "));
     Ok(match error.map(|(_, error)| error.to_lowercase()) {

@@ -26,7 +26,7 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
         in_file(config, restriction)
             .or_else(|| on_nodes(config, restriction, surveys))
             .or_else(|| outside_file(config, restriction, surveys))
-            .or_else(|| in_force(config, restriction, surveys))
+            .or_else(|| on_running_members(config, restriction, surveys))
     })
 }
 
@@ -56,20 +56,26 @@ fn in_file(config: &RunConfig, restriction: &Restriction) -> Option<Diagnosis> {
 /// Members restart one at a time, so the first one with a new restriction must also accept the
 /// certificates that the others still have.
 fn on_nodes(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) -> Option<Diagnosis> {
-    let value = value_in_file(config, restriction)
-        .filter(|_| restriction.is_for_peers() && !stops_all(config))?;
+    if !restriction.is_for_peers() || stops_all(config) {
+        return None;
+    }
+    let value = value_in_file(config, restriction)?;
+
     let running = surveys.iter().filter(|(_, node)| node.facts.process.is_some());
     // A member that already runs with the restriction needs its new certificate to get back in.
-    let refused = running.filter(|(_, node)| restriction.in_force(&node.facts) != Some(value));
+    let refused = running.filter(|(_, node)| restriction.running_value(&node.facts) != Some(value));
     let refused = refused.filter_map(|(member, node)| {
         let names =
             restriction.refused_names(value, node.facts.inspection.pem.get(PEER_CERT.0)?)?;
         Some(format!("the certificate on {member} has {names}"))
     });
     let evidence: Vec<_> = refused.collect();
+    if evidence.is_empty() {
+        return None;
+    }
+
     let values = values!(flag = restriction.flag, value = value);
-    let finding = || found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values);
-    (!evidence.is_empty()).then(|| Diagnosis { evidence, ..finding() })
+    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values) })
 }
 
 /// A restriction in a node's own settings is in no plan. Once it is gone there, it lasts until a restart.
@@ -83,18 +89,28 @@ fn outside_file(
     }
     let variable = variable(restriction.flag);
     let restarts = config.request.operation.restart_before().is_some() || stops_all(config);
-    let kept = surveys.iter().filter_map(|(member, SurveyedNode { facts, .. })| {
-        let in_force = restriction.in_force(facts).filter(|_| facts.is_foreign() || !restarts);
-        let value = env_file::value(facts, &variable)
-            .or(in_force)
-            .filter(|_| !facts.set_by_file.contains(&variable));
-        Some((member, value.filter(|value| !value.is_empty())?))
-    });
-    let (members, values): (Vec<_>, Vec<_>) = kept.unzip();
-    let evidence = local_evidence(config, restriction, values.first()?)?;
+
+    let mut members = Vec::new();
+    let mut first_value = None;
+    for (member, SurveyedNode { facts, .. }) in surveys {
+        if facts.set_by_file.contains(&variable) {
+            continue;
+        }
+        let keeps_running = facts.is_foreign() || !restarts;
+        let running = if keeps_running { restriction.running_value(facts) } else { None };
+        if let Some(value) = env_file::value(facts, &variable).or(running)
+            && !value.is_empty()
+        {
+            members.push(member);
+            first_value.get_or_insert(value);
+        }
+    }
+
+    let value = first_value?;
+    let evidence = local_evidence(config, restriction, value)?;
     let values = values!(
         flag = restriction.flag,
-        value = values.first()?,
+        value = value,
         variable = variable,
         nodes = list(&members)
     );
@@ -102,14 +118,21 @@ fn outside_file(
 }
 
 /// Members that already refuse each other have a quorum only until one of them restarts.
-fn in_force(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) -> Option<Diagnosis> {
+fn on_running_members(
+    config: &RunConfig,
+    restriction: &Restriction,
+    surveys: &Surveys,
+) -> Option<Diagnosis> {
     let serves = |facts: &&Facts| facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
     let serving = || surveys.values().map(|node| &node.facts).filter(serves);
     let is_installed = serving()
         .all(|facts| facts.tls.as_ref().is_some_and(|tls| tls.certificate_change.is_none()));
-    let is_at_risk = is_installed && restriction.is_for_peers() && !stops_all(config);
-    let refusing = serving().filter(|facts| is_at_risk && facts.refuses_local_certificates);
-    let value = refusing.into_iter().find_map(|facts| restriction.in_force(facts))?;
+    if !is_installed || !restriction.is_for_peers() || stops_all(config) {
+        return None;
+    }
+
+    let mut refusing = serving().filter(|facts| facts.refuses_local_certificates);
+    let value = refusing.find_map(|facts| restriction.running_value(facts))?;
     let evidence = local_evidence(config, restriction, value)?;
     let values = values!(flag = restriction.flag, value = value);
     Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_IN_FORCE, None, values) })
@@ -145,6 +168,7 @@ mod tests {
             [(PEER_NAME_FLAG.to_owned(), PEER_NAME.to_owned())].into();
         config.vault = Arc::new(Vault::open(&spec).unwrap());
         assert!(finding(&config, &Surveys::new()).is_none() && all_have_peer_name(&config));
+
         for (name, is_in_force, is_refused) in
             [("db.test", false, true), ("db.test", true, false), (PEER_NAME, false, false)]
         {
@@ -156,6 +180,7 @@ mod tests {
             let process = Process { settings: setting.into_iter().collect(), ..Process::default() };
             let mut facts = Facts { process: Some(process), ..Facts::default() };
             facts.inspection.pem.insert(PEER_CERT.0.to_owned(), pair.cert_pem);
+
             let surveys = [(config.cluster.members[0].name.clone(), facts.into())].into();
             assert_eq!(finding(&config, &surveys).is_some(), is_refused, "{name} {is_in_force}");
         }
