@@ -94,6 +94,7 @@ impl State {
                 Some(BackupPolicy { schedule: schedule.to_owned(), ..BackupPolicy::default() })
             }
         };
+
         let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
         if purpose::is_lab(self) {
             etcd.settings.clear();
@@ -138,30 +139,33 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     let token = form.text(TOKEN_FIELD).parse().map_err(|error| format!("The token {error}."))?;
     let login =
         Login::of(cx.answers.access.user()).map_err(|error| format!("The user {error}."))?;
-    let data_dir = PathBuf::from(form.text(DATA_FIELD));
-    if !data_dir.is_absolute() || data_dir.parent().is_none() {
-        let text = form.text(DATA_FIELD);
-        return Err(format!("The data directory must start with /, and {text:?} does not."));
-    }
+    let data_dir = parse_data_dir(form.text(DATA_FIELD))?;
     if form.text(FOLDER_FIELD).is_empty() {
         return Err("Name a folder to save the cluster file in.".to_owned());
     }
+
     // The Certificates page reports what is wrong with its folder.
     let source = certificates::source(cx).unwrap_or(Source::Generated);
+    let members = members.into_iter().map(|(name, address)| {
+        let nodes::SshTarget { host, login } = cx.answers.nodes.ssh_target(&name);
+        Member { name, address, login, ssh_host: host }
+    });
     Ok(Cluster {
         name,
         token,
         login,
         tls: certificates::paths(&source),
         data_dir,
-        members: members
-            .into_iter()
-            .map(|(name, address)| {
-                let nodes::SshTarget { host, login } = cx.answers.nodes.ssh_target(&name);
-                Member { name, address, login, ssh_host: host }
-            })
-            .collect(),
+        members: members.collect(),
     })
+}
+
+fn parse_data_dir(text: &str) -> Result<PathBuf, String> {
+    let dir = PathBuf::from(text);
+    if !dir.is_absolute() || dir.parent().is_none() {
+        return Err(format!("The data directory must start with /, and {text:?} does not."));
+    }
+    Ok(dir)
 }
 
 /// The `[etcd]` section of the new cluster file. It restricts the peer port to certificates for
@@ -176,10 +180,10 @@ pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String>
         return Ok(etcd);
     }
 
-    let has_flag = etcd.version.map_or_else(
-        || machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
-        |version| version.has(Feature::PeerAllowedHostname),
-    );
+    let has_flag = match etcd.version {
+        Some(version) => version.has(Feature::PeerAllowedHostname),
+        None => machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
+    };
     side_ports::add_defaults(&mut etcd, cluster, has_flag && certificates::have_loopback_names(cx));
     Ok(etcd)
 }
@@ -203,23 +207,36 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
         return Vec::new();
     }
 
-    let folder = cx.answers.etcd.folder().to_owned();
-    let answers = cluster(cx)
-        .and_then(|cluster| Ok((section(cx, &cluster)?, cluster, certificates::source(cx)?)));
-    match answers.and_then(|answers| Ok((answers, clients::policy(cx)?))) {
-        Ok(((etcd, cluster, source), firewall)) => {
-            cx.answers.certificates.on_nodes.is_fetching = matches!(source, Source::OnNodes(_));
-            let is_lab = purpose::is_lab(&cx.answers.etcd);
-            let used_for = purpose::current(&cx.answers.etcd);
-            let answers =
-                Box::new(NewCluster { cluster, etcd, used_for, is_lab, firewall, folder, source });
-            vec![Effect::Job(Job::Save { answers, move_aside: false })]
+    match new_cluster(cx) {
+        Ok(answers) => {
+            cx.answers.certificates.on_nodes.is_fetching =
+                matches!(answers.source, Source::OnNodes(_));
+            vec![Effect::Job(Job::Save { answers: Box::new(answers), move_aside: false })]
         }
         Err(message) => {
             cx.notice = Some(message);
             Vec::new()
         }
     }
+}
+
+/// All answers, or the first validation error.
+fn new_cluster(cx: &Context) -> Result<NewCluster, String> {
+    let cluster = cluster(cx)?;
+    let etcd = section(cx, &cluster)?;
+    let source = certificates::source(cx)?;
+    let firewall = clients::policy(cx)?;
+
+    let state = &cx.answers.etcd;
+    Ok(NewCluster {
+        cluster,
+        etcd,
+        used_for: purpose::current(state),
+        is_lab: purpose::is_lab(state),
+        firewall,
+        folder: state.folder().to_owned(),
+        source,
+    })
 }
 
 /// What Enter does on the wizard's last page.
@@ -234,9 +251,11 @@ pub(crate) fn describe_saving(cx: &Context) -> String {
 /// Saves the cluster and moves the existing file aside, or else asks for another folder.
 pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
     if choice != Choice::MoveAside {
-        (cx.page, cx.answers.etcd.form.focus) = (PageId::Etcd, FOLDER_FIELD);
+        cx.page = PageId::Etcd;
+        cx.answers.etcd.form.focus = FOLDER_FIELD;
         return Vec::new();
     }
+
     let mut effects = save(cx);
     for effect in &mut effects {
         if let Effect::Job(Job::Save { move_aside, .. }) = effect {

@@ -44,6 +44,7 @@ impl Page for Etcd {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
+
         let label = match version::current(&cx.answers.etcd) {
             _ if form.on_button() => "continue",
             _ if purpose::is_choosing(cx) => "keep",
@@ -52,6 +53,7 @@ impl Page for Etcd {
             }
             _ => "edit",
         };
+
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Previous], ""),
@@ -73,6 +75,7 @@ impl Page for Etcd {
         if form.editing() && form.focus == VERSION_FIELD {
             return format!("Type a version, such as {}.", releases::RECOMMENDED);
         }
+
         let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.answers.etcd.etcd()?)));
         match answers {
             Ok(_) if form.on_button() && clients::is_asked(cx) => {
@@ -108,6 +111,7 @@ impl Page for Etcd {
             }
             return Vec::new();
         }
+
         let form = &mut cx.answers.etcd.form;
         if form.move_focus(command) {
             return Vec::new();

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, fmt::Write};
 
+use itertools::Itertools;
 use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
@@ -28,12 +29,11 @@ const MAX_COLUMN_WIDTH: usize = 30;
 /// The rows, and what is true of all of them.
 pub fn table(rows: &[Row], max_width: usize) -> String {
     let mut out = rows_of_table(rows, max_width);
-    let courses: BTreeSet<_> = rows.iter().filter_map(course).collect();
-    let course =
-        courses.first().filter(|_| courses.len() == 1).map(|name| format!("Course: {name}."));
-    for text in [Some(conclusion(rows)), course, Some(LIMITS.to_owned())].into_iter().flatten() {
-        out.push_str(&paragraph("", &text, max_width));
+    out.push_str(&paragraph("", &conclusion(rows), max_width));
+    if let Ok(name) = courses(rows).iter().exactly_one() {
+        out.push_str(&paragraph("", &format!("Course: {name}."), max_width));
     }
+    out.push_str(&paragraph("", LIMITS, max_width));
     out
 }
 
@@ -48,15 +48,21 @@ pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
     let fits = cells.iter().all(|cells| columns.format(cells).width() <= max_width);
     let shown = COLUMNS.len() - usize::from(!fits);
 
-    let courses: BTreeSet<_> = rows.iter().filter_map(course).collect();
+    let has_several_courses = courses(rows).len() > 1;
     let mut out = columns.format(&COLUMNS[..shown]) + "\n";
     for (row, cells) in rows.iter().zip(&cells) {
         let _ = writeln!(out, "{}", columns.format(&cells[..shown]));
-        let file = (!fits).then(|| format!("file: {}", row.file));
-        let course = course(row)
-            .filter(|_| courses.len() > 1 || row.other_course)
-            .map(|name| format!("course: {name}"));
-        for remark in file.into_iter().chain(remarks(row)).chain(course) {
+
+        let mut remarks = remarks(row);
+        if !fits {
+            remarks.insert(0, format!("file: {}", row.file));
+        }
+        if (has_several_courses || row.other_course)
+            && let Some(name) = course(row)
+        {
+            remarks.push(format!("course: {name}"));
+        }
+        for remark in remarks {
             out.push_str(&paragraph("     ", &remark, max_width));
         }
     }
@@ -74,6 +80,10 @@ fn paragraph(indent: &str, text: &str, max_width: usize) -> String {
     textwrap::fill(text, options) + "\n"
 }
 
+fn courses(rows: &[Row]) -> BTreeSet<String> {
+    rows.iter().filter_map(course).collect()
+}
+
 fn course(row: &Row) -> Option<String> {
     Some(format!("{}, version {}", row.course.as_ref()?, row.course_version.as_ref()?))
 }
@@ -85,6 +95,7 @@ fn cells(row: &Row) -> [String; 9] {
         (true, false, Some(true)) => "✓",
         (true, false, Some(false) | None) => "·",
     };
+
     let totals = row.totals;
     [
         Some(symbol.to_owned()),
@@ -120,6 +131,7 @@ fn conclusion(rows: &[Row]) -> String {
     let mut out = format!("Verified: {verified} of {}.", count(rows.len() + copies, "file"));
     let complete = rows.iter().filter(|row| row.complete == Some(true)).count();
     let _ = write!(out, " Complete: {complete}.");
+
     for (relation, label) in [
         (Relation::OtherName, "From a cluster with more than one name"),
         (Relation::OtherFolder, "From a cluster in more than one folder"),
@@ -146,7 +158,9 @@ mod tests {
             missing: Some(vec!["Certificates by hand".to_owned(); 5]),
             ..Row::unreadable("class/ada-lovelace.md", "it was edited")
         }];
-        let (narrow, wide) = (table(&rows, 80), table(&rows, usize::MAX));
+        let narrow = table(&rows, 80);
+        let wide = table(&rows, usize::MAX);
+
         assert!(narrow.lines().all(|line| line.width() <= 80), "{narrow}");
         assert_eq!(narrow.lines().nth(2), Some("     file: class/ada-lovelace.md"));
         assert!(wide.lines().nth(1).unwrap().ends_with("  class/ada-lovelace.md"), "{wide}");

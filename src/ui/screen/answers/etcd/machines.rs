@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{VersionChoice, cluster, purpose, version};
 pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
-    cluster::{Address, Identity, MemberName, kubeadm},
+    cluster::{Address, Cluster, EtcdVersion, Identity, MemberName, kubeadm},
     event::{
         Severity,
         observation::room,
@@ -42,10 +42,12 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
     let form = &cx.answers.nodes.form;
     let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
     let members: Vec<_> = members.collect();
+
     let login = |address: Address| cx.answers.nodes.logins.get(&address);
     let surveys = members.iter().filter_map(|(_, address)| facts(login(*address)?));
     let median_ms = cross_node::median_ahead_ms(surveys).unwrap_or_default();
     let identity = cluster(cx).ok().map(|cluster| Identity::predict(&cluster));
+
     members
         .into_iter()
         .map(|(name, address)| {
@@ -76,8 +78,10 @@ pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
         if facts.obstacles.lacks_apt {
             return Some("Without apt".to_owned());
         }
-        let restriction =
-            facts.obstacles.restrictions.packages.filter(|_| facts.package.is_none())?;
+        if facts.package.is_some() {
+            return None;
+        }
+        let restriction = facts.obstacles.restrictions.packages?;
         Some(format!("Because {restriction}"))
     })
 }
@@ -144,32 +148,14 @@ fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) 
 
 /// Notes derived from the surveys, with warnings last.
 pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
-    let mut notes = Vec::new();
-    let Ok(cluster) = cluster(cx) else { return notes };
-    let surveys = cluster.members.iter().filter_map(|member| {
-        let facts = facts(cx.answers.nodes.logins.get(&member.address)?)?;
-        Some((member.name.clone(), facts.clone()))
-    });
-    let surveys: BTreeMap<_, _> = surveys.collect();
+    let Ok(cluster) = cluster(cx) else { return Vec::new() };
+    let surveys = surveys(cx, &cluster);
     let total = cluster.members.len();
     let release = version::current(&cx.answers.etcd).ok().and_then(VersionChoice::version);
-    let version = release.or_else(|| {
-        let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
-        let all_agree = surveys.len() == total && versions.len() == 1;
-        if all_agree { versions.first().copied().flatten() } else { None }
-    });
-    if let Some(version) = version {
-        let is_for_kubeadm = purpose::is_for_kubeadm(&cx.answers.etcd);
-        let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
-            (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
-            (true, false) => {
-                (Verdict::Look, format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()))
-            }
-            _ if release.is_none() => (Verdict::Ok, ", the distribution's package.".to_owned()),
-            _ => (Verdict::Ok, ".".to_owned()),
-        };
-        let machines = capitalize(&all(total, "machine"));
-        notes.push((verdict, format!("{machines} will run etcd {version}{remark}")));
+
+    let mut notes = Vec::new();
+    if let Some(version) = release.or_else(|| common_package_version(&surveys, total)) {
+        notes.push(version_note(cx, version, release.is_none(), total));
     }
     if purpose::is_lab(&cx.answers.etcd) {
         let message = "This is the lab's cluster. For real use, change \"Used for\".";
@@ -178,23 +164,74 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     if let Some(reason) = package_obstacle(cx) {
         notes.push((Verdict::Ok, format!("{reason}, etcd has to be an upstream release.")));
     }
-    if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
+    let lacks_apt_lists =
+        surveys.values().any(|facts| !facts.has_apt_lists && facts.installed.is_none());
+    if release.is_none() && lacks_apt_lists {
         let message = "Install first fetches apt's package lists, where they are missing.";
         notes.push((Verdict::Ok, message.to_owned()));
     }
+
+    notes.extend(cross_node_warnings(&cluster, surveys));
+    if total % 2 == 0 || total < 3 {
+        let tolerance = nodes::describe_tolerance(total);
+        notes.push((Verdict::Look, format!("{}: {tolerance}.", count(total, "member"))));
+    }
+    notes
+}
+
+/// The facts of each member whose machine has been surveyed.
+fn surveys(cx: &Context, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
+    let surveys = cluster.members.iter().filter_map(|member| {
+        let facts = facts(cx.answers.nodes.logins.get(&member.address)?)?;
+        Some((member.name.clone(), facts.clone()))
+    });
+    surveys.collect()
+}
+
+/// The version of the distribution's package, if all `total` machines have or offer the same one.
+fn common_package_version(
+    surveys: &BTreeMap<MemberName, Facts>,
+    total: usize,
+) -> Option<EtcdVersion> {
+    let versions: BTreeSet<_> =
+        surveys.values().map(|facts| facts.installed.or(facts.offered)).collect();
+    let all_agree = surveys.len() == total && versions.len() == 1;
+    if all_agree { versions.first().copied().flatten() } else { None }
+}
+
+fn version_note(
+    cx: &Context,
+    version: EtcdVersion,
+    is_package: bool,
+    total: usize,
+) -> (Verdict, String) {
+    let is_for_kubeadm = purpose::is_for_kubeadm(&cx.answers.etcd);
+    let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
+        (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
+        (true, false) => {
+            (Verdict::Look, format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()))
+        }
+        _ if is_package => (Verdict::Ok, ", the distribution's package.".to_owned()),
+        _ => (Verdict::Ok, ".".to_owned()),
+    };
+
+    let machines = capitalize(&all(total, "machine"));
+    (verdict, format!("{machines} will run etcd {version}{remark}"))
+}
+
+fn cross_node_warnings(
+    cluster: &Cluster,
+    surveys: BTreeMap<MemberName, Facts>,
+) -> Vec<(Verdict, String)> {
     let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
-    for finding in
-        cross_node::check_across_nodes(&cluster, &surveyed).iter().map(Diagnosis::finding)
-    {
+    let diagnoses = cross_node::check_across_nodes(cluster, &surveyed);
+
+    let warnings = diagnoses.iter().map(Diagnosis::finding).map(|finding| {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,
         };
-        notes.push((Verdict::Look, format!("{} {remedy}", finding.says)));
-    }
-    let tolerance = nodes::describe_tolerance(total);
-    if total % 2 == 0 || total < 3 {
-        notes.push((Verdict::Look, format!("{}: {tolerance}.", count(total, "member"))));
-    }
-    notes
+        (Verdict::Look, format!("{} {remedy}", finding.says))
+    });
+    warnings.collect()
 }

@@ -133,8 +133,11 @@ fn set(state: &mut State, purpose: Purpose) {
 
 /// Describes the etcd version and the history compaction that result from the chosen application.
 pub(crate) fn describe(state: &State, release: Option<EtcdVersion>) -> String {
-    let etcd = release
-        .map_or_else(|| "The distribution's etcd".to_owned(), |version| format!("etcd {version}"));
+    let etcd = match release {
+        Some(version) => format!("etcd {version}"),
+        None => "The distribution's etcd".to_owned(),
+    };
+
     match current(state) {
         Some(application)
             if application.uses_kubeadm() && !release.is_some_and(kubeadm::accepts) =>

@@ -51,6 +51,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let is_tight = writer.rows_left() < 22;
     let panel = Panel::new("Settings").active(!form.on_button());
     draw_fields(cx, theme, &mut panel.around(theme, &mut writer, DESCRIPTIONS.len()));
+
     let mut inner = Panel::new("Machines").joined(is_tight).fill(theme, &mut writer, 1);
     // The notes matter more than the last rows of the table.
     let notes = notes(cx);
@@ -63,13 +64,14 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for (verdict, message) in notes {
         inner.message(theme.verdict(verdict), &message);
     }
+
     buttons(cx, &mut writer, theme, form.on_button(), "Continue");
 }
 
 fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.answers.etcd.form;
     for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
-        let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
+        let label = form.fields.get(index).map(|field| field.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::pad_to_width(label, 16).into()]);
         cx.add_target(writer.next_row(), Target::Entry(index));
@@ -80,21 +82,20 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             writer.line(line);
             continue;
         }
+
         let available = FIELD_WIDTH + writer.width().saturating_sub(76) / 2;
         line.extend(field::spans(form, index, available, theme));
-        let package = index == SOURCE_FIELD
+        let is_unused = index == SOURCE_FIELD
             && version::current(&cx.answers.etcd) == Ok(VersionChoice::Package);
-        line.push_span(theme.muted(if package {
-            "not needed for the package"
-        } else {
-            description
-        }));
+        let description = if is_unused { "not needed for the package" } else { description };
+        line.push_span(theme.muted(description));
         writer.line(line);
     }
 }
 
 fn purposes(cx: &Context, theme: &Theme) -> Values {
-    let (all, chosen) = (Purpose::all(), Purpose::of(&cx.answers.etcd));
+    let all = Purpose::all();
+    let chosen = Purpose::of(&cx.answers.etcd);
     let is_selected = cx.answers.etcd.form.focus == PURPOSE_FIELD;
     let spans = all
         .iter()
@@ -106,6 +107,7 @@ fn versions(cx: &Context, theme: &Theme) -> Values {
     let form = &cx.answers.etcd.form;
     let selected = form.focus == VERSION_FIELD;
     let chosen = version::current(&cx.answers.etcd);
+
     let mut values = Vec::new();
     let mut current = 0;
     for choice in VersionChoice::ALL {
@@ -131,14 +133,13 @@ fn versions(cx: &Context, theme: &Theme) -> Values {
 /// Draws each machine's survey, and any error that prevents predicting the IDs.
 fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWriter<'_>) {
     let machines = machines(cx);
-    let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
+    let longest =
+        machines.iter().map(|machine| text::width(machine.name.as_str())).max().unwrap_or_default();
     let name_width = longest.clamp(10, 12 + writer.width().saturating_sub(76)) + 2;
     let columns = Columns::new(&machines, name_width);
-    let head = ["NODE", "SYSTEM", "APT OFFERS", "FREE", "CLOCK", "FIREWALL"].into_iter();
-    let head = head.zip(columns.0).filter(|(_, width)| *width > 0);
-    let head = head.map(|(title, width)| text::pad_to_width(title, width)).collect::<String>()
-        + "ALREADY THERE";
-    writer.line(theme.muted(head));
+
+    writer.line(theme.muted(columns.header()));
+
     let available = writer.rows_left().saturating_sub(below);
     let shown = if machines.len() > available { available.saturating_sub(1) } else { available };
     for machine in machines.iter().take(shown) {
@@ -151,17 +152,25 @@ fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWrit
             theme.muted(format!("and {} more, which preflight checks too", machines.len() - shown)),
         );
     }
-    if predict_ids(cx).is_none() {
-        let message = nodes::members(&cx.answers.nodes.form).err();
-        if let Some(message) = message {
-            writer.paragraph(&message);
-        }
+
+    if predict_ids(cx).is_none()
+        && let Err(message) = nodes::members(&cx.answers.nodes.form)
+    {
+        writer.paragraph(&message);
     }
 }
 
-/// The widths of name, system, etcd, free space, clock and firewall, in cells.
+/// The widths of the machine table's columns, in cells.
 #[derive(Clone, Copy)]
-struct Columns([usize; 6]);
+struct Columns {
+    name: usize,
+    system: usize,
+    etcd: usize,
+    free: usize,
+    clock: usize,
+    /// Zero hides the column.
+    firewall: usize,
+}
 
 impl Columns {
     /// The firewall column appears only if a machine has a firewall. The other columns then shrink
@@ -174,17 +183,32 @@ impl Columns {
             });
             widths.max().unwrap_or_default()
         };
-        Self(match widest(|summary| summary.firewall.as_deref().unwrap_or_default()) {
-            0 => [name, 11, 14, 9, 10, 0],
-            firewall => [
+
+        match widest(|summary| summary.firewall.as_deref().unwrap_or_default()) {
+            0 => Self { name, system: 11, etcd: 14, free: 9, clock: 10, firewall: 0 },
+            firewall => Self {
                 name,
-                11,
-                widest(|summary| &summary.etcd).max("APT OFFERS".len()) + 1,
-                widest(|summary| &summary.free).max("FREE".len()) + 2,
-                widest(|summary| &summary.clock) + 4,
-                firewall.max("FIREWALL".len()) + 1,
-            ],
-        })
+                system: 11,
+                etcd: widest(|summary| &summary.etcd).max("APT OFFERS".len()) + 1,
+                free: widest(|summary| &summary.free).max("FREE".len()) + 2,
+                clock: widest(|summary| &summary.clock) + 4,
+                firewall: firewall.max("FIREWALL".len()) + 1,
+            },
+        }
+    }
+
+    fn header(self) -> String {
+        let titles = [
+            ("NODE", self.name),
+            ("SYSTEM", self.system),
+            ("APT OFFERS", self.etcd),
+            ("FREE", self.free),
+            ("CLOCK", self.clock),
+            ("FIREWALL", self.firewall),
+        ];
+        let shown = titles.into_iter().filter(|(_, width)| *width > 0);
+        shown.map(|(title, width)| text::pad_to_width(title, width)).collect::<String>()
+            + "ALREADY THERE"
     }
 }
 
@@ -194,7 +218,7 @@ fn machine_line(
     columns: Columns,
     theme: &Theme,
 ) -> Line<'static> {
-    let Columns([name_width, system, etcd, free, clock, firewall]) = columns;
+    let Columns { name: name_width, system, etcd, free, clock, firewall } = columns;
 
     let mut line = Line::from(text::pad_to_width(name, name_width));
     let summary = match &machine.survey {
@@ -209,6 +233,7 @@ fn machine_line(
             return line;
         }
     };
+
     let symbol = |ok: bool| if ok { theme.ok() } else { theme.warning() };
     line.push_span(text::pad_to_width(&summary.system, system));
     line.push_span(text::pad_to_width(&summary.etcd, etcd));
@@ -240,20 +265,24 @@ pub(super) fn release_help(cx: &Context) -> Vec<String> {
         ];
     }
 
-    let for_kubeadm = [
-        format!(
-            "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older one, \
-             kubeadm stops:",
-            kubeadm::OLDEST
-        ),
-        format!("  {}", kubeadm::refusal()),
-        String::new(),
-    ];
+    let mut lines = Vec::new();
+    if purpose::is_for_kubeadm(&cx.answers.etcd) {
+        lines.extend([
+            format!(
+                "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older \
+                 one, kubeadm stops:",
+                kubeadm::OLDEST
+            ),
+            format!("  {}", kubeadm::refusal()),
+            String::new(),
+        ]);
+    }
+
     let compaction = match purpose::compacting_application(&cx.answers.etcd) {
         Some(application) => format!("{application} discards them."),
         None => "quorate has it discard them after one hour.".to_owned(),
     };
-    let for_all = [
+    lines.extend([
         format!(
             "quorate proposes etcd {}, lets it store 8 GiB instead of 2, and has it check its data \
              at each start.",
@@ -268,12 +297,8 @@ pub(super) fn release_help(cx: &Context) -> Vec<String> {
         "or a folder on this computer with the archives and their SHA256SUMS. quorate then sends \
          them over SSH."
             .to_owned(),
-    ];
-    if purpose::is_for_kubeadm(&cx.answers.etcd) {
-        for_kubeadm.into_iter().chain(for_all).collect()
-    } else {
-        for_all.into()
-    }
+    ]);
+    lines
 }
 
 /// Sidebar text on the token, with the IDs derived from it.
