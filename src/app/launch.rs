@@ -108,7 +108,7 @@ fn explain_vault_error(
     let path = match &error {
         VaultError::Archive(_) => return LaunchError::Release(error),
         VaultError::Unreadable { path, .. } => path,
-        _ => return LaunchError::Certificates(error),
+        VaultError::NoPem { .. } => return LaunchError::Certificates(error),
     };
     let tls = &loaded.cluster.tls;
     let ca = &tls.ca;
