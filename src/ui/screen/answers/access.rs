@@ -75,7 +75,10 @@ impl Default for State {
 impl State {
     /// The SSH user; empty if ssh decides. A name that is still being edited does not count yet.
     pub fn user(&self) -> &str {
-        self.form.original.as_deref().map_or_else(|| self.form.text(0), str::trim)
+        match &self.form.original {
+            Some(before_edit) => before_edit.trim(),
+            None => self.form.text(0),
+        }
     }
 }
 
@@ -106,6 +109,7 @@ pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
     cx.answers.access.focus = Focus::Continue;
     cx.answers.access.focus_moved = false;
     cx.answers.access.attempted.clear();
+
     if cx.answers.nodes.routes.values().all(|route| route.via.is_empty()) {
         let member_hosts: BTreeSet<String> = rows(cx)
             .into_iter()
@@ -114,6 +118,7 @@ pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
             .collect();
         cx.answers.access.keys.retain(|host, _| member_hosts.contains(host));
     }
+
     let mut effects = vec![Effect::AcceptPrompts(true)];
     effects.extend(retry_failed(cx));
     auto_focus(cx);

@@ -4,7 +4,7 @@
 
 pub mod on_nodes;
 
-use std::{collections::BTreeMap, path::PathBuf};
+use std::path::PathBuf;
 
 use self::on_nodes::NamedFolder;
 use super::nodes::{self, LoginResult};
@@ -159,13 +159,15 @@ pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
         let column = contents.columns.get(cx.answers.certificates.column)?;
         return Some((column, CHECKS.get(row).and_then(|check| column.cell(*check))));
     }
-    let empty = contents.columns.iter().find(|column| column.rows.is_empty());
-    let worst =
-        contents.columns.iter().flat_map(|column| column.rows.iter().map(move |r| (column, r)));
+    if let Some(empty) = contents.columns.iter().find(|column| column.rows.is_empty()) {
+        return Some((empty, None));
+    }
+
+    let cells =
+        contents.columns.iter().flat_map(|column| column.rows.iter().map(move |row| (column, row)));
     // On a tie, take the first.
-    let worst =
-        worst.rev().max_by_key(|(_, row)| row.verdict).filter(|(_, r)| r.verdict != Verdict::Ok);
-    empty.map(|column| (column, None)).or(worst.map(|(column, row)| (column, Some(row))))
+    let (column, worst) = cells.rev().max_by_key(|(_, row)| row.verdict)?;
+    (worst.verdict != Verdict::Ok).then_some((column, Some(worst)))
 }
 
 /// Where the cluster's certificates come from.
@@ -181,10 +183,10 @@ pub fn source(cx: &Context) -> Result<Source, String> {
         Folder::Reading(_) => Err("The folder is being read.".to_owned()),
         Folder::Failed(_, error) => Err(error.to_string()),
         Folder::Read(_, contents) => match count_problems(contents) {
-            (0, _) => Ok(contents
-                .in_place
-                .clone()
-                .map_or_else(|| Source::Imported(contents.saved_paths.clone()), Source::InPlace)),
+            (0, _) => Ok(match &contents.in_place {
+                Some(paths) => Source::InPlace(paths.clone()),
+                None => Source::Imported(contents.saved_paths.clone()),
+            }),
             (failures, _) => {
                 Err(format!("{failures} ✗ to fix first. The cluster would not run like this."))
             }
@@ -240,7 +242,8 @@ pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
         return Vec::new();
     };
     cx.answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
-    (cx.answers.certificates.focus_index, cx.answers.certificates.form.focus) = (0, 0);
+    cx.answers.certificates.focus_index = 0;
+    cx.answers.certificates.form.focus = 0;
 
     match NamedFolder::parse(cx, &request.folder) {
         Some(named) => on_nodes::start(cx, Some(named)),
@@ -250,24 +253,20 @@ pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
 
 pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
     let folder = cx.answers.certificates.form.text(0).to_owned();
+    if folder.is_empty() {
+        return None;
+    }
+
     let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
-    let clock_offsets: BTreeMap<_, _> = cx
-        .answers
-        .nodes
-        .logins
-        .iter()
-        .filter_map(|(address, login)| match login {
-            LoginResult::LoggedIn { facts: Some(facts), .. } => {
-                Some((*address, facts.ahead_ms / 1000))
-            }
-            _ => None,
-        })
-        .collect();
     let needs = members.into_iter().map(|(name, address)| {
-        (Need::member(name, address.ip()), clock_offsets.get(&address).copied().unwrap_or_default())
+        let clock_ahead_s = match cx.answers.nodes.logins.get(&address) {
+            Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => facts.ahead_ms / 1000,
+            _ => 0,
+        };
+        (Need::member(name, address.ip()), clock_ahead_s)
     });
     let cluster_dir = cx.answers.etcd.folder().to_owned();
-    (!folder.is_empty()).then(|| FolderRequest { folder, cluster_dir, needs: needs.collect() })
+    Some(FolderRequest { folder, cluster_dir, needs: needs.collect() })
 }
 
 /// Takes the result of reading a folder, unless a newer request has replaced it. If this computer
@@ -298,17 +297,26 @@ pub(crate) fn on_folder_read(
 
 /// Selects Continue if nothing has failed.
 fn select_worst_failure(cx: &mut Context) {
-    let worst = explained_cell(cx).and_then(|(column, cell)| {
-        let row = CHECKS.iter().position(|check| cell.is_some_and(|cell| cell.check == *check));
-        cell.is_none_or(|cell| cell.verdict == Verdict::Wrong)
-            .then(|| (column.member.clone(), row.unwrap_or_default()))
-    });
-    let last = focus_order(cx).len().saturating_sub(1);
-    let position = worst.and_then(|(member, row)| Some((column_of(cx, &member)?, row)));
+    let (column, focus_index) = match worst_failure(cx) {
+        // The folder's field comes before the table's rows.
+        Some((column, row)) => (column, row + 1),
+        None => (0, focus_order(cx).len().saturating_sub(1)),
+    };
+
     let state = &mut cx.answers.certificates;
-    (state.column, state.focus_index) =
-        position.map_or((0, last), |(column, row)| (column, row + 1));
+    state.column = column;
+    state.focus_index = focus_index;
     state.form.focus = 1;
+}
+
+/// The column and row of the explained cell, if it is a failure or its certificate is missing.
+fn worst_failure(cx: &Context) -> Option<(usize, usize)> {
+    let (column, cell) = explained_cell(cx)?;
+    if cell.is_some_and(|cell| cell.verdict != Verdict::Wrong) {
+        return None;
+    }
+    let row = cell.and_then(|cell| CHECKS.iter().position(|check| *check == cell.check));
+    Some((column_of(cx, &column.member)?, row.unwrap_or_default()))
 }
 
 pub(crate) fn column_of(cx: &Context, member: &MemberName) -> Option<usize> {

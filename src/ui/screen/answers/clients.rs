@@ -51,7 +51,7 @@ pub(crate) struct FirewalledNode<'a> {
 
 pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
     let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default().into_iter();
-    let filtered = members.filter_map(|(name, address)| {
+    let firewalled = members.filter_map(|(name, address)| {
         let LoginResult::LoggedIn { facts, caller, .. } = cx.answers.nodes.logins.get(&address)?
         else {
             return None;
@@ -61,7 +61,7 @@ pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
         let own_address = if is_direct { *caller } else { None };
         Some(FirewalledNode { name, firewall, own_address })
     });
-    filtered.collect()
+    firewalled.collect()
 }
 
 /// The addresses under which the nodes with a firewall see this computer.

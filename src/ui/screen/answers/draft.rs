@@ -80,15 +80,6 @@ impl Draft {
             let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
             (text(0), text(1))
         });
-        // Fields that quorate 0.1 did not have are saved only if they differ from their defaults.
-        let mut defaults = cx.answers.etcd.defaults().form;
-        defaults.set(PURPOSE_FIELD, implied_purpose(&cx.answers.etcd.form));
-        let is_saved = |index: usize, field: &Field| {
-            index < PURPOSE_FIELD || field.text() != defaults.text(index)
-        };
-        let fields = cx.answers.etcd.form.fields.iter().enumerate();
-        let etcd =
-            ETCD_KEYS.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
         Self {
             done,
             rows: rows.collect(),
@@ -99,9 +90,7 @@ impl Draft {
             uses_node_certificates: cx.answers.certificates.on_nodes.is_accepted,
             clients: cx.answers.clients.form.text(ADDRESSES_FIELD).to_owned(),
             admits_this_computer: cx.answers.clients.admits_this_computer,
-            etcd: etcd
-                .map(|((key, _), (_, field))| ((*key).to_owned(), field.text().to_owned()))
-                .collect(),
+            etcd: capture_etcd_fields(cx),
         }
     }
 
@@ -126,6 +115,7 @@ impl Draft {
             let purpose = implied_purpose(&cx.answers.etcd.form);
             cx.answers.etcd.form.set(PURPOSE_FIELD, purpose);
         }
+
         let fields = self
             .rows
             .iter()
@@ -134,6 +124,7 @@ impl Draft {
         cx.answers.nodes.form.focus = cx.answers.nodes.form.fields.len();
         cx.answers.nodes.aliases.clone_from(&self.aliases);
         cx.answers.nodes.targets.clone_from(&self.ssh);
+
         cx.answers.access.form.set(0, &self.user);
         cx.answers.certificates.form.set(0, &self.certificates);
         cx.answers.clients.form.set(ADDRESSES_FIELD, &self.clients);
@@ -143,29 +134,47 @@ impl Draft {
     /// Restores the answers and opens the page where the user left off.
     pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
         self.fill_in(cx);
-        // No login has been tried yet, so Access and Clients may have nothing to ask: start one
-        // page earlier.
-        let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
+        let last_page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         cx.answers.etcd.has_purpose = self.etcd_field(PURPOSE_FIELD).is_some()
-            || matches!(page, Some(PageId::Etcd | PageId::Clients));
-        let mut effects = page
-            .map(|page| match page {
-                PageId::Access => PageId::Nodes,
-                // The files may have changed, and so the user has to see them again.
-                PageId::Etcd | PageId::Clients if self.uses_node_certificates => {
-                    PageId::Certificates
-                }
-                PageId::Clients => PageId::Etcd,
-                page => page,
-            })
-            .map(|page| go_to(cx, page))
-            .unwrap_or_default();
+            || matches!(last_page, Some(PageId::Etcd | PageId::Clients));
+
+        let mut effects = match last_page {
+            Some(page) => go_to(cx, self.resume_page(page)),
+            None => Vec::new(),
+        };
         // Read the certificate folder whichever page opens, or it would be treated as unset.
         if cx.page != PageId::Certificates {
             effects.extend(certificates::on_open(cx));
         }
         effects
     }
+
+    /// The page to open if the user left off at `last_page`. No login has been tried yet, so Access
+    /// and Clients may have nothing to ask: the wizard starts one page earlier.
+    fn resume_page(&self, last_page: PageId) -> PageId {
+        match last_page {
+            PageId::Access => PageId::Nodes,
+            // The files may have changed, and so the user has to see them again.
+            PageId::Etcd | PageId::Clients if self.uses_node_certificates => PageId::Certificates,
+            PageId::Clients => PageId::Etcd,
+            page => page,
+        }
+    }
+}
+
+/// Fields that quorate 0.1 did not have are saved only if they differ from their defaults.
+fn capture_etcd_fields(cx: &Context) -> BTreeMap<String, String> {
+    let form = &cx.answers.etcd.form;
+    let mut defaults = cx.answers.etcd.defaults().form;
+    defaults.set(PURPOSE_FIELD, implied_purpose(form));
+
+    let mut saved = BTreeMap::new();
+    for (index, ((key, _), field)) in ETCD_KEYS.iter().zip(&form.fields).enumerate() {
+        if index < PURPOSE_FIELD || field.text() != defaults.text(index) {
+            saved.insert((*key).to_owned(), field.text().to_owned());
+        }
+    }
+    saved
 }
 
 /// The purpose of a draft that names none: older wizards offered only Kubernetes or a version.

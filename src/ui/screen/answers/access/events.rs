@@ -27,11 +27,13 @@ pub(crate) fn on_login_result(
     {
         *took_ms = None;
     }
+
     let retry = cx.page == PageId::Access
         && needs_user_input(&login)
         && !cx.answers.access.attempted.contains(&address);
     cx.answers.nodes.logins.insert(address, login);
     version::avoid_package(cx);
+
     if retry {
         cx.answers.nodes.logins.remove(&address);
         cx.answers.access.attempted.insert(address);
@@ -45,14 +47,15 @@ pub(crate) fn on_login_result(
 
 /// Records a presented host key, and checks it against the pasted keys.
 pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec<Effect> {
-    let known = cx.answers.access.keys.get(&presented.host);
+    let previous = cx.answers.access.keys.get(&presented.host);
     let mut effects = Vec::new();
-    if let Some(key) = known.filter(|key| key.presented.fingerprint != presented.fingerprint) {
+    if let Some(key) = previous.filter(|key| key.presented.fingerprint != presented.fingerprint) {
         // The host's key changed, so decline the prompts for the old one.
         let decline = |id: &u64| Effect::Reply { id: *id, reply: Reply::No };
         effects.extend(key.prompt_ids.iter().map(decline));
         cx.answers.access.keys.remove(&presented.host);
     }
+
     let key = cx
         .answers
         .access
@@ -62,6 +65,7 @@ pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec
     key.presented.status = presented.status.clone();
     key.presented.user = presented.user.clone().or(key.presented.user.take());
     key.presented_at = cx.now;
+
     keys::match_pasted_keys(cx);
     auto_focus(cx);
     effects
@@ -73,6 +77,7 @@ pub(crate) fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect
     if login::is_stale(cx, &prompt) {
         return vec![Effect::Reply { id, reply: Reply::No }];
     }
+
     let mut effects = Vec::new();
     if let Prompt::HostKey { host, address, key_type, fingerprint, replaces } = prompt {
         let status = HostKeyStatus::New;
@@ -106,6 +111,7 @@ pub(crate) fn on_key_compared(
         cx.notice = Some("It shows a different key now. Compare again.".to_owned());
         return Vec::new();
     }
+
     key.accepted |= confirmed && key.presented.status == HostKeyStatus::New;
     key.skipped = !confirmed;
     cx.answers.access.focus_moved = false;

@@ -2,6 +2,8 @@
 
 use std::{net::IpAddr, time::Duration};
 
+use itertools::Itertools;
+
 use super::{PastedKey, parse_key_type};
 use crate::{
     cluster::{Address, MemberName},
@@ -83,25 +85,22 @@ pub fn rows(cx: &Context) -> Vec<Row<'_>> {
     let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     let keys_by_member: Vec<_> =
         cx.answers.access.keys.values().map(|key| (member_of(cx, &key.presented), key)).collect();
-    let jump_hosts =
-        keys_by_member.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
-            name: key.presented.host.clone(),
-            is_member: false,
-            key: Some(key),
-            login: None,
-        });
-    let mut rows: Vec<_> = jump_hosts.collect();
-    rows.extend(members.iter().map(|(name, address)| {
-        Row {
+
+    let mut rows = Vec::new();
+    for (_, key) in keys_by_member.iter().filter(|(member, _)| member.is_none()) {
+        let name = key.presented.host.clone();
+        rows.push(Row { name, is_member: false, key: Some(key), login: None });
+    }
+
+    for (name, address) in &members {
+        let entry = keys_by_member.iter().find(|(member, _)| member.as_ref() == Some(name));
+        rows.push(Row {
             name: name.to_string(),
             is_member: true,
-            key: keys_by_member
-                .iter()
-                .find(|(member, _)| member.as_ref() == Some(name))
-                .map(|(_, key)| *key),
+            key: entry.map(|(_, key)| *key),
             login: cx.answers.nodes.logins.get(address),
-        }
-    }));
+        });
+    }
     rows
 }
 
@@ -134,8 +133,9 @@ fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option
             || host.parse() == Ok(address.ip())
             || ssh_target(name).as_deref() == Some(&host)
     };
-    let mut matches = members.into_iter().filter(is_match).map(|(name, _)| name);
-    matches.next().filter(|_| matches.next().is_none())
+
+    let (name, _) = members.into_iter().filter(is_match).exactly_one().ok()?;
+    Some(name)
 }
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.
@@ -145,13 +145,11 @@ pub fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
         .filter(|row| row.is_member)
         .filter_map(|row| Some((&row.name, row.key?)))
         .collect();
-    members.iter().enumerate().find_map(|(index, (first, key))| {
-        let same = |(_, other): &&(&String, &HostKeyState)| {
-            other.presented.fingerprint == key.presented.fingerprint
-        };
-        let (second, _) = members.get(index + 1..)?.iter().find(same)?;
-        Some(((*first).clone(), (*second).clone()))
-    })
+    let ((first, _), (second, _)) = members
+        .into_iter()
+        .tuple_combinations()
+        .find(|((_, a), (_, b))| a.presented.fingerprint == b.presented.fingerprint)?;
+    Some((first.clone(), second.clone()))
 }
 
 /// The host without port and brackets.
@@ -168,40 +166,54 @@ pub fn unconfirmed_count(cx: &Context) -> usize {
 /// host key counts as a mismatch if the paste has a key of the same type that either names this
 /// machine, or names no machine and was presented by none.
 pub(super) fn match_pasted_keys(cx: &mut Context) {
-    let presented_keys: Vec<_> = rows(cx)
-        .into_iter()
-        .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.presented.clone())))
-        .collect();
-    let mentions = |pasted: &PastedKey, name: &str, presented: &PresentedHostKey| {
-        pasted.words.iter().any(|word| word == name || word == strip_port(&presented.host))
-    };
-    // A line that names a machine counts only for that machine; other lines count for all.
-    let (per_host, general): (Vec<_>, Vec<_>) =
-        cx.answers.access.pasted_keys.iter().partition(|pasted| {
-            presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
-        });
-    let is_shown = |pasted: &PastedKey| {
-        presented_keys.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
-    };
-    let mut verdicts = Vec::new();
-    for (name, presented) in &presented_keys {
-        let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
-        let same_type = |pasted: &PastedKey| {
-            pasted.kind.is_none() || pasted.kind == parse_key_type(&presented.key_type)
-        };
-        let is_same = |pasted: &&PastedKey| pasted.fingerprint == presented.fingerprint;
-        let same = for_host().chain(&general).any(is_same);
-        let conflicts = for_host().any(|p| same_type(p))
-            || general.iter().any(|p| !is_shown(p) && same_type(p));
-        let verdict = if same { Some(true) } else { conflicts.then_some(false) };
-        verdicts.push((presented.host.clone(), verdict));
-    }
-    for (host, verdict) in verdicts {
+    for (host, verdict) in compare_with_paste(cx) {
         if let Some(key) = cx.answers.access.keys.get_mut(&host) {
             key.matches_paste = verdict;
             key.accepted |= key.is_unconfirmed() && verdict == Some(true);
         }
     }
+}
+
+/// Each host that has presented a key, with its [`HostKeyState::matches_paste`].
+fn compare_with_paste(cx: &Context) -> Vec<(String, Option<bool>)> {
+    let presented_keys: Vec<_> = rows(cx)
+        .into_iter()
+        .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), &key.presented)))
+        .collect();
+    let is_presented = |pasted: &PastedKey| {
+        presented_keys.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
+    };
+
+    // A line that names a machine counts only for that machine; other lines count for all.
+    let (per_host, general): (Vec<_>, Vec<_>) =
+        cx.answers.access.pasted_keys.iter().partition(|pasted| {
+            presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
+        });
+
+    let mut verdicts = Vec::new();
+    for (name, presented) in &presented_keys {
+        let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
+        let has_match =
+            for_host().chain(&general).any(|pasted| pasted.fingerprint == presented.fingerprint);
+        let has_conflict = for_host().any(|pasted| has_same_type(pasted, presented))
+            || general
+                .iter()
+                .any(|pasted| !is_presented(pasted) && has_same_type(pasted, presented));
+
+        let verdict = if has_match { Some(true) } else { has_conflict.then_some(false) };
+        verdicts.push((presented.host.clone(), verdict));
+    }
+    verdicts
+}
+
+/// Whether the words around a pasted key include the row's `name` or its host.
+fn mentions(pasted: &PastedKey, name: &str, presented: &PresentedHostKey) -> bool {
+    pasted.words.iter().any(|word| word == name || word == strip_port(&presented.host))
+}
+
+/// A pasted key without a type may be of any type.
+fn has_same_type(pasted: &PastedKey, presented: &PresentedHostKey) -> bool {
+    pasted.kind.is_none() || pasted.kind == parse_key_type(&presented.key_type)
 }
 
 /// Confirms the pending prompts of all accepted keys.

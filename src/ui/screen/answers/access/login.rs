@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::selection::auto_focus;
+use super::{State, selection::auto_focus};
 use crate::{
     cluster::Login,
     runtime::ssh::prompt::{Prompt, Reply},
@@ -16,18 +16,12 @@ use crate::{
 fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
     cx.answers.access.form.set(0, user);
     let mut effects = vec![Effect::CancelLogins];
-    let access = &mut cx.answers.access;
-    // An unlocked key works for any user, so passphrase prompts stay.
-    let passphrase = |prompt: &Prompt| matches!(prompt, Prompt::Passphrase { .. });
-    let mut ids: Vec<_> =
-        access.keys.values_mut().flat_map(|key| std::mem::take(&mut key.prompt_ids)).collect();
-    ids.extend(access.secrets.iter().filter(|s| !passphrase(&s.prompt)).map(|s| s.id));
-    access.secrets.retain(|secret| passphrase(&secret.prompt));
-    access.answered.retain(passphrase);
-    effects.extend(ids.into_iter().map(|id| Effect::Reply { id, reply: Reply::No }));
+    effects.extend(decline_prompts(&mut cx.answers.access));
+
     cx.answers.nodes.logins.clear();
     // Unfinished lookups of SSH routes were stopped, too: forget them, so that they run again.
     cx.answers.nodes.routes.retain(|_, route| route.target.is_some());
+
     if cx.page != PageId::Access {
         effects.extend(nodes::start_logins(cx));
         return effects;
@@ -36,6 +30,19 @@ fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
     effects.extend(super::retry_failed(cx));
     auto_focus(cx);
     effects
+}
+
+/// Declines the open prompts. An unlocked key works for any user, so passphrase prompts stay.
+fn decline_prompts(access: &mut State) -> Vec<Effect> {
+    let is_passphrase = |prompt: &Prompt| matches!(prompt, Prompt::Passphrase { .. });
+    let mut ids: Vec<_> =
+        access.keys.values_mut().flat_map(|key| std::mem::take(&mut key.prompt_ids)).collect();
+    let passwords = access.secrets.iter().filter(|secret| !is_passphrase(&secret.prompt));
+    ids.extend(passwords.map(|secret| secret.id));
+
+    access.secrets.retain(|secret| is_passphrase(&secret.prompt));
+    access.answered.retain(is_passphrase);
+    ids.into_iter().map(|id| Effect::Reply { id, reply: Reply::No }).collect()
 }
 
 /// Handles users given as `user@host`. A single one becomes the SSH user for all machines.
@@ -62,6 +69,7 @@ pub(crate) fn on_user_edited(cx: &mut Context, before: &str) -> Vec<Effect> {
         cx.notice = Some(format!("The user {error}."));
         return Vec::new();
     }
+
     let targets = &mut cx.answers.nodes.targets;
     for target in targets.values_mut() {
         target.login.user = None;
@@ -87,10 +95,9 @@ pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
 pub fn is_refused(cx: &Context) -> bool {
     let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
     let logins = || members.iter().filter_map(|(_, address)| cx.answers.nodes.logins.get(address));
-    let is_refusal = |logins: &LoginResult| {
-        matches!(logins, LoginResult::Failed { stage: LoginStage::Login, .. })
-    };
-    logins().any(is_refusal) && !logins().any(|logins| *logins == LoginResult::Pending)
+    let is_refusal =
+        |login: &LoginResult| matches!(login, LoginResult::Failed { stage: LoginStage::Login, .. });
+    logins().any(is_refusal) && !logins().any(|login| *login == LoginResult::Pending)
 }
 
 #[cfg(test)]
@@ -161,10 +168,12 @@ mod tests {
         assert_eq!(model.answers.access.user(), "debian");
         let cluster = etcd::cluster(&model).unwrap();
         assert_eq!(cluster.login.user.as_deref(), Some("debian"));
+
         // The user is saved with the answers.
         let mut restored = Model::default();
         Draft::from_context(&model).unwrap().restore(&mut restored);
         assert_eq!(restored.answers.access.user(), "debian");
+
         // An empty field falls back to ssh's default user.
         model.answers.access.focus = Focus::Login;
         press(&mut model, KeyCode::Enter);
@@ -182,6 +191,7 @@ mod tests {
         press(&mut model, KeyCode::Esc);
         assert!(!model.typing() && model.answers.access.form.text(0).is_empty());
         assert_eq!(model.page, PageId::Access);
+
         // Tab moves on, even while the field is being edited.
         press(&mut model, KeyCode::Enter);
         press(&mut model, KeyCode::Tab);
@@ -192,12 +202,14 @@ mod tests {
     fn prompts_for_the_previous_user_are_declined() {
         let mut model = with_refused_logins();
         let prompt = |user: &str| {
-            let (user, host) = (user.to_owned(), "10.0.0.1".to_owned());
+            let user = user.to_owned();
+            let host = "10.0.0.1".to_owned();
             Prompt::Password { user, host, is_jump_host: false, is_retry: false }
         };
         update(&mut model, Msg::Prompt { id: 3, prompt: prompt("root") });
         press(&mut model, KeyCode::Up);
         assert_eq!(model.answers.access.focus, Focus::Login);
+
         let declines = |effects: &[Effect], expected| {
             let declines =
                 |e: &Effect| matches!(e, Effect::Reply { id, reply: Reply::No } if *id == expected);
@@ -220,6 +232,7 @@ mod tests {
             assert_eq!(login_users(&effects), [Some("debian"), Some("debian")], "{text}");
             assert_eq!(model.notice, None);
         }
+
         let (mut model, effects) = paste_nodes("debian@10.0.0.1 admin@10.0.0.2");
         assert_eq!(login_users(&effects), [None, None]);
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
@@ -240,6 +253,7 @@ mod tests {
                 .collect();
             users
         };
+
         let both = |user: &str| vec![Some(user.to_owned()); 2];
         assert_eq!(typed(&mut model, 1, "debian@10.0.0.1"), both("debian"));
         assert_eq!(
@@ -249,6 +263,7 @@ mod tests {
         assert_eq!((typed(&mut model, 2, "debian@n2").len(), model.notice.clone()), (1, None));
         assert_eq!(typed(&mut model, 3, "admin@10.0.0.2"), both("admin"));
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
+
         // An invalid user stays in the field, and its row shows the error.
         typed(&mut model, 3, "-x@10.0.0.2");
         assert_eq!(

@@ -40,26 +40,35 @@ fn parse_keys(text: &str) -> Vec<PastedKey> {
     let mut prompt_words = Vec::new();
     for line in text.split(['\r', '\n']) {
         let tokens: Vec<_> = line.split_whitespace().collect();
-        let words: Vec<_> = line
-            .split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.' | '_'))
-            .map(|word| word.trim_matches(['.', '-']).to_ascii_lowercase())
-            .filter(|word| !word.is_empty())
-            .collect();
-        let public = tokens.windows(2).find_map(|pair| {
-            pair.join(" ").parse::<PublicKey>().ok().map(|key| host_keys::fingerprint(&key))
-        });
-        let bare = tokens.iter().find_map(|token| parse_fingerprint(token));
-        let Some(fingerprint) = public.or(bare) else {
+        let words = split_words(line);
+        let Some(fingerprint) = find_fingerprint(&tokens) else {
             if !words.is_empty() {
                 prompt_words = words;
             }
             continue;
         };
+
         let kind = tokens.iter().find_map(|token| parse_key_type(token));
         let words = words.into_iter().chain(prompt_words.iter().cloned()).collect();
         keys.push(PastedKey { fingerprint, kind, words });
     }
     keys
+}
+
+/// The words that could be a machine's name, in lower case.
+fn split_words(line: &str) -> Vec<String> {
+    line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.' | '_'))
+        .map(|word| word.trim_matches(['.', '-']).to_ascii_lowercase())
+        .filter(|word| !word.is_empty())
+        .collect()
+}
+
+/// The fingerprint of a line's public key, or else the one that is written in the line.
+fn find_fingerprint(tokens: &[&str]) -> Option<String> {
+    match tokens.windows(2).find_map(|pair| pair.join(" ").parse::<PublicKey>().ok()) {
+        Some(key) => Some(host_keys::fingerprint(&key)),
+        None => tokens.iter().find_map(|token| parse_fingerprint(token)),
+    }
 }
 
 /// The fingerprint in a word, without punctuation or padding.
@@ -74,29 +83,24 @@ fn parse_fingerprint(word: &str) -> Option<String> {
 pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     let pasted = parse_keys(text);
     if pasted.is_empty() {
-        if cx.dialogs.is_empty()
-            && (cx.answers.access.form.editing() || super::is_typing_secret(cx))
-        {
+        let is_typing = cx.answers.access.form.editing() || super::is_typing_secret(cx);
+        if is_typing && cx.dialogs.is_empty() {
             return None;
         }
         let message = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
         cx.notice = Some(message.to_owned());
         return Some(Vec::new());
     }
+
     cx.answers.access.pasted_keys.extend(pasted);
     let before = unconfirmed_count(cx);
     keys::match_pasted_keys(cx);
     let effects = keys::reply_to_accepted(cx);
+
     let newly_accepted = before.saturating_sub(unconfirmed_count(cx));
     let mismatches = cx.answers.access.keys.values().filter(|key| key.differs()).count();
-    cx.notice = Some(match (newly_accepted, mismatches) {
-        (0, 0) => "None of the new keys is in what you pasted.".to_owned(),
-        (n, 0) => format!("{} what you pasted. Accepted.", describe_matches(n)),
-        (0, n) => format!("Not what you pasted: {n} of the keys. Nothing is sent there."),
-        (n, m) => {
-            format!("{} what you pasted; {m} not. Nothing is sent there.", describe_matches(n))
-        }
-    });
+    cx.notice = Some(describe_result(newly_accepted, mismatches));
+
     // Close comparison dialogs for keys that are now accepted.
     cx.dialogs.retain(|dialog| match dialog.presented_key() {
         Some(presented) => {
@@ -107,6 +111,17 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     cx.answers.access.focus_moved = false;
     auto_focus(cx);
     Some(effects)
+}
+
+fn describe_result(accepted: usize, mismatches: usize) -> String {
+    match (accepted, mismatches) {
+        (0, 0) => "None of the new keys is in what you pasted.".to_owned(),
+        (n, 0) => format!("{} what you pasted. Accepted.", describe_matches(n)),
+        (0, n) => format!("Not what you pasted: {n} of the keys. Nothing is sent there."),
+        (n, m) => {
+            format!("{} what you pasted; {m} not. Nothing is sent there.", describe_matches(n))
+        }
+    }
 }
 
 fn describe_matches(n: usize) -> String {

@@ -6,7 +6,7 @@
 
 use tui_input::InputRequest;
 
-use super::{Focus, HostKeyState, rows, selection::auto_focus};
+use super::{Focus, HostKeyState, Row, rows, selection::auto_focus};
 use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
@@ -41,16 +41,10 @@ pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
     let Some(front) = cx.answers.access.secrets.front() else { return Vec::new() };
     if let Some(message) = wait_reason(cx, &front.prompt) {
         cx.notice = Some(message);
-        let can_send = |secret: &PendingPrompt| wait_reason(cx, &secret.prompt).is_none();
-        if let Some(index) = cx.answers.access.secrets.iter().position(can_send)
-            && let Some(first) = cx.answers.access.secrets.remove(index)
-        {
-            cx.answers.access.secrets.push_front(first);
-            let message = "This one first: other machines can only be reached through it.";
-            cx.notice = Some(message.to_owned());
-        }
+        move_sendable_to_front(cx);
         return Vec::new();
     }
+
     let Some(mut secret) = cx.answers.access.secrets.pop_front() else { return Vec::new() };
     let is_passphrase = matches!(secret.prompt, Prompt::Passphrase { .. });
     let typed = Secret::from(secret.input.0.value_and_reset());
@@ -59,12 +53,25 @@ pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
         cx.answers.access.secrets.push_front(secret);
         return Vec::new();
     }
+
     let is_skipped = is_passphrase && typed.reveal().is_empty();
     let reply = if is_skipped { Reply::No } else { Reply::Secret(typed) };
     cx.answers.access.answered.push(secret.prompt);
     cx.answers.access.focus_moved = false;
     auto_focus(cx);
     vec![Effect::Reply { id: secret.id, reply }]
+}
+
+/// Shows the first prompt that need not wait, if there is one.
+fn move_sendable_to_front(cx: &mut Context) {
+    let can_send = |secret: &PendingPrompt| wait_reason(cx, &secret.prompt).is_none();
+    if let Some(index) = cx.answers.access.secrets.iter().position(can_send)
+        && let Some(first) = cx.answers.access.secrets.remove(index)
+    {
+        cx.answers.access.secrets.push_front(first);
+        let message = "This one first: other machines can only be reached through it.";
+        cx.notice = Some(message.to_owned());
+    }
 }
 
 /// Returns a message for the user if the secret cannot be sent yet.
@@ -77,37 +84,40 @@ fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
         }
         _ => false,
     };
+
     let rows = rows(cx);
-    match rows.iter().filter(|row| row.key.is_some_and(HostKeyState::blocks_login)).count() {
-        0 => {}
-        n => {
-            return Some(format!(
-                "Compare the keys first, or skip them: {n} left. Nothing has been sent."
-            ));
-        }
+    let to_compare =
+        rows.iter().filter(|row| row.key.is_some_and(HostKeyState::blocks_login)).count();
+    if to_compare > 0 {
+        return Some(format!(
+            "Compare the keys first, or skip them: {to_compare} left. Nothing has been sent."
+        ));
     }
+
+    let awaited = awaited_row(cx, &rows, is_jump_host)?;
+    Some(format!("Waiting for the key of {}. Nothing has been sent.", awaited.name))
+}
+
+/// The first machine whose key a password has to wait for.
+fn awaited_row<'r, 'a>(
+    cx: &Context,
+    rows: &'r [Row<'a>],
+    is_for_jump_host: bool,
+) -> Option<&'r Row<'a>> {
     let is_skipped = |key: &HostKeyState| key.is_unconfirmed() && key.skipped;
-    let jump_host_skipped =
+    let is_jump_host_skipped =
         rows.iter().any(|row| !row.is_member && row.key.is_some_and(is_skipped));
-    let pending = rows.iter().find(|row| {
-        let behind_jump_host = || {
-            cx.answers
-                .nodes
-                .routes
-                .iter()
-                .any(|(name, route)| name.as_str() == row.name && !route.via.is_empty())
-        };
-        match row.key {
-            Some(key) => {
-                key.is_unconfirmed() && !key.skipped && row.login == Some(&LoginResult::Pending)
-            }
-            // Machines behind a jump host show their keys only after the login to the jump host.
-            None => {
-                row.login == Some(&LoginResult::Pending)
-                    && !is_jump_host
-                    && !(jump_host_skipped && behind_jump_host())
-            }
-        }
-    });
-    pending.map(|row| format!("Waiting for the key of {}. Nothing has been sent.", row.name))
+
+    let mut logging_in = rows.iter().filter(|row| row.login == Some(&LoginResult::Pending));
+    logging_in.find(|row| match row.key {
+        Some(key) => key.is_unconfirmed() && !key.skipped,
+        // Machines behind a jump host show their keys only after the login to the jump host.
+        None if is_for_jump_host => false,
+        None => !(is_jump_host_skipped && is_behind_jump_host(cx, &row.name)),
+    })
+}
+
+fn is_behind_jump_host(cx: &Context, member: &str) -> bool {
+    let mut routes = cx.answers.nodes.routes.iter();
+    routes.any(|(name, route)| name.as_str() == member && !route.via.is_empty())
 }

@@ -107,6 +107,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     );
     let started = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(started, 3, "all at once");
+
     for n in 1..=3 {
         let user = "ops".to_owned();
         let root = RootAccess::Sudo;
@@ -125,11 +126,13 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     let is_untimed =
         |login: &LoginResult| matches!(login, LoginResult::LoggedIn { took_ms: None, .. });
     assert!(model.answers.nodes.logins.values().all(is_untimed));
+
     let effects = press(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     assert!(disables_prompts(&effects));
     press(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Nodes, "it is skipped on the way back, too");
+
     model.mode = RunMode::Practice;
     let login = LoginResult::Failed { stage: LoginStage::NewKey, reason: String::new() };
     update(&mut model, Msg::Done(JobResult::LoginFinished { address: address(1), login }));
@@ -212,9 +215,11 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
         assert_eq!(hosts, differ, "{text}");
         assert_eq!(unconfirmed_count(&model), 3 - accepted.len());
     }
+
     let mut model = with_pending_keys();
     update(&mut model, Msg::Paste("hello".to_owned()));
     assert!(model.notice.as_deref().is_some_and(|message| message.contains("No fingerprint")));
+
     // A paste also works before the key is shown, and while the comparison is open.
     let (mut model, _) = open_page();
     update(&mut model, Msg::Paste(fake_fingerprint('a')));
@@ -225,6 +230,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
         )),
         [9]
     );
+
     let mut model = with_pending_keys();
     press(&mut model, KeyCode::Enter);
     assert_eq!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('a')))), [1]);
@@ -242,6 +248,7 @@ fn promise_a_changed_key_is_never_accepted() {
     let presented =
         PresentedHostKey { host, address: None, key_type, fingerprint, status, user: None };
     update(&mut model, Msg::HostKey(presented));
+
     // A changed key is rejected even if the pasted fingerprint matches.
     assert!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('b')))).is_empty());
     for _ in 0..3 {
@@ -277,12 +284,14 @@ fn no_password_is_sent_before_the_keys_are_settled() {
         press(&mut model, KeyCode::Down);
     }
     assert_eq!(model.answers.access.focus, Focus::Secret);
+
     // Shortcut letters type text in the password field.
     type_in(&mut model, "qwhr");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(
         model.notice.as_deref().is_some_and(|message| message.contains("Compare the keys first"))
     );
+
     update(
         &mut model,
         Msg::Paste(format!(
@@ -295,6 +304,7 @@ fn no_password_is_sent_before_the_keys_are_settled() {
     assert_eq!(model.answers.access.focus, Focus::Secret, "only the password is left");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(4, b"qwhr".to_vec())]);
     assert_eq!(model.answers.access.focus, Focus::Continue);
+
     // A wrong password is asked for again. A pasted one may end in a line break.
     update(&mut model, Msg::Prompt { id: 5, prompt: password(true) });
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty(), "nothing typed");
@@ -314,9 +324,11 @@ fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
     assert!(disables_prompts(&effects));
     assert_eq!(model.page, PageId::Nodes);
     assert!(model.answers.access.secrets.is_empty());
+
     // A prompt sent just before the page closed opens no dialog.
     let effects = update(&mut model, Msg::Prompt { id: 5, prompt: password(false) });
     assert!(disables_prompts(&effects) && model.dialogs.is_empty());
+
     let mut model = with_pending_keys();
     let effects = press(&mut model, KeyCode::Char('q'));
     assert!(disables_prompts(&effects));
@@ -343,6 +355,7 @@ fn a_login_that_failed_before_the_page_opened_is_retried_once() {
     );
     let row = rows(&model).into_iter().find(|row| row.name == "n1").unwrap();
     assert_eq!(row_status(&row, &model), "Cannot log in to n1; its row shows why. r tries again.");
+
     model.answers.access.focus = Focus::Continue;
     let retry = press(&mut model, KeyCode::Char('r'));
     assert!(matches!(retry.as_slice(), [Effect::Job(Job::TryLogin(_))]), "r tries it again");
@@ -378,6 +391,7 @@ fn no_password_is_sent_before_every_machine_has_shown_its_key() {
     };
     show(&mut model, 1, 'a');
     show(&mut model, 2, 'b');
+
     update(&mut model, Msg::Prompt { id: 7, prompt: password(false) });
     type_in(&mut model, "secret");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
@@ -386,12 +400,14 @@ fn no_password_is_sent_before_every_machine_has_shown_its_key() {
         "{:?}",
         model.notice
     );
+
     // The typed text stays. A passphrase never leaves this computer, so it need not wait.
     let file = PathBuf::from("/home/ops/.ssh/id_ed25519");
     update(&mut model, Msg::Prompt { id: 8, prompt: Prompt::Passphrase { file, is_retry: false } });
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     type_in(&mut model, "open");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(8, b"open".to_vec())]);
+
     // An unreachable machine does not hold up the others.
     let login =
         LoginResult::Failed { stage: LoginStage::Connect, reason: "it does not answer".to_owned() };
@@ -415,17 +431,21 @@ fn a_jump_host_gets_its_password_before_the_machines_behind_it_show_their_keys()
         );
         update(&mut model, Msg::Paste(fake_fingerprint(letter)));
     }
+
     update(&mut model, Msg::Prompt { id: 7, prompt: password(false) });
     type_in(&mut model, "secret");
-    let (user, host) = ("ops".to_owned(), "bastion".to_owned());
+    let user = "ops".to_owned();
+    let host = "bastion".to_owned();
     let prompt = Prompt::Password { user, host, is_jump_host: true, is_retry: false };
     update(&mut model, Msg::Prompt { id: 8, prompt });
+
     // The jump host comes first, and never gets what was typed for another machine.
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     type_in(&mut model, "way");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(8, b"way".to_vec())]);
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty(), "n3 has not shown its key");
+
     update(&mut model, Msg::Prompt { id: 3, prompt: host_key_prompt(3, fake_fingerprint('c')) });
     update(&mut model, Msg::Paste(fake_fingerprint('c')));
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(7, b"secret".to_vec())]);
@@ -447,6 +467,7 @@ fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
         let expected = format!("n1 showed this key {ago}. Nothing secret has been sent to it.");
         assert_eq!(status_at(&mut model, ms), (expected, Some(redraw_ms)));
     }
+
     // Showing the key again resets its age. With no age on the screen, nothing is redrawn.
     update(&mut model, Msg::Prompt { id: 1, prompt: host_key_prompt(1, fake_fingerprint('a')) });
     assert!(status_at(&mut model, 3_600_000).0.contains("just now"));

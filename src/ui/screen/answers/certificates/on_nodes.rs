@@ -76,7 +76,7 @@ impl State {
     }
 
     pub fn accepted(&self) -> Option<&Offer> {
-        self.offer().filter(|_| self.is_accepted)
+        if self.is_accepted { self.offer() } else { None }
     }
 
     /// Whether the page is about the nodes' files, rather than a folder on this computer.

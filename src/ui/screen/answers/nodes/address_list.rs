@@ -9,11 +9,15 @@ use crate::ui::screen::input::{addresses, form::Form};
 /// The addresses in `text`, if it has several and nothing else. Mistyped addresses are included, so
 /// that their rows can report the typo.
 pub(crate) fn address_list(text: &str) -> Option<Vec<String>> {
-    let resembles_address = |item: &String| {
-        item.chars().all(|c| c.is_ascii_digit() || ".:".contains(c)) && item.contains('.')
-            || item.parse::<std::net::Ipv6Addr>().is_ok()
-    };
-    Some(addresses::expand(text)).filter(|all| all.len() > 1 && all.iter().all(resembles_address))
+    let items = addresses::expand(text);
+    let is_list = items.len() > 1 && items.iter().all(|item| resembles_address(item));
+    is_list.then_some(items)
+}
+
+fn resembles_address(item: &str) -> bool {
+    let resembles_ipv4 =
+        item.contains('.') && item.chars().all(|c| c.is_ascii_digit() || ".:".contains(c));
+    resembles_ipv4 || item.parse::<std::net::Ipv6Addr>().is_ok()
 }
 
 /// Puts the addresses into row `first`, then into the later rows without an address, and then into
@@ -27,6 +31,7 @@ pub(crate) fn fill_rows(form: &mut Form, first: usize, list: &[String]) -> Resul
             list.len()
         ));
     }
+
     let free: Vec<_> = (first..rows(form)).filter(|row| !has_address(*row)).collect();
     for (row, address) in free.iter().zip(list) {
         form.set(row * COLUMNS + 1, address);
@@ -36,6 +41,7 @@ pub(crate) fn fill_rows(form: &mut Form, first: usize, list: &[String]) -> Resul
         let name = (rows(form) + 1..=2 * rows(form) + 1).map(default_name).find(is_new);
         form.fields.extend(row(&name.unwrap_or_default(), address));
     }
+
     for row in free.into_iter().skip(list.len()).rev() {
         if is_untouched(form, row) {
             form.fields.drain(row * COLUMNS..(row + 1) * COLUMNS);

@@ -97,7 +97,7 @@ fn draft_cluster(cx: &Context) -> Option<Cluster> {
 
 /// Repeats every login and survey that is not still running.
 pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
-    cx.answers.nodes.logins.retain(|_, logins| *logins == LoginResult::Pending);
+    cx.answers.nodes.logins.retain(|_, login| *login == LoginResult::Pending);
     cx.answers.nodes.routes.clear();
     start_logins(cx)
 }
@@ -117,11 +117,13 @@ pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
             },
             _ => continue,
         };
+
         let target = targets.get(name.as_str()).cloned().unwrap_or_default();
         match address {
             Some(address) => drop(logins.insert(address, LoginResult::Pending)),
             None => drop(routes.insert(name.clone(), SshRoute::unresolved(&target))),
         }
+
         let alias = aliases.get(&name).map_or(name.as_str(), String::as_str).to_owned();
         effects.push(Effect::Job(Job::TryLogin(LoginRequest {
             name,

@@ -20,6 +20,8 @@ use std::{
     net::IpAddr,
 };
 
+use itertools::Itertools;
+
 use self::{
     machines::Machine,
     vocabulary::Field,
@@ -60,10 +62,13 @@ impl PastedMembers {
         let is_one_name =
             self.rows.len() >= min_rows && names().collect::<BTreeSet<_>>().len() == 1;
         let invalid = names().filter(|name| name.parse::<MemberName>().is_err()).count();
+        let needs_renaming = is_one_name || invalid >= 2;
         // A name without an address has to match the SSH configuration.
-        if !is_one_name && invalid < 2 || self.rows.iter().any(|(_, address)| address.is_empty()) {
+        let lacks_address = self.rows.iter().any(|(_, address)| address.is_empty());
+        if !needs_renaming || lacks_address {
             return self;
         }
+
         for ((name, _), number) in self.rows.iter_mut().zip(1..) {
             let label = name.to_ascii_lowercase().replace('_', "-");
             *name = if is_one_name { format!("{label}-{number}") } else { label };
@@ -200,55 +205,66 @@ impl ListBuilder {
         let named = machines.iter().filter(|machine| machine.name.is_some());
         let named: BTreeSet<_> =
             named.filter_map(|machine| Some(canonical(machine.addresses.first()?.text))).collect();
+
         for machine in machines {
-            let mut usable = Vec::new();
-            for address in &machine.addresses {
-                match skip_reason(machine, address).filter(|_| has_usable) {
-                    Some(reason) => self.skip(address.text, reason),
-                    None => usable.push(*address),
-                }
-            }
+            let usable =
+                if has_usable { self.usable_addresses(machine) } else { machine.addresses.clone() };
             if let Some(name) = machine.name
                 && machine.addresses.is_empty()
             {
                 self.skip(name.text, "no address");
             }
-            let Some((address, others)) = usable.split_first() else { continue };
+            let Some((address, alternatives)) = usable.split_first() else { continue };
+
             let ip = canonical(address.text);
             if machine.name.is_none() && (named.contains(&ip) || self.mentioned.contains(&ip)) {
                 continue;
             }
-            // An unexpected port stays, so that its row reports it.
-            let text = if are_peers {
-                without_port(address.text, &[":2380"])
-            } else if address.is_url || machine.name.is_none() {
-                without_port(address.text, &[":2380", ":2379"])
-            } else {
-                address.text
-            };
-            let Some(name) = self.add_row(machine.name, text) else { continue };
-            self.pasted.users.extend(address.user.map(str::to_owned));
-            let mut others: Vec<_> = others.iter().map(|other| canonical(other.text)).collect();
-            others.retain(|other| self.mentioned.insert(other.clone()));
-            if !others.is_empty() {
-                self.pasted.notes.push(format!("{name}: took {ip}, not {}.", others.join(" or ")));
+            let text = row_address(machine, address, are_peers);
+            if let Some(name) = self.add_row(machine.name, text) {
+                self.pasted.users.extend(address.user.map(str::to_owned));
+                self.note_alternatives(&name, &ip, alternatives);
             }
+        }
+    }
+
+    /// The machine's addresses that other members could reach. The rest are noted as skipped.
+    fn usable_addresses<'a>(&mut self, machine: &Machine<'a>) -> Vec<&'a Word<'a>> {
+        let mut usable = Vec::new();
+        for address in &machine.addresses {
+            match skip_reason(machine, address) {
+                Some(reason) => self.skip(address.text, reason),
+                None => usable.push(*address),
+            }
+        }
+        usable
+    }
+
+    /// Reports the addresses that the row `name` could have had instead of `taken`.
+    fn note_alternatives(&mut self, name: &str, taken: &str, alternatives: &[&Word<'_>]) {
+        let mut ips: Vec<_> = alternatives.iter().map(|address| canonical(address.text)).collect();
+        ips.retain(|ip| self.mentioned.insert(ip.clone()));
+        if !ips.is_empty() {
+            self.pasted.notes.push(format!("{name}: took {taken}, not {}.", ips.join(" or ")));
         }
     }
 
     /// Returns the row's name, unless the row is a duplicate or over the limit.
     fn add_row(&mut self, host: Option<&Word<'_>>, address: &str) -> Option<String> {
         let row_count = self.pasted.rows.len();
-        let name =
-            host.map_or_else(|| default_name(row_count + 1), |h| short_name(h.text).to_owned());
+        let name = match host {
+            Some(host) => short_name(host.text).to_owned(),
+            None => default_name(row_count + 1),
+        };
         let row = (name.clone(), address.to_owned());
+
         // Without addresses, `etcd.a.example` and `etcd.b.example` only look like duplicates.
         if !address.is_empty() && self.pasted.rows.contains(&row) {
             return None;
         }
         // A hosts file lists a dual-stack machine twice.
         let mut rows = self.pasted.rows.iter();
-        if rows.any(|(other, ip)| *other == name && is_ipv6(ip) != is_ipv6(address)) {
+        if rows.any(|(row_name, ip)| *row_name == name && is_ipv6(ip) != is_ipv6(address)) {
             self.skip(address, &format!("second address of {name}"));
             return None;
         }
@@ -257,11 +273,15 @@ impl ListBuilder {
             self.skip(subject, &format!("the limit is {MAX_ROWS} rows"));
             return None;
         }
+
         if let Some(host) = host {
             self.has_names = true;
             self.pasted.users.extend(host.user.map(str::to_owned));
-            let member = name.parse().ok().filter(|_| host.text != name);
-            self.pasted.aliases.extend(member.map(|member| (member, host.text.to_owned())));
+            if host.text != name
+                && let Ok(member) = name.parse()
+            {
+                self.pasted.aliases.push((member, host.text.to_owned()));
+            }
             self.mentioned.insert(host.text.to_owned());
         }
         self.mentioned.extend([name.clone(), canonical(address)]);
@@ -305,15 +325,21 @@ impl ListBuilder {
         for group in self.skipped.chunk_by(|one, next| one.1 == next.1) {
             // Three IPv4 addresses and their reason fit on about one line.
             for part in group.chunks(3) {
-                let subjects: Vec<_> = part.iter().map(|(subject, _)| subject.as_str()).collect();
-                self.pasted.notes.push(format!("Skipped {} ({}).", subjects.join(", "), part[0].1));
+                let subjects = part.iter().map(|(subject, _)| subject).join(", ");
+                let (_, reason) = &part[0];
+                self.pasted.notes.push(format!("Skipped {subjects} ({reason})."));
             }
         }
+        PastedMembers { summary: self.summary(are_peers), ..self.pasted }
+    }
+
+    fn summary(&self, are_peers: bool) -> String {
         let PastedMembers { rows, notes, targets, .. } = &self.pasted;
         let only_names = rows.iter().all(|(_, address)| address.is_empty());
         let has_hosts = targets.values().any(|target| target.host.is_some());
         let source = if are_peers { " from ETCD_INITIAL_CLUSTER" } else { "" };
-        let summary = match rows.len() {
+
+        match rows.len() {
             0 if notes.is_empty() => {
                 "No members found. Paste one line each, with a name and an address.".to_owned()
             }
@@ -327,8 +353,18 @@ impl ListBuilder {
             n if self.has_names => format!("Pasted {n} members{source}"),
             1 => "Pasted 1 address; change the suggested name if you like".to_owned(),
             n => format!("Pasted {n} addresses; change the suggested names if you like"),
-        };
-        PastedMembers { summary, ..self.pasted }
+        }
+    }
+}
+
+/// Strips etcd's usual ports. An unexpected port stays, so that its row reports it.
+fn row_address<'a>(machine: &Machine<'_>, address: &Word<'a>, is_peer: bool) -> &'a str {
+    if is_peer {
+        without_port(address.text, &[":2380"])
+    } else if address.is_url || machine.name.is_none() {
+        without_port(address.text, &[":2380", ":2379"])
+    } else {
+        address.text
     }
 }
 
@@ -338,6 +374,7 @@ fn skip_reason(machine: &Machine<'_>, address: &Word<'_>) -> Option<&'static str
     if vocabulary::field(address.label) == Some(Field::Infrastructure) && !label_is_name {
         return Some("a network setting");
     }
+
     let ip = address.ip()?;
     let is_special = match ip {
         IpAddr::V4(ip) => {
@@ -364,12 +401,14 @@ fn host_names<'a>(text: &str, words: &'a [Word<'a>]) -> Vec<&'a Word<'a>> {
     if !labeled.is_empty() {
         return labeled;
     }
+
     let is_title = |line: &[Word<'_>]| match line {
         [only] if only.separator.ends_with('[') => !vocabulary::is_numbered(only.text),
         [.., last] => last.is_key && !vocabulary::is_numbered(last.text),
         [] => false,
     };
     let hosts: Vec<_> = words::lines(words).filter(|line| !is_title(line)).flatten().collect();
+
     // Words with spaces between them may be an ordinary sentence, so each must look like a host.
     let is_list =
         hosts.iter().all(|word| word.starts_line() || matches!(word.separator, "," | ";"))

@@ -28,22 +28,25 @@ pub enum RowError {
 /// # Errors
 /// What is missing or wrong in the row.
 pub fn member(form: &Form, row: usize) -> Result<(MemberName, Address), RowError> {
-    let (name, address) = (form.text(row * COLUMNS), form.text(row * COLUMNS + 1));
+    let name = form.text(row * COLUMNS);
+    let address = form.text(row * COLUMNS + 1);
     if address.is_empty() {
         return Err(RowError::Empty);
     }
-    let address = address.parse::<Address>().map_err(|error| match &error {
-        AddressError::MissingColon { address, .. } | AddressError::HasPort { address, .. } => {
-            let corrected = address.to_string().parse();
-            let message = format!("the address {error}");
-            corrected.map_or(RowError::Invalid(message.clone()), |corrected| {
-                RowError::Typo(corrected, message)
-            })
-        }
-        _ => RowError::Invalid(format!("the address {error}")),
-    })?;
+    let address = address.parse::<Address>().map_err(|error| address_error(&error))?;
     let name = name.parse().map_err(|error| RowError::Invalid(format!("the name {error}")))?;
     Ok((name, address))
+}
+
+fn address_error(error: &AddressError) -> RowError {
+    let message = format!("the address {error}");
+    if let AddressError::MissingColon { address, .. } | AddressError::HasPort { address, .. } =
+        error
+        && let Ok(corrected) = address.to_string().parse()
+    {
+        return RowError::Typo(corrected, message);
+    }
+    RowError::Invalid(message)
 }
 
 pub fn rows(form: &Form) -> usize {
@@ -71,6 +74,7 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
         }
         members.push((name, address));
     }
+
     if let Some(address) = stray_loopback(members.iter().map(|(_, address)| *address)) {
         return Err(format!("The address {}.", AddressError::NotCallable(address.ip())));
     }

@@ -25,6 +25,10 @@ impl SshTarget {
     /// Splits `ADDRESS ssh ARGUMENTS` at the word `ssh`. The address can be missing.
     pub(crate) fn split_field(text: &str) -> Option<(&str, &str)> {
         let text = text.trim();
+        if text.contains('\n') {
+            return None;
+        }
+
         let (first, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let rest = rest.trim_start();
         let (second, arguments) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
@@ -33,7 +37,6 @@ impl SshTarget {
             (address, "ssh") => Some((address, arguments)),
             _ => None,
         }
-        .filter(|_| !text.contains('\n'))
     }
 
     /// Reads the arguments of `ssh`. The error is a sentence.
@@ -47,6 +50,7 @@ impl SshTarget {
                 target.set_destination(word)?;
                 continue;
             }
+
             let value = if attached.is_empty() { words.next() } else { Some(attached) };
             let value = value.ok_or_else(|| format!("{option} needs a value."))?;
             match option {
@@ -63,7 +67,9 @@ impl SshTarget {
             return Err("Use one host, -p, -l and -i. Put the rest into ~/.ssh/config.".to_owned());
         }
         let (user, host) = split_user(word).map_or((None, word), |(user, host)| (Some(user), host));
-        user.map(|user| self.set_user(user)).transpose()?;
+        if let Some(user) = user {
+            self.set_user(user)?;
+        }
         self.set_host(host)
     }
 
@@ -104,8 +110,13 @@ impl fmt::Display for SshTarget {
             (None, Some(host)) => write!(f, " {host}")?,
             (None, None) => {}
         }
-        port.iter().try_for_each(|port| write!(f, " -p {port}"))?;
-        identity.iter().try_for_each(|file| write!(f, " -i {}", quote(&file.to_string_lossy())))
+        if let Some(port) = port {
+            write!(f, " -p {port}")?;
+        }
+        if let Some(file) = identity {
+            write!(f, " -i {}", quote(&file.to_string_lossy()))?;
+        }
+        Ok(())
     }
 }
 

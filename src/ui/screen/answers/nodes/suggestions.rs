@@ -56,10 +56,10 @@ pub(super) fn cluster_name(form: &Form) -> String {
     let mut stems =
         names(form).map(|name| name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'));
     let stem = stems.next().unwrap_or_default();
-    let is_telling = stem.len() > 1 && stem != "member" && stems.all(|other| other == stem);
+    let is_distinctive = stem.len() > 1 && stem != "member" && stems.all(|next| next == stem);
 
     let name = if stem.contains("etcd") { stem.to_owned() } else { format!("{stem}-etcd") };
-    if is_telling && name.parse::<ClusterName>().is_ok() { name } else { "etcd".to_owned() }
+    if is_distinctive && name.parse::<ClusterName>().is_ok() { name } else { "etcd".to_owned() }
 }
 
 fn names(form: &Form) -> impl Iterator<Item = &str> {

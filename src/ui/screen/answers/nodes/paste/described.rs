@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, net::IpAddr};
 
+use itertools::Itertools;
+
 use super::{
     CHANGED_NAMES, ListBuilder, MAX_ROWS, PastedMembers, SshTarget, canonical, inventory,
     short_name, split_comments, ssh_hosts,
@@ -41,8 +43,7 @@ pub(super) struct HostList {
 /// `None` if the text is in neither format. The error is a sentence.
 pub(super) fn parse(text: &str) -> Result<Option<PastedMembers>, String> {
     // Empty lines keep the line numbers right.
-    let lines = text.lines().map(|line| if is_prompt_or_fence(line) { "" } else { line });
-    let text = lines.collect::<Vec<_>>().join("\n");
+    let text = text.lines().map(|line| if is_prompt_or_fence(line) { "" } else { line }).join("\n");
     let (content, comments) = split_comments(&text);
 
     let mut builder = ListBuilder::default();
@@ -82,10 +83,10 @@ impl DescribedHost {
     /// Whether ssh's destination cannot be the members' address: it is a forwarded port.
     fn is_forwarded(&self, all: &[Self]) -> bool {
         let port = self.target.login.port;
-        let is_shared = all.iter().any(|other| {
-            other.destination() == self.destination() && other.target.login.port != port
-        });
-        is_shared || self.destination() == "127.0.0.1" && port.is_some()
+        let is_shared = all
+            .iter()
+            .any(|host| host.destination() == self.destination() && host.target.login.port != port);
+        is_shared || (self.destination() == "127.0.0.1" && port.is_some())
     }
 
     /// Empty if the address has to be looked up or typed.
@@ -198,7 +199,7 @@ impl ListBuilder {
 
         self.mentioned.extend([address, host.destination()].map(canonical));
         let mut others = host.other_addresses.clone();
-        others.retain(|other| self.mentioned.insert(canonical(other)));
+        others.retain(|ip| self.mentioned.insert(canonical(ip)));
         if !others.is_empty() {
             let taken = if address.is_empty() { host.destination() } else { address };
             self.pasted.notes.push(format!("{name}: took {taken}, not {}.", others.join(" or ")));
@@ -212,7 +213,9 @@ impl ListBuilder {
         let targets = &mut self.pasted.targets;
         let mut users: BTreeSet<_> =
             targets.values().map(|target| target.login.user.clone()).collect();
-        if let (1, Some(Some(shared))) = (users.len(), users.pop_first()) {
+        if users.len() == 1
+            && let Some(Some(shared)) = users.pop_first()
+        {
             self.pasted.users.insert(shared);
             for target in targets.values_mut() {
                 target.login.user = None;

@@ -18,6 +18,7 @@ pub(super) fn find(text: &str) -> Vec<(&str, &str)> {
         if !title.is_key || vocabulary::field(title.text) != Some(Field::Address) {
             continue;
         }
+
         let length = after.iter().position(|word| ends_list(title, word)).unwrap_or(after.len());
         let (entries, after) = after.split_at(length);
         if entries.iter().filter(|word| word.is_address).count() > 1 {
@@ -26,6 +27,7 @@ pub(super) fn find(text: &str) -> Vec<(&str, &str)> {
             rest = after;
         }
     }
+
     let titles: BTreeSet<_> = lists.iter().map(|(title, _)| title).collect();
     // A title that occurs twice is a field of each machine, not the title of a list.
     if lists.len() < 2 || titles.len() < lists.len() {

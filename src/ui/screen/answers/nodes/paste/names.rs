@@ -48,31 +48,22 @@ pub(super) fn find(words: &[Word<'_>]) -> Vec<Name> {
         recurring_in_pairs: recurring_words(lines(words).filter_map(leading_pair).collect()),
     };
     let best_label = words.iter().filter_map(|word| finder.label_rank(word)).min();
+
     let mut names = Vec::new();
     let mut headings = Vec::new();
     let mut end = 0;
     for line in lines(words) {
         let range = end..end + line.len();
         end = range.end;
-        let mut found: Vec<_> = range
-            .clone()
-            .filter(|index| best_label.is_some() && finder.label_rank(&words[*index]) == best_label)
-            .map(|index| Name { index, is_labeled: true, follows: None })
-            .collect();
+
+        let mut found = match best_label {
+            Some(rank) => finder.labeled_names(range.clone(), rank),
+            None => Vec::new(),
+        };
         if line.iter().any(|word| word.is_address) {
             if found.is_empty() {
                 found = finder.beside_addresses(range);
-                // An indented key that recurs is a field name, not a machine name. If the text has
-                // labeled names, so is any key without a number, such as `storage:`.
-                let is_flat = line[0].gap.indent == 0;
-                found.retain(|name| {
-                    let word = &words[name.index];
-                    if finder.recurring_in_pairs.contains(word.text) {
-                        best_label.is_none() && (!word.is_key || is_flat)
-                    } else {
-                        best_label.is_none() || !word.is_key || is_numbered(word.text)
-                    }
-                });
+                found.retain(|name| !finder.is_field_name(name, line, best_label.is_some()));
             }
             if found.is_empty() {
                 found.extend(finder.best_heading(&headings));
@@ -83,6 +74,7 @@ pub(super) fn find(words: &[Word<'_>]) -> Vec<Name> {
         }
         names.extend(found);
     }
+
     if words.first().is_some_and(|word| word.is_address) && !names.is_empty() {
         names.extend(finder.best_heading(&headings));
     }
@@ -122,14 +114,34 @@ impl NameFinder<'_> {
         (!is_excluded).then_some(rank)
     }
 
+    fn labeled_names(&self, range: Range<usize>, rank: usize) -> Vec<Name> {
+        range
+            .filter(|index| self.label_rank(&self.words[*index]) == Some(rank))
+            .map(|index| Name { index, is_labeled: true, follows: None })
+            .collect()
+    }
+
+    /// An indented key that recurs is a field name, not a machine name. If the text has labeled
+    /// names, so is any word that recurs, and any key without a number, such as `storage:`.
+    fn is_field_name(&self, name: &Name, line: &[Word<'_>], has_labeled_names: bool) -> bool {
+        let word = &self.words[name.index];
+        if self.recurring_in_pairs.contains(word.text) {
+            let is_indented = line[0].gap.indent != 0;
+            has_labeled_names || (word.is_key && is_indented)
+        } else {
+            has_labeled_names && word.is_key && !is_numbered(word.text)
+        }
+    }
+
     /// `None` if the word cannot be a name. `is_paired`: the line starts with it and an address.
     fn score(&self, word: &Word<'_>, is_paired: bool) -> Option<Score> {
         let recurring = if is_paired { &self.recurring_in_pairs } else { &self.recurring };
         let is_unique = !recurring.contains(word.text);
         let score = Score { is_unique, is_paired, is_numbered: is_numbered(word.text) };
-        if word.is_url || word.separator.ends_with('/') || !is_unique && !score.is_numbered {
+        if word.is_url || word.separator.ends_with('/') || (!is_unique && !score.is_numbered) {
             return None;
         }
+
         let is_setting = !word.is_key && word.separator.contains('=') && !is_paired;
         // A name such as `db-host` is not a field name, although it ends in `host`.
         let is_compound = is_paired && !word.is_key && word.text.contains('-');
@@ -137,6 +149,7 @@ impl NameFinder<'_> {
         if !is_setting && !is_field && !is_attribute(word.text) {
             return Some(score);
         }
+
         // As a last resort, `NAME ADDRESS` accepts any valid name, even `gateway` or `7`.
         (is_paired && is_unique && !word.is_key && word.text.parse::<MemberName>().is_ok())
             .then_some(Score { is_unique: false, is_paired: false, is_numbered: false })
@@ -153,36 +166,51 @@ impl NameFinder<'_> {
     fn beside_addresses(&self, range: Range<usize>) -> Vec<Name> {
         let line = &self.words[range.clone()];
         let is_sentence = line.iter().any(|word| vocabulary::is_function_word(word.text));
-        let starts_with_pair = leading_pair(line).is_some();
-        let score = |position: usize| {
-            let (word, next) = (&line[position], line.get(position + 1));
-            let labels_address = word.is_key && next.is_some_and(|next| next.is_address);
-            let is_paired = starts_with_pair && position < 2;
-            let is_other_key = word.is_key && position > 0 && !labels_address;
-            let is_filler =
-                is_sentence && !is_paired && !labels_address && !word.text.contains(['.', '-']);
-            let is_excluded = (is_other_key || is_filler) && !is_numbered(word.text)
-                || line.len() > 2 && vocabulary::is_function_word(word.text);
-            if is_excluded {
-                return None;
-            }
-            Some((self.score(word, is_paired)?, Reverse(position)))
+        // On a tie, the earlier word wins.
+        let candidate = |position: &usize| {
+            Some((self.score_in_line(line, *position, is_sentence)?, Reverse(*position)))
         };
+
+        // The best word before the first address, between each two, and after the last.
         let positions: Vec<_> = (0..line.len()).collect();
         let mut best: Vec<_> = positions
             .split(|position| line[*position].is_address)
-            .map(|between| between.iter().copied().filter_map(score).max())
+            .map(|between| between.iter().filter_map(candidate).max())
             .collect();
         let follows = best.first() < best.last();
         best.remove(if follows { 0 } else { best.len() - 1 });
-        let names = best.into_iter().flatten().enumerate();
+
+        let mut names = Vec::new();
+        for (score, Reverse(position)) in best.into_iter().flatten() {
+            if names.is_empty() || score.is_unique {
+                let index = range.start + position;
+                names.push(Name { index, is_labeled: false, follows: Some(follows) });
+            }
+        }
         names
-            .filter(|(nth, (score, _))| *nth == 0 || score.is_unique)
-            .map(|(_, (_, Reverse(position)))| Name {
-                index: range.start + position,
-                is_labeled: false,
-                follows: Some(follows),
-            })
-            .collect()
+    }
+
+    /// Like [`Self::score`], but also rules out a word because of its place in the line.
+    fn score_in_line(
+        &self,
+        line: &[Word<'_>],
+        position: usize,
+        is_sentence: bool,
+    ) -> Option<Score> {
+        let word = &line[position];
+        if line.len() > 2 && vocabulary::is_function_word(word.text) {
+            return None;
+        }
+
+        let labels_address =
+            word.is_key && line.get(position + 1).is_some_and(|next| next.is_address);
+        let is_paired = position < 2 && leading_pair(line).is_some();
+        let is_other_key = word.is_key && position > 0 && !labels_address;
+        let is_filler =
+            is_sentence && !is_paired && !labels_address && !word.text.contains(['.', '-']);
+        if (is_other_key || is_filler) && !is_numbered(word.text) {
+            return None;
+        }
+        self.score(word, is_paired)
     }
 }

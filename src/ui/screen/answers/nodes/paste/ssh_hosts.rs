@@ -38,18 +38,8 @@ pub(super) fn hosts(text: &str) -> Result<Option<HostList>, String> {
         return Ok(None);
     }
 
-    let mut list = HostList::default();
-    for line in &lines {
-        let Line { number, keyword, arguments } = line;
-        if arguments.is_empty() && (line.is_setting() || keyword == "host") {
-            return Err(format!("Line {number}: A value or a closing quote is missing."));
-        }
-        if keyword == "include" || keyword == "match" && criteria_match(arguments, "", "").is_none()
-        {
-            list.notes
-                .push(format!("The {keyword} in line {number} counts only in ~/.ssh/config."));
-        }
-    }
+    let notes = check_lines(&lines)?;
+    let mut list = HostList { notes, ..HostList::default() };
 
     let machines = machines(&lines)?;
     let has_addresses =
@@ -67,6 +57,24 @@ pub(super) fn hosts(text: &str) -> Result<Option<HostList>, String> {
     Ok(Some(list))
 }
 
+/// Refuses an incomplete line. Returns a note for each line that a paste cannot evaluate.
+fn check_lines(lines: &[Line]) -> Result<Vec<String>, String> {
+    let mut notes = Vec::new();
+    for line in lines {
+        let Line { number, keyword, arguments } = line;
+        if arguments.is_empty() && (line.is_setting() || keyword == "host") {
+            return Err(format!("Line {number}: A value or a closing quote is missing."));
+        }
+
+        let is_unsupported_match =
+            keyword == "match" && criteria_match(arguments, "", "").is_none();
+        if keyword == "include" || is_unsupported_match {
+            notes.push(format!("The {keyword} in line {number} counts only in ~/.ssh/config."));
+        }
+    }
+    Ok(notes)
+}
+
 impl Line {
     fn parse(number: usize, text: &str) -> Self {
         let text = text.trim();
@@ -81,18 +89,23 @@ impl Line {
     fn is_setting(&self) -> bool {
         SETTINGS.contains(&self.keyword.as_str())
     }
+
+    /// Whether the line cannot come from an SSH configuration.
+    fn is_foreign(&self) -> bool {
+        match self.keyword.as_str() {
+            "name" => true,
+            "host" => self.arguments.iter().any(|word| word.contains(['=', '{'])),
+            comment if comment.starts_with('#') => false,
+            keyword => vocabulary::field(keyword) == Some(Field::Address),
+        }
+    }
 }
 
 /// Notes and TOML can have `host` and `user` too, but also keys that ssh lacks, such as `ip`.
 fn is_configuration(lines: &[Line]) -> bool {
-    let is_foreign = |Line { keyword, arguments, .. }: &Line| {
-        keyword == "name"
-            || !keyword.starts_with('#') && vocabulary::field(keyword) == Some(Field::Address)
-            || keyword == "host" && arguments.iter().any(|word| word.contains(['=', '{']))
-    };
     lines.iter().any(|line| line.keyword == "host")
         && lines.iter().any(Line::is_setting)
-        && !lines.iter().any(is_foreign)
+        && !lines.iter().any(Line::is_foreign)
 }
 
 /// The names on the `Host` lines. Those of one line that lead to the same server count once.

@@ -170,6 +170,7 @@ fn typos_reach_their_rows_and_everything_skipped_is_reported() {
         ("Host n1\n HostName a.example\nHost n2\n HostName b.example", "n1 , n2 ", ""),
         ("[etcd]\noak\nelm", "oak , elm ", ""),
     ];
+
     for (text, rows, notes) in cases {
         let pasted = parse_paste(text);
         let found: Vec<_> = pasted.rows.iter().map(|(name, ip)| format!("{name} {ip}")).collect();
@@ -234,6 +235,7 @@ fn the_user_chooses_between_several_lists() {
         let list = render((header, entry, footer), &rows);
         let public = list.replace("$T", "etcd_public_ips").replace("192.0.2.", "203.0.113.");
         let text = public + &list.replace("$T", "etcd_private_ips");
+
         for (downs, first, count) in
             [(0, "192.0.2.1", 3), (1, "203.0.113.1", 3), (2, "203.0.113.1", 6)]
         {
@@ -247,6 +249,7 @@ fn the_user_chooses_between_several_lists() {
         }
         assert!(screen_after_paste(text).contains("etcd_private_ips: 192.0.2.1 and 2 more"));
     }
+
     for layout in LAYOUTS {
         assert_eq!(parse_lists(&render(*layout, &rows), 4), [], "{layout:?}");
     }
@@ -359,14 +362,21 @@ fn a_missing_colon_before_the_port_is_left_for_the_row_to_report() {
     assert_eq!(rows, [("n4".to_owned(), "198.18.30.352380".to_owned())]);
 }
 
-/// Each row with its login, the users, and the notes.
-fn with_logins(text: &str) -> (Vec<String>, Vec<String>, Vec<String>) {
+struct PastedLogins {
+    /// Each row with its login.
+    rows: Vec<String>,
+    users: Vec<String>,
+    notes: Vec<String>,
+}
+
+fn with_logins(text: &str) -> PastedLogins {
     let PastedMembers { rows, targets, users, notes, .. } = parse_paste(text);
     let row = |(index, (name, address)): (usize, &(String, String))| {
         let target = targets.get(&index).map(ToString::to_string).unwrap_or_default();
         format!("{name} [{address}] {target}").trim_end().to_owned()
     };
-    (rows.iter().enumerate().map(row).collect(), users.into_iter().collect(), notes)
+    let rows = rows.iter().enumerate().map(row).collect();
+    PastedLogins { rows, users: users.into_iter().collect(), notes }
 }
 
 #[test]
@@ -378,7 +388,8 @@ fn vagrants_ssh_configuration_keeps_its_ports_and_keys_and_leaves_the_addresses_
              IdentityFile \"/my vms/{name}/private_key\"\n  IdentitiesOnly yes\n\n"
         )
     };
-    let (rows, users, notes) = with_logins(&[("n1", 2222), ("n2", 2200)].map(host).concat());
+    let PastedLogins { rows, users, notes } =
+        with_logins(&[("n1", 2222), ("n2", 2200)].map(host).concat());
     let expected = [
         "n1 [] ssh 127.0.0.1 -p 2222 -i '/my vms/n1/private_key'",
         "n2 [] ssh 127.0.0.1 -p 2200 -i '/my vms/n2/private_key'",
@@ -402,7 +413,7 @@ fn an_inventory_keeps_its_logins_and_only_the_group_for_etcd() {
         w1:\n      ansible_host: 203.0.113.4\n      ip: 192.0.2.4\n  \
         children:\n    etcd:\n      hosts:\n        n1:\n        n2:\n";
     for text in [ini, yaml] {
-        let (rows, users, notes) = with_logins(text);
+        let PastedLogins { rows, users, notes } = with_logins(text);
         assert_eq!(
             rows,
             ["n1 [192.0.2.1] ssh 203.0.113.1", "n2 [192.0.2.2] ssh 203.0.113.2 -p 2222"]

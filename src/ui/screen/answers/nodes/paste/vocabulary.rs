@@ -79,6 +79,6 @@ pub(super) fn is_attribute(word: &str) -> bool {
         || !word.starts_with(char::is_alphabetic)
         || word.contains(':')
         || word.split('-').any(is_id)
-        || digit_after("v") && word.contains('.')
+        || (digit_after("v") && word.contains('.'))
         || INTERFACES.into_iter().any(digit_after)
 }

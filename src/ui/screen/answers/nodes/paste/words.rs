@@ -1,6 +1,9 @@
 //! Splits pasted text into words, and keeps the layout around each: lines, nesting and labels.
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::{
+    net::{IpAddr, Ipv6Addr, SocketAddr},
+    ops::Range,
+};
 
 use super::{
     split_user,
@@ -71,25 +74,31 @@ pub(super) fn lines<'w, 'a>(words: &'w [Word<'a>]) -> impl Iterator<Item = &'w [
 }
 
 pub(super) fn split(text: &str) -> Vec<Word<'_>> {
-    let mut words: Vec<Word<'_>> = Vec::new();
-    let mut end = 0;
+    let mut words = scan(text);
+    label_values(&mut words);
+    unlabel_remarks(&mut words);
+    label_columns(text, &mut words);
+    mark_short_addresses(&mut words);
+    words
+}
+
+/// The words, still without labels.
+fn scan(text: &str) -> Vec<Word<'_>> {
+    let mut words = Vec::new();
+    let mut previous_end = 0;
     let mut depth = 0;
-    let mut resume = 0;
-    for (offset, _) in text.char_indices() {
-        let len = if offset < resume { 0 } else { word_len(&text[offset..]) };
-        resume = resume.max(offset + len);
-        if len == 0 || starts_with_list_number(&text[offset..]) {
-            continue;
-        }
-        let separator = &text[end..offset];
+    for Range { start, end } in word_ranges(text) {
+        let separator = &text[previous_end..start];
         let gap = measure_gap(separator, words.is_empty(), &mut depth);
-        end = offset + len;
-        let word = &text[offset..end];
+        let after = text[end..].trim_start_matches([' ', '\t', '"', '\'']);
+        previous_end = end;
+
+        let word = &text[start..end];
         let (is_url, word) = word.split_once("://").map_or((false, word), |(_, url)| (true, url));
         let (user, word) = split_user(word).map_or((None, word), |(user, host)| (Some(user), host));
         let (word, prefix_len) = word.split_once('/').unwrap_or((word, ""));
         let word = word.trim_end_matches(['.', '\\']);
-        let after = text[end..].trim_start_matches([' ', '\t', '"', '\'']);
+
         words.push(Word {
             text: word,
             user,
@@ -101,14 +110,25 @@ pub(super) fn split(text: &str) -> Vec<Word<'_>> {
             separator,
             gap,
             depth,
-            offset,
+            offset: start,
         });
     }
-    label_values(&mut words);
-    unlabel_remarks(&mut words);
-    label_columns(text, &mut words);
-    mark_short_addresses(&mut words);
     words
+}
+
+fn word_ranges(text: &str) -> Vec<Range<usize>> {
+    let mut ranges = Vec::new();
+    let mut end = 0;
+    for (start, _) in text.char_indices() {
+        if start < end {
+            continue;
+        }
+        end = start + word_len(&text[start..]);
+        if end > start && !starts_with_list_number(&text[start..]) {
+            ranges.push(start..end);
+        }
+    }
+    ranges
 }
 
 /// `1. ` and `1) ` count as punctuation, like a bullet.
@@ -123,6 +143,7 @@ fn measure_gap(separator: &str, is_first: bool, depth: &mut usize) -> Gap {
         *depth = (*depth + usize::from(ch == '{')).saturating_sub(usize::from(ch == '}'));
         lowest = lowest.min(*depth);
     }
+
     let margin = separator.rsplit_once('\n').map(|(_, margin)| margin);
     let indent = |margin| span(margin, |c| c.is_whitespace() || c == '>');
     Gap {
@@ -142,11 +163,13 @@ fn word_len(text: &str) -> usize {
     if !text.starts_with(char::is_alphanumeric) {
         return ipv6_len(text).unwrap_or(0);
     }
+
     let plain_len = |text| span(text, |c| c.is_alphanumeric() || ".-_@+\\".contains(c));
     let first = plain_len(text);
     let is_url = text[first..].starts_with("://");
     let host = if is_url { first + 3 } else { text[..first].rfind('@').map_or(0, |at| at + 1) };
     let mut end = host + ipv6_len(&text[host..]).unwrap_or_else(|| plain_len(&text[host..]));
+
     if is_url || resembles_ipv4(&text[host..end]) || text[host..end].contains(':') {
         for mark in [':', '/'] {
             let number = text[end..].strip_prefix(mark).map(|rest| &rest[..plain_len(rest)]);
@@ -165,10 +188,15 @@ fn ipv6_len(text: &str) -> Option<usize> {
     let run =
         inner.bytes().take(MAX_LEN).take_while(|b| b.is_ascii_hexdigit() || b":.".contains(b));
     let (run, rest) = inner.split_at(run.count());
+
     if inner.len() < text.len() {
-        let port = rest.strip_prefix(']').filter(|_| run.parse::<Ipv6Addr>().is_ok())?;
+        if run.parse::<Ipv6Addr>().is_err() {
+            return None;
+        }
+        let port = rest.strip_prefix(']')?;
         return Some(run.len() + 2 + span(port, |c| c == ':' || c.is_ascii_digit()));
     }
+
     let run = if run.ends_with("::") { run } else { run.trim_end_matches([':', '.']) };
     let is_plausible = run.matches(':').count() >= 2
         && run.trim_start_matches("::").starts_with(|c: char| c.is_ascii_hexdigit())
@@ -193,7 +221,7 @@ fn mark_short_addresses(words: &mut [Word<'_>]) {
         let is_short = line.len() <= 2 && !line.iter().any(|word| word.is_address);
         for word in line {
             let expects_address = vocabulary::field(word.label) == Some(Field::Address)
-                || is_short && (word.label.is_empty() || vocabulary::is_numbered(word.label));
+                || (is_short && (word.label.is_empty() || vocabulary::is_numbered(word.label)));
             word.is_address |= expects_address && count_numbers(word.text) == 3;
         }
     }
@@ -202,21 +230,23 @@ fn mark_short_addresses(words: &mut [Word<'_>]) {
 /// Labels the values in `key: value`, `key=value` and `Keyword value`.
 fn label_values(words: &mut [Word<'_>]) {
     for index in 1..words.len() {
-        let (previous, word) = (&words[index - 1], &words[index]);
-        let same_line = !word.starts_line();
-        words[index].label = if previous.is_address {
-            let continues_list = same_line || previous.starts_line() && word.gap.same_paragraph;
-            if word.is_address && continues_list { previous.label } else { "" }
-        } else if previous.is_key && (same_line || word.is_address)
-            || same_line
-                && (previous.starts_line() || word.is_address)
-                && vocabulary::field(previous.text).is_some()
-        {
-            previous.text
-        } else {
-            ""
-        };
+        words[index].label = label_after(&words[index - 1], &words[index]);
     }
+}
+
+/// The label that `word` gets from the word before it; empty if there is none.
+fn label_after<'a>(previous: &Word<'a>, word: &Word<'_>) -> &'a str {
+    let same_line = !word.starts_line();
+    if previous.is_address {
+        let continues_list = same_line || (previous.starts_line() && word.gap.same_paragraph);
+        return if word.is_address && continues_list { previous.label } else { "" };
+    }
+
+    let follows_key = previous.is_key && (same_line || word.is_address);
+    let follows_keyword = same_line
+        && (previous.starts_line() || word.is_address)
+        && vocabulary::field(previous.text).is_some();
+    if follows_key || follows_keyword { previous.text } else { "" }
 }
 
 /// In `n1 192.0.2.1 host=kvm3`, the name is `n1` despite the label.
@@ -243,6 +273,7 @@ fn label_columns<'a>(text: &'a str, words: &mut [Word<'a>]) {
     for line in words.chunk_by_mut(|_, next| next.gap.indent == usize::MAX) {
         let start = text[..line[0].offset].rfind('\n').map_or(0, |newline| newline + 1);
         let source = text[start..].lines().next().unwrap_or_default();
+
         if is_header(line) {
             delimiter = ['|', '│', '\t', ';', ','].into_iter().find(|c| source.contains(*c));
             headings = cells(source, delimiter);
@@ -287,9 +318,11 @@ fn cells(line: &str, delimiter: Option<char>) -> Vec<Cell<'_>> {
         quoted ^= c == '"';
         c == separator && !quoted
     });
+
     for (index, text) in parts.enumerate() {
         if !text.is_empty() {
-            cells.push(Cell { text, offset, column: delimiter.map_or(offset, |_| index) });
+            let column = if delimiter.is_some() { index } else { offset };
+            cells.push(Cell { text, offset, column });
         }
         offset += text.len() + separator.len_utf8();
     }

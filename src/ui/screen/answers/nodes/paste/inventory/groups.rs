@@ -80,7 +80,8 @@ impl Inventory {
         }
 
         let port = port.map(|port| ("ansible_port".to_owned(), Value::Text(port.to_owned())));
-        let (port, variables) = (Rc::new(port.into_iter().collect()), Rc::new(variables));
+        let port = Rc::new(port.into_iter().collect());
+        let variables = Rc::new(variables);
         for name in &names {
             let mentions = self.hosts.entry(name.clone()).or_default();
             // Ansible ignores the port after a host that it already knows.
@@ -107,9 +108,9 @@ impl Inventory {
         if self.add_group(ALL).parents.is_empty() {
             ready.push(ALL.to_owned());
         }
-        let mut left = self.groups.len();
+        let mut unvisited = self.groups.len();
         while let Some(name) = ready.pop() {
-            left -= 1;
+            unvisited -= 1;
             let parent = self.add_group(&name);
             let depth = parent.depth + 1;
             for name in parent.children.clone() {
@@ -123,7 +124,7 @@ impl Inventory {
             }
         }
 
-        if left > 0 { Err("A group is among its own children.".to_owned()) } else { Ok(self) }
+        if unvisited > 0 { Err("A group is among its own children.".to_owned()) } else { Ok(self) }
     }
 
     pub(super) fn host_names(&self) -> &[String] {

@@ -115,5 +115,5 @@ fn member_address<'a>(
     }
 
     let has_address = is_address(&host.name) || is_address(host.destination());
-    Ok(best.filter(|_| !has_address).map(|(_, ip)| ip))
+    Ok(if has_address { None } else { best.map(|(_, ip)| ip) })
 }

@@ -62,7 +62,7 @@ fn is_meant_for_ansible(text: &str) -> bool {
     let has_other_groups =
         sections(text).count() > 1 && sections(text).any(|section| section.group.contains("etcd"));
 
-    has_ansible_host || has_ansible_section || has_other_groups && !has_setting
+    has_ansible_host || has_ansible_section || (has_other_groups && !has_setting)
 }
 
 fn read(text: &str) -> Result<Inventory, String> {

@@ -79,7 +79,7 @@ fn range_values(range: &str) -> Option<Vec<String>> {
     let (last, step) = rest.split_once(':').unwrap_or((rest, "1"));
     let step = step.parse::<usize>().ok().filter(|step| *step > 0)?;
 
-    let letter = |bound: &str| LETTERS.find(bound).filter(|_| bound.len() == 1);
+    let letter = |bound: &str| if bound.len() == 1 { LETTERS.find(bound) } else { None };
     if let (Some(first), Some(last)) = (letter(first), letter(last)) {
         return Some(LETTERS.get(first..=last)?.chars().step_by(step).map(String::from).collect());
     }

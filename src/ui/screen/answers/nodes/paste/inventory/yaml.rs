@@ -17,7 +17,7 @@ pub(super) fn parse(text: &str) -> Result<Option<Inventory>, String> {
 
     let has_key = |key: &str| text.lines().any(|line| line.trim_start().starts_with(key));
     let is_meant_for_ansible =
-        has_key("all:") || has_key("children:") || has_key("hosts:") && text.contains("ansible_");
+        has_key("all:") || has_key("children:") || (has_key("hosts:") && text.contains("ansible_"));
     match yaml_tree::load(text).and_then(|root| read(&root, is_meant_for_ansible)) {
         Err(_) if !is_meant_for_ansible && !has_several_groups(text) => Ok(None),
         result => result,

@@ -133,7 +133,8 @@ fn count_copy(node: &Node, depth: usize, bytes: &mut usize) -> Result<(), String
 
 /// Pairs alternating keys and values. A written key wins over a merged one.
 fn mapping(items: Vec<Node>) -> Result<Node, String> {
-    let (mut merged, mut written) = (Vec::new(), Vec::new());
+    let mut merged = Vec::new();
+    let mut written = Vec::new();
     let mut items = items.into_iter();
     while let (Some(key), Some(value)) = (items.next(), items.next()) {
         match key {
