@@ -57,6 +57,7 @@ fn write_temp(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<Nam
     let prefix = format!(".{}.", name.trim_start_matches('.'));
     // Unlike `tempfile_in`, `make_in` keeps the random file name out of error messages.
     let temp = Builder::new().prefix(&prefix).make_in(parent(path), |path| options.open(path))?;
+
     let mut file = temp.as_file();
     if let Some(mode) = mode {
         // The umask may have cleared some bits.

@@ -133,9 +133,11 @@ impl<'a> Database<'a> {
         let mut pages = vec![root];
         let mut entries = Vec::new();
         for _ in 0..MAX_PAGES {
-            let Some(page) = pages.pop().filter(|_| entries.len() < limit) else {
+            if entries.len() >= limit {
                 return Some(entries);
-            };
+            }
+            let Some(page) = pages.pop() else { return Some(entries) };
+
             let kind = self.number(page.checked_add(8)?, 2)?;
             let elements = (1..=self.number(page + 10, 2)?).map(|n| page + n * HEADER_BYTES);
             match kind {
@@ -157,7 +159,8 @@ impl<'a> Database<'a> {
 
     fn leaf_entry(&self, element: u64) -> Option<Entry> {
         let field = |index: u64| self.number(element + 4 * index, 4);
-        let (key_offset, key_bytes) = (element + field(1)?, field(2)?);
+        let key_offset = element + field(1)?;
+        let key_bytes = field(2)?;
         let key = read(self.file, key_offset, key_bytes)?;
         Some(Entry { key, value_offset: key_offset + key_bytes, value_bytes: field(3)? })
     }

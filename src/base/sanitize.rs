@@ -6,6 +6,7 @@
 
 mod encoding;
 
+use itertools::Itertools;
 use serde_json::Value;
 
 pub(crate) use self::encoding::{decode, is_utf16};
@@ -49,12 +50,12 @@ pub fn text(text: &str) -> String {
     if !text.chars().any(is_unsafe) {
         return text.to_owned();
     }
-    text.split('\n').map(|part| line(part.as_bytes())).collect::<Vec<_>>().join("\n")
+    text.split('\n').map(|part| line(part.as_bytes())).join("\n")
 }
 
 /// Whether [`text`] removes `c`.
 pub(crate) fn is_unsafe(c: char) -> bool {
-    c.is_control() && !matches!(c, '\n' | '\t') || is_invisible(c)
+    (c.is_control() && !matches!(c, '\n' | '\t')) || is_invisible(c)
 }
 
 /// Sanitizes a line and truncates it to `max_chars`, plus an ellipsis.

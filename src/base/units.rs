@@ -54,7 +54,9 @@ pub fn utc_time(time: Timestamp, style: TimeStyle) -> String {
 /// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
 pub fn relative_time(time: Timestamp, now: &Zoned) -> String {
     let offset = now.time_zone().to_offset(time);
-    let (date, today) = (offset.to_datetime(time).date(), now.date());
+    let date = offset.to_datetime(time).date();
+    let today = now.date();
+
     let (prefix, style) = if date == today {
         ("today ", TimeStyle::Minute)
     } else if Some(date) == today.yesterday().ok() {
@@ -104,8 +106,13 @@ pub fn age(seconds: i64) -> String {
 
 /// Formats a duration as `0:21` or `1:02:03`.
 pub fn elapsed(ms: u64) -> String {
-    let (s, m) = (ms / 1000 % 60, ms / 60_000);
-    if m < 60 { format!("{m}:{s:02}") } else { format!("{}:{:02}:{s:02}", m / 60, m % 60) }
+    let seconds = ms / 1000 % 60;
+    let minutes = ms / 60_000;
+    if minutes < 60 {
+        format!("{minutes}:{seconds:02}")
+    } else {
+        format!("{}:{:02}:{seconds:02}", minutes / 60, minutes % 60)
+    }
 }
 
 /// Formats a duration as `17 s`, `3 min 30 s` or `1 h 2 min`.

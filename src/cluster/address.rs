@@ -102,9 +102,10 @@ pub(crate) fn stray_loopback(addresses: impl Iterator<Item = Address>) -> Option
 fn suggest_fix(text: &str) -> String {
     let mut extras = Vec::new();
     let visible: String = text.chars().filter(char::is_ascii_graphic).collect();
-    extras.extend(
-        text.chars().find(|c| !c.is_ascii_graphic()).map(|c| format!("the {}", character::name(c))),
-    );
+    if let Some(ch) = text.chars().find(|c| !c.is_ascii_graphic()) {
+        extras.push(format!("the {}", character::name(ch)));
+    }
+
     let mut rest = visible.as_str();
     for mark in ["://", "@"] {
         if let Some((prefix, host)) = rest.split_once(mark) {
@@ -112,23 +113,39 @@ fn suggest_fix(text: &str) -> String {
             rest = host;
         }
     }
-    let end = rest.find('/').unwrap_or(rest.trim_end_matches(['.', ',', ';']).len());
-    let has_port = rest[..end].parse::<std::net::SocketAddr>().is_ok();
-    let (host, suffix) = rest.split_at(rest[..end].rfind(':').filter(|_| has_port).unwrap_or(end));
+    let (host, suffix) = split_suffix(rest);
     if !suffix.is_empty() {
         extras.push(format!("{suffix:?}"));
     }
-    let address = host.trim_matches(['[', ']']).parse::<IpAddr>().ok().or_else(|| {
-        let octets: Option<Vec<u8>> = host.split('.').map(|octet| octet.parse().ok()).collect();
+
+    let mut address = host.trim_matches(['[', ']']).parse::<IpAddr>().ok();
+    if address.is_none() {
         extras.push("the leading zeros".to_owned());
-        <[u8; 4]>::try_from(octets?).ok().map(IpAddr::from)
-    });
+        address = parse_padded_ipv4(host);
+    }
+
     match address {
         Some(address) if !extras.is_empty() => {
             format!("remove {} to get {address}", extras.join(" and "))
         }
         _ => "use one such as 192.0.2.32 or 2001:db8::32".to_owned(),
     }
+}
+
+/// Splits `text` before its port, path or trailing punctuation.
+fn split_suffix(text: &str) -> (&str, &str) {
+    let end = text.find('/').unwrap_or(text.trim_end_matches(['.', ',', ';']).len());
+    let has_port = text[..end].parse::<std::net::SocketAddr>().is_ok();
+    match text[..end].rfind(':') {
+        Some(colon) if has_port => text.split_at(colon),
+        _ => text.split_at(end),
+    }
+}
+
+/// Parses an address such as `192.000.002.032`, which the standard library rejects.
+fn parse_padded_ipv4(text: &str) -> Option<IpAddr> {
+    let octets: Option<Vec<u8>> = text.split('.').map(|octet| octet.parse().ok()).collect();
+    <[u8; 4]>::try_from(octets?).ok().map(IpAddr::from)
 }
 
 fn classify_error(text: &str) -> AddressError {
@@ -142,6 +159,7 @@ fn classify_error(text: &str) -> AddressError {
             return AddressError::MissingColon { text: owned, address, port };
         }
     }
+
     let has_letters = text.chars().any(|c| c.is_ascii_alphabetic());
     let name_like = text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_'));
     if has_letters && name_like {

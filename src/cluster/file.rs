@@ -77,6 +77,7 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
 fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileError> {
     let document = parse(text)?;
     let root = Table::root(text, &document);
+
     // Check the version first: other format versions can have other keys.
     let version = root.required("version", Table::integer)?;
     if version.value != VERSION {
@@ -95,6 +96,7 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         "firewall",
         "members",
     ])?;
+
     let places = BaseDirs { dir, home };
     let table = root.table("etcd", "in [etcd]")?;
     let cluster = Cluster {
@@ -105,14 +107,8 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         data_dir: etcd::data_dir(table.as_ref())?.into(),
         members: members(&root, &places)?,
     };
-    let mut etcd = Etcd { client_ca: client_ca(&root, &places)?, ..Etcd::default() };
-    if let Some(table) = table {
-        table.reject_unknown_keys(&["version", "source", "data_dir", "settings"])?;
-        etcd.version = etcd::version(&table)?;
-        etcd.source = etcd::source(&table, &places)?;
-        etcd.settings = etcd::settings(&table)?;
-    }
-    etcd.backup = backup::policy(&root, &cluster.data_dir)?;
+    let etcd = etcd_options(&root, table.as_ref(), &places, &cluster.data_dir)?;
+
     Ok(Spec {
         firewall: firewall::policy(&root)?,
         client_addresses: client_address::of_members(&root, &cluster.members)?,
@@ -124,6 +120,24 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         jump: jump(&root)?,
         disposable: root.boolean("disposable")?.is_some_and(|flag| flag.value),
     })
+}
+
+/// `table` is `[etcd]`. The client CA is in `[tls]`, and the backup policy in `[backup]`.
+fn etcd_options(
+    root: &Table<'_>,
+    table: Option<&Table<'_>>,
+    places: &BaseDirs<'_>,
+    data_dir: &Path,
+) -> Result<Etcd, FileError> {
+    let mut etcd = Etcd { client_ca: client_ca(root, places)?, ..Etcd::default() };
+    if let Some(table) = table {
+        table.reject_unknown_keys(&["version", "source", "data_dir", "settings"])?;
+        etcd.version = etcd::version(table)?;
+        etcd.source = etcd::source(table, places)?;
+        etcd.settings = etcd::settings(table)?;
+    }
+    etcd.backup = backup::policy(root, data_dir)?;
+    Ok(etcd)
 }
 
 fn ssh(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Login, FileError> {
@@ -171,6 +185,7 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
     let mut names = BTreeMap::new();
     let mut addresses = BTreeMap::new();
     let mut members = Vec::new();
+
     for table in tables {
         table.reject_unknown_keys(&[
             "name",
@@ -182,6 +197,7 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
             "ssh_identity",
             "ssh_known_hosts",
         ])?;
+
         let name: Located<MemberName> = table.name("name", "the name")?;
         let address = table.address()?;
         if let Some(first) = names.insert(name.value.to_string(), name.line) {
@@ -190,6 +206,7 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
         if let Some(first) = addresses.insert(address.value, address.line) {
             return Err(duplicate_error("address", &address, first));
         }
+
         members.push(Member {
             name: name.value,
             address: address.value,
@@ -201,6 +218,7 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
             ssh_host: table.ssh_name("ssh_host", "the host", check_host)?,
         });
     }
+
     if let Some(address) = stray_loopback(addresses.keys().copied()) {
         let problem = Problem::Address(AddressError::NotCallable(address.ip()));
         return Err(FileError { line: addresses.get(&address).copied(), problem });
@@ -250,6 +268,7 @@ fn size_warnings(cluster: &Cluster) -> Vec<String> {
         )),
         _ => {}
     }
+
     if size > 7 {
         warnings.push(format!(
             "{size} members are a lot: every write waits for {} of them; etcd recommends 7 at most",

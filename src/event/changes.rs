@@ -199,16 +199,20 @@ impl ChangeProgress {
                 voting::finish_start(&mut self.voters, node);
             }
             RunEvent::StepStarted { step: Step::Verify, .. } if !self.is_empty() => {
-                self.stage = Stage::Verifying;
-                for change in self.changes.iter_mut().filter(|change| !change.is_finished()) {
-                    change.status = if self.has_reports {
-                        ChangeStatus::Pending
-                    } else {
-                        ChangeStatus::Done { took_ms: None }
-                    };
-                }
+                self.start_verifying()
             }
             _ => {}
+        }
+    }
+
+    fn start_verifying(&mut self) {
+        self.stage = Stage::Verifying;
+        for change in self.changes.iter_mut().filter(|change| !change.is_finished()) {
+            change.status = if self.has_reports {
+                ChangeStatus::Pending
+            } else {
+                ChangeStatus::Done { took_ms: None }
+            };
         }
     }
 
@@ -225,17 +229,12 @@ impl ChangeProgress {
     fn list_remaining(&mut self, ms: u64, remaining: &[String]) {
         let first_open = self.changes.iter().take_while(|change| change.is_finished()).count();
         let mut open = self.changes.split_off(first_open);
-        let mut listed = Vec::new();
-        // Match from the end: of two equal changes, the earlier one has finished.
-        for description in remaining.iter().rev() {
-            let known = open.iter().rposition(|change| change.description == *description);
-            let status = known.map_or(ChangeStatus::Pending, |index| open.remove(index).status);
-            listed.push(PlannedChange { description: description.clone(), status });
-        }
+        let listed = take_listed(&mut open, remaining);
         if self.stage == Stage::Review {
-            self.changes = listed.into_iter().rev().collect();
+            self.changes = listed;
             return;
         }
+
         self.changes.extend(open.into_iter().map(|change| {
             let status = match change.status {
                 ChangeStatus::Running { since_ms } => {
@@ -245,7 +244,8 @@ impl ChangeProgress {
             };
             PlannedChange { status, ..change }
         }));
-        for (index, change) in listed.into_iter().rev().enumerate() {
+
+        for (index, change) in listed.into_iter().enumerate() {
             let status = match change.status {
                 ChangeStatus::Pending if index == 0 => ChangeStatus::Running { since_ms: ms },
                 status if index == 0 => status,
@@ -260,6 +260,22 @@ impl ChangeProgress {
         self.busy_node = Some(node.clone());
         voting::start_task(&mut self.voters, node, task);
     }
+}
+
+/// Returns the `remaining` changes, and removes them from `open`. Those that were there keep their
+/// status.
+fn take_listed(open: &mut Vec<PlannedChange>, remaining: &[String]) -> Vec<PlannedChange> {
+    let mut listed = Vec::new();
+    // Match from the end: of two equal changes, the earlier one has finished.
+    for description in remaining.iter().rev() {
+        let status = match open.iter().rposition(|change| change.description == *description) {
+            Some(index) => open.remove(index).status,
+            None => ChangeStatus::Pending,
+        };
+        listed.push(PlannedChange { description: description.clone(), status });
+    }
+    listed.reverse();
+    listed
 }
 
 fn upsert(voters: &mut Vec<Voter>, name: &MemberName, status: VoterStatus) {
@@ -301,6 +317,7 @@ mod tests {
         use ChangeStatus::{Done, NotNeeded, Pending, Running};
         let mut progress = approved("+++", &["a", "b: x → y", "a", "c"]);
         assert_eq!(progress.current(), None);
+
         report(&mut progress, 10, "+++", &["a", "b: x → y", "a", "c"]);
         report(&mut progress, 15, "+++", &["a", "b: x → y", "a", "c"]);
         report(&mut progress, 30, "+++", &["c", "b: x → y", "a"]);
@@ -308,6 +325,7 @@ mod tests {
         let running = ("c", Running { since_ms: 30 });
         assert_eq!(statuses(&progress), [first, running, ("b", Pending), ("a", Pending)]);
         assert_eq!(progress.current().map(|(number, _)| number), Some(2));
+
         report(&mut progress, 35, "+++", &[]);
         let second = ("c", Done { took_ms: Some(5) });
         assert_eq!(statuses(&progress), [first, second, ("b", NotNeeded), ("a", NotNeeded)]);
@@ -333,11 +351,14 @@ mod tests {
     fn a_member_is_down_from_its_restart_until_it_serves() {
         for (members, during, after) in [("+++", "2 of 3", "3 of 3"), ("-?-", "1 of 3", "2 of 3")] {
             let mut progress = approved(members, &["a"]);
-            let (node, step): (MemberName, _) = ("n1".parse().unwrap(), Step::Start);
+            let node: MemberName = "n1".parse().unwrap();
+            let step = Step::Start;
             let task = TaskId::new(step, START_TASK);
             progress.apply(1, &RunEvent::TaskStarted { node: node.clone(), task });
             assert!(progress.describe_count().starts_with(during), "{progress:?}");
-            let (outcome, by) = (StepOutcome::Done, By::Quorate);
+
+            let outcome = StepOutcome::Done;
+            let by = By::Quorate;
             progress.apply(2, &RunEvent::StepEnded { node, step, outcome, took_ms: 1, by });
             assert!(progress.describe_count().starts_with(after), "{progress:?}");
             assert!(progress.has_quorum());

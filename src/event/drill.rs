@@ -174,12 +174,12 @@ impl DrillState {
 
     /// The members that are currently stopped.
     pub fn stopped(&self) -> impl Iterator<Item = &Seen> {
-        self.members.iter().filter(|m| m.stopped.is_some())
+        self.members.iter().filter(|member| member.stopped.is_some())
     }
 
     #[must_use]
     pub fn member(&self, node: &MemberName) -> Option<&Seen> {
-        self.members.iter().find(|m| &m.node == node)
+        self.members.iter().find(|member| &member.node == node)
     }
 
     /// The index of the oldest pulse that is not near the last stop or the end of its stall.
@@ -201,7 +201,7 @@ impl DrillState {
                 caught_up: false,
             });
         }
-        self.members.iter_mut().find(|m| &m.node == node)
+        self.members.iter_mut().find(|member| &member.node == node)
     }
 
     fn update_member(&mut self, node: &MemberName, change: impl FnOnce(&mut Seen)) {
@@ -219,30 +219,18 @@ impl DrillState {
             Drilled::Refused { says } | Drilled::Failed { says } => {
                 self.trouble = Some(says.clone());
             }
-            Drilled::Stopping { node, led } => {
-                (self.stop_ms, self.gap, self.plain, self.trouble) = (Some(ms), None, None, None);
-                self.update_member(node, |m| {
-                    m.stopped = Some((ms, *led));
-                    (m.back, m.caught_up, m.starting) = (None, false, false);
-                });
-                self.most = self.most.max(self.stopped().count());
-            }
-            Drilled::Member { node, up, term, .. } => self.update_member(node, |m| {
-                m.up = *up;
+            Drilled::Stopping { node, led } => self.begin_stop(ms, node, *led),
+            Drilled::Member { node, up, term, .. } => self.update_member(node, |member| {
+                member.up = *up;
                 // A member that is down keeps its last known term.
-                m.term = if *up { *term } else { m.term };
+                if *up {
+                    member.term = *term;
+                }
             }),
             Drilled::Leads { node, term, followers } => {
                 self.leads = Some((node.clone(), ms, *term, followers.clone()));
             }
-            Drilled::Pulse(pulse) => {
-                self.total.then(pulse);
-                self.plain = self.plain.map(|plain| plain.saturating_add(pulse.plain));
-                if self.pulses.len() == Self::KEPT {
-                    self.pulses.remove(self.pulse_to_evict());
-                }
-                self.pulses.push_back((ms, *pulse));
-            }
+            Drilled::Pulse(pulse) => self.add_pulse(ms, pulse),
             Drilled::Gap { ms: took, waited } => {
                 // Keep only the longest stall.
                 let longest = self.gap.is_none_or(|(before, ..)| before < *took);
@@ -250,16 +238,45 @@ impl DrillState {
                     self.gap = Some((*took, *waited, ms));
                 }
             }
-            Drilled::Starting { node } => self.update_member(node, |m| m.starting = true),
-            Drilled::Back { node, by_timer } => self.update_member(node, |m| {
-                (m.stopped, m.starting, m.back) = (None, false, Some(*by_timer));
+            Drilled::Starting { node } => self.update_member(node, |member| member.starting = true),
+            Drilled::Back { node, by_timer } => self.update_member(node, |member| {
+                member.stopped = None;
+                member.starting = false;
+                member.back = Some(*by_timer);
             }),
-            Drilled::CaughtUp { node, .. } => self.update_member(node, |m| m.caught_up = true),
+            Drilled::CaughtUp { node, .. } => {
+                self.update_member(node, |member| member.caught_up = true)
+            }
             Drilled::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
             Drilled::Ended => self.ended = true,
             Drilled::Stopped { .. } => self.plain = Some(0),
             Drilled::Unknown => {}
         }
+    }
+
+    fn begin_stop(&mut self, ms: u64, node: &MemberName, was_leader: bool) {
+        self.stop_ms = Some(ms);
+        self.gap = None;
+        self.plain = None;
+        self.trouble = None;
+
+        self.update_member(node, |member| {
+            member.stopped = Some((ms, was_leader));
+            member.back = None;
+            member.caught_up = false;
+            member.starting = false;
+        });
+        self.most = self.most.max(self.stopped().count());
+    }
+
+    fn add_pulse(&mut self, ms: u64, pulse: &Pulse) {
+        self.total.then(pulse);
+        self.plain = self.plain.map(|plain| plain.saturating_add(pulse.plain));
+
+        if self.pulses.len() == Self::KEPT {
+            self.pulses.remove(self.pulse_to_evict());
+        }
+        self.pulses.push_back((ms, *pulse));
     }
 }
 
@@ -283,11 +300,14 @@ mod tests {
         ] {
             drill.apply(ms, &event);
         }
+
         assert_eq!((drill.stop_ms, drill.gap), (Some(1_000), Some((1_300, 13, 2_300))));
         let seen = drill.member(&node).unwrap();
         assert_eq!((seen.term, seen.up, seen.stopped), (2, false, Some((1_000, true))));
+
         drill.apply(3_000, &Drilled::Back { node: node.clone(), by_timer: true });
         assert_eq!((drill.stopped().count(), drill.total.written), (0, 1));
+
         drill.apply(4_000, &Drilled::Checked { by: node, written: 9, lost: 0, cleaned: true });
         assert_eq!(drill.checked, Some((9, 0)));
     }
@@ -301,8 +321,9 @@ mod tests {
             drill.plain
         };
         let pulse = Drilled::Pulse(Pulse { plain: 2, ..Pulse::default() });
-        let (stopping, stopped) =
-            (Drilled::Stopping { node: node.clone(), led: true }, Drilled::Stopped { node });
+        let stopping = Drilled::Stopping { node: node.clone(), led: true };
+        let stopped = Drilled::Stopped { node };
+
         let events = [&pulse, &stopping, &pulse, &stopped, &pulse, &pulse, &stopping, &pulse];
         let want = [None, None, None, Some(0), Some(2), Some(4), None, None];
         assert_eq!(events.map(|event| apply(event.clone())), want);
@@ -317,6 +338,7 @@ mod tests {
         for n in 0..5_000 {
             drill.apply(n * 100, &Drilled::Pulse(Pulse::default()));
         }
+
         let all: Vec<_> = drill.pulses.iter().map(|(ms, _)| *ms).collect();
         assert_eq!((all.len(), all.first(), all.last()), (600, Some(&0), Some(&499_900)));
         assert!(all.contains(&900) && all.contains(&2_000) && all.is_sorted());

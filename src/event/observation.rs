@@ -133,7 +133,7 @@ pub struct MemberSeen {
 impl MemberSeen {
     /// Whether the member lists itself as a learner, which has no vote and refuses reads.
     pub(crate) fn is_learner(&self) -> bool {
-        self.knows.iter().any(|known| known.id == self.id && known.learner)
+        self.knows.iter().any(|member| member.id == self.id && member.learner)
     }
 
     /// Whether the member reports an alarm such as `NOSPACE`. Every member reports all of the

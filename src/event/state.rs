@@ -6,8 +6,8 @@ mod node;
 
 pub use self::node::{Link, NodeState, TaskState, WatchState};
 use super::{
-    By, Ended, FileChange, Finding, Intent, Looked, Observation, RunEvent, RunStarted, Severity,
-    Step, StepOutcome, TaskId, TaskOutcome,
+    Ended, FileChange, Finding, Intent, Looked, Observation, RunEvent, RunStarted, Severity, Step,
+    TaskId, TaskOutcome,
     drill::{DrillState, Drilled},
 };
 use crate::cluster::{MemberId, MemberName, quorum};
@@ -169,13 +169,16 @@ impl RunState {
         if matches!(event, Drilled::Began { .. }) {
             self.drill = Some(DrillState::default());
         }
+
         if let Drilled::Member { node, up: true, leader, term } = event {
             self.update_node(node, |n| {
                 if let Some(member) = &mut n.member {
-                    (member.leader, member.term) = (*leader, *term);
+                    member.leader = *leader;
+                    member.term = *term;
                 }
             });
         }
+
         if matches!(event, Drilled::Ended) && self.judged_ms.is_some() {
             self.judged_ms = Some(ms);
         }
@@ -186,22 +189,13 @@ impl RunState {
 
     /// Clears the failures that stopped this node or the whole run.
     fn apply_retry(&mut self, node: &MemberName) {
-        (self.ended, self.judged_ms) = (None, None);
-        let is_cleared =
-            |f: &Finding| f.severity == Severity::Stop && f.node.as_ref().is_none_or(|n| n == node);
-        self.findings.retain(|f| !is_cleared(f));
-        self.update_node(node, |n| {
-            n.ended.retain(|(_, outcome, _)| *outcome != StepOutcome::Failed);
-            n.unlike.clear();
-            n.ruled_out.clear();
-            n.remedies.clear();
-            for task in &mut n.tasks {
-                let failed = |(outcome, _): &(TaskOutcome, u64)| {
-                    matches!(outcome, TaskOutcome::Failed { .. })
-                };
-                task.outcome.take_if(|outcome| failed(outcome));
-            }
+        self.ended = None;
+        self.judged_ms = None;
+        self.findings.retain(|finding| {
+            let concerns_node = finding.node.as_ref().is_none_or(|name| name == node);
+            !(finding.severity == Severity::Stop && concerns_node)
         });
+        self.update_node(node, NodeState::clear_failures);
     }
 
     fn apply_to_node(&mut self, event: &RunEvent) {
@@ -213,37 +207,13 @@ impl RunState {
             RunEvent::Lost { node, reason, .. } => {
                 self.update_node(node, |n| n.link = Link::Lost(reason.clone()));
             }
-            RunEvent::StepStarted { node, step } => self.update_node(node, |n| {
-                // A step is entered again when quorate finishes what the user started by hand.
-                n.watch = n.watch.take().filter(|_| n.step != Some(*step));
-                n.step = Some(*step);
-            }),
-            RunEvent::Planned { node, step, tasks } => self.update_node(node, |n| {
-                // A step is replanned after a new survey; finished tasks keep their state.
-                let (before, others) =
-                    n.tasks.drain(..).partition(|t: &TaskState| t.plan.id.step == *step);
-                n.tasks = others;
-                let is_replanned = |t: &TaskState| tasks.iter().any(|plan| plan.id == t.plan.id);
-                let (replanned, dropped): (Vec<_>, Vec<_>) =
-                    before.into_iter().partition(is_replanned);
-                n.tasks.extend(dropped.into_iter().filter(|t| t.outcome.is_some()));
-                n.tasks.extend(tasks.iter().map(|plan| {
-                    let known = replanned.iter().find(|t| t.plan.id == plan.id);
-                    let outcome = known.and_then(|t| t.outcome.clone());
-                    let (plan, says) = (plan.clone(), Vec::new());
-                    TaskState { plan, running: false, holds: false, says, outcome }
-                }));
-            }),
-            RunEvent::Probed { node, task, holds, says } => self.update_node(node, |n| {
-                if let Some(t) = n.task(task) {
-                    let newly_done = *holds && !t.holds;
-                    t.holds = *holds;
-                    t.says.clone_from(says);
-                    if newly_done {
-                        n.overheard.clear();
-                    }
-                }
-            }),
+            RunEvent::StepStarted { node, step } => self.update_node(node, |n| n.start_step(*step)),
+            RunEvent::Planned { node, step, tasks } => {
+                self.update_node(node, |n| n.plan_step(*step, tasks))
+            }
+            RunEvent::Probed { node, task, holds, says } => {
+                self.update_node(node, |n| n.record_probe(task, *holds, says))
+            }
             RunEvent::Compared { node, unlike, ruled_out } => self.update_node(node, |n| {
                 n.unlike.clone_from(unlike);
                 n.ruled_out.clone_from(ruled_out);
@@ -270,28 +240,18 @@ impl RunState {
             }
             RunEvent::TaskEnded { node, task, outcome, took_ms } => {
                 self.update_node(node, |n| n.progress = None);
-                self.update_task(node, task, |t| {
-                    t.running = false;
-                    t.holds = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
-                    // Probing a changed task again must not overwrite its outcome.
-                    let changed = matches!(t.outcome, Some((TaskOutcome::Changed, _)));
-                    if !(changed && *outcome == TaskOutcome::Unchanged) {
-                        t.outcome = Some((outcome.clone(), *took_ms));
-                    }
-                });
+                self.update_task(node, task, |t| t.end(outcome, *took_ms));
             }
             RunEvent::StepEnded { node, step, outcome, took_ms, by } => {
-                self.update_node(node, |n| {
-                    (n.watch, n.progress) = (None, None);
-                    n.by_hand.retain(|s| s != step);
-                    n.by_hand.extend((*by == By::Person).then_some(*step));
-                    n.ended.retain(|(s, ..)| s != step);
-                    n.ended.push((*step, *outcome, *took_ms));
-                });
+                self.update_node(node, |n| n.end_step(*step, *outcome, *took_ms, *by));
             }
             RunEvent::Watching { node, step, look } => self.update_node(node, |n| {
-                let (step, look) = (*step, look.clone());
-                n.watch = Some(WatchState { step, look, looked_ms: None, wrong: Vec::new() });
+                n.watch = Some(WatchState {
+                    step: *step,
+                    look: look.clone(),
+                    looked_ms: None,
+                    wrong: Vec::new(),
+                });
             }),
             RunEvent::StepUndone { node, step } => self.update_node(node, |n| n.undo_step(*step)),
             RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { error, tail }, .. } => {
@@ -301,7 +261,8 @@ impl RunState {
                 });
             }
             RunEvent::TaskUndone { node, task, .. } => self.update_task(node, task, |t| {
-                (t.holds, t.outcome) = (false, None);
+                t.holds = false;
+                t.outcome = None;
             }),
             _ => {}
         }

@@ -1,5 +1,6 @@
 //! Renders the member list in etcdctl's table layout, as in the original lab.
 
+use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 use super::{RunState, observation::KnownMember};
@@ -14,11 +15,13 @@ pub fn member_table(members: &[KnownMember], learners: bool) -> String {
     let mut head = vec!["ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"];
     head.truncate(if learners { 6 } else { 5 });
     let rows: Vec<Vec<String>> = sorted.iter().map(|member| cells(member, head.len())).collect();
+
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.width());
         cells.chain(head.get(column).map(|name| name.len())).max().unwrap_or(0)
     };
     let widths: Vec<_> = (0..head.len()).map(width).collect();
+
     let rule: String = widths.iter().map(|w| format!("+{}", "-".repeat(w + 2))).collect();
     let heading: String =
         head.iter().zip(&widths).map(|(name, width)| format!("| {name:^width$} ")).collect();
@@ -29,7 +32,7 @@ pub fn member_table(members: &[KnownMember], learners: bool) -> String {
     });
     let rule = format!("{rule}+");
     let top = [rule.clone(), format!("{heading}|"), rule.clone()];
-    top.into_iter().chain(lines).chain([rule]).collect::<Vec<_>>().join("\n")
+    top.into_iter().chain(lines).chain([rule]).join("\n")
 }
 
 fn cells(member: &KnownMember, count: usize) -> Vec<String> {
@@ -75,7 +78,8 @@ mod tests {
 
     #[test]
     fn the_table_matches_the_labs_exactly() {
-        let (cluster, mut members) = (lab(), Vec::new());
+        let cluster = lab();
+        let mut members = Vec::new();
         let identity = Identity::predict(&cluster);
         for m in &cluster.members {
             members.push((m.name.clone(), m.address, identity.members[&m.name]));

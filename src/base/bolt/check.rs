@@ -47,11 +47,13 @@ impl Database<'_> {
         if self.order.field(&header, 0, 8) != Some(page) {
             return None;
         }
+
         let pages = 1 + self.order.field(&header, 12, 4)?;
         let flags = is_used.get_mut(usize::try_from(page).ok()?..)?;
         let flags =
             flags.get_mut(..usize::try_from(pages).ok()?).filter(|flags| !flags.contains(&true))?;
         flags.fill(true);
+
         let bytes = pages.checked_mul(self.page_bytes).filter(|bytes| *bytes <= MAX_NODE_BYTES)?;
         let mut node = vec![0; usize::try_from(bytes).ok()?];
         self.file.fill(&mut node, offset)?;
@@ -68,6 +70,7 @@ fn check_node(
 ) -> Option<()> {
     let kind = order.field(node, 8, 2).filter(|kind| [BRANCH_PAGE, LEAF_PAGE].contains(kind))?;
     let mut end_key = subtree.end_key.as_deref();
+
     for index in (1..=usize::try_from(order.field(node, 10, 2)?).ok()?).rev() {
         let element = node.get(index * HEADER..)?;
         let size = |offset| usize::try_from(order.field(element, offset, 4)?).ok();
@@ -77,19 +80,29 @@ fn check_node(
         if key < subtree.first_key.as_slice() || end_key.is_some_and(|end| key >= end) {
             return None;
         }
+
         if kind == BRANCH_PAGE {
-            let (first_key, end_key) = (key.to_vec(), end_key.map(<[u8]>::to_vec));
-            pending.push(Subtree { page: order.field(element, 8, 8)?, first_key, end_key });
+            pending.push(Subtree {
+                page: order.field(element, 8, 8)?,
+                first_key: key.to_vec(),
+                end_key: end_key.map(<[u8]>::to_vec),
+            });
         } else {
             let value = rest.get(..size(12)?)?;
             if order.field(element, 0, 4)? & BUCKET_ELEMENT != 0 {
-                match order.field(value, 0, 8)? {
-                    0 => check_inline_bucket(order, value.get(HEADER..)?)?,
-                    page => pending.push(Subtree::root(page)),
-                }
+                check_bucket(order, value, pending)?;
             }
         }
         end_key = Some(key);
+    }
+    Some(())
+}
+
+/// Checks an inline bucket, or adds the bucket's root page to `pending`.
+fn check_bucket(order: ByteOrder, value: &[u8], pending: &mut Vec<Subtree>) -> Option<()> {
+    match order.field(value, 0, 8)? {
+        0 => check_inline_bucket(order, value.get(HEADER..)?)?,
+        page => pending.push(Subtree::root(page)),
     }
     Some(())
 }
@@ -99,5 +112,8 @@ fn check_inline_bucket(order: ByteOrder, node: &[u8]) -> Option<()> {
     let mut elements = 1..=usize::try_from(order.field(node, 10, 2)?).ok()?;
     let is_flat = order.field(node, 8, 2)? == LEAF_PAGE
         && elements.all(|index| order.field(node, index * HEADER, 4) == Some(0));
-    is_flat.then(|| check_node(order, node, &Subtree::root(0), &mut Vec::new()))?
+    if !is_flat {
+        return None;
+    }
+    check_node(order, node, &Subtree::root(0), &mut Vec::new())
 }

@@ -12,6 +12,7 @@ use crate::cluster::backup::{BackupPolicy, check_schedule};
 pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupPolicy>, FileError> {
     let Some(table) = root.table("backup", "in [backup]")? else { return Ok(None) };
     table.reject_unknown_keys(&["schedule", "keep", "dir", "after"])?;
+
     let mut policy = BackupPolicy::default();
     if let Some(Located { value: text, line }) = table.text("schedule")? {
         if let Err(why) = check_schedule(&text) {
@@ -19,18 +20,25 @@ pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupP
         }
         text.trim().clone_into(&mut policy.schedule);
     }
+
     if let Some(Located { value, line }) = table.integer("keep")? {
-        let (found, wanted) = ("out of range", "1 or more, such as 7");
-        let problem = Problem::WrongType { key: "keep", place: "in [backup]", found, wanted };
+        let problem = Problem::WrongType {
+            key: "keep",
+            place: "in [backup]",
+            found: "out of range",
+            wanted: "1 or more, such as 7",
+        };
         let keep = u32::try_from(value).ok().filter(|keep| *keep > 0);
         policy.keep = keep.ok_or(error_at(line, problem))?;
     }
+
     if let Some(Located { value: text, line }) = table.text("dir")? {
         if let Some(why) = dir_problem(&text, data_dir) {
             return Err(error_at(line, Problem::Path { text, why }));
         }
         text.trim_end_matches('/').clone_into(&mut policy.dir);
     }
+
     let after = table.text("after")?.map(|after| after.value.trim().replace("\r\n", "\n"));
     policy.after = after.filter(|command| !command.is_empty());
     Ok(Some(policy))

@@ -51,13 +51,32 @@ impl Edit<'_> {
                 line: None,
                 problem: Problem::Syntax(error.message().to_owned()),
             })?;
+        if self.apply_to_document(&mut document).is_none() {
+            return Ok(text.to_owned());
+        }
+
+        let mut edited = document.to_string();
+        if text.contains("\r\n") {
+            edited = edited.replace('\n', "\r\n");
+        }
+        if text.starts_with(BYTE_ORDER_MARK) {
+            edited.insert(0, BYTE_ORDER_MARK);
+        }
+        Ok(edited)
+    }
+
+    /// Returns `None` if there is nothing to change.
+    fn apply_to_document(self, document: &mut DocumentMut) -> Option<()> {
         let root = document.as_table_mut();
-        let edited = match self {
+        match self {
             Self::AddMember { name, address, ssh_host } => {
-                let ssh_host = (!ssh_host.is_empty()).then_some(("ssh_host", ssh_host));
-                add_member(root, [("name", name), ("address", address)].into_iter().chain(ssh_host))
+                let mut keys = vec![("name", name), ("address", address)];
+                if !ssh_host.is_empty() {
+                    keys.push(("ssh_host", ssh_host));
+                }
+                add_member(root, keys.into_iter())
             }
-            Self::RemoveMember(name) => remove_member(&mut document, name),
+            Self::RemoveMember(name) => remove_member(document, name),
             Self::Certificates(paths) => set_certificates(root, paths),
             Self::Release { version, source } => set_release(root, version, source),
             Self::Package => remove_release(root),
@@ -69,17 +88,7 @@ impl Edit<'_> {
             Self::Metrics(list) if list.is_empty() && !has_metrics(root) => None,
             Self::Metrics(list) => set_sources(root, "metrics", list),
             Self::Backup { schedule, keep } => set_backup(root, schedule, keep),
-        };
-        let Some(mut edited) = edited.map(|()| document.to_string()) else {
-            return Ok(text.to_owned());
-        };
-        if text.contains("\r\n") {
-            edited = edited.replace('\n', "\r\n");
         }
-        if text.starts_with(BYTE_ORDER_MARK) {
-            edited.insert(0, BYTE_ORDER_MARK);
-        }
-        Ok(edited)
     }
 }
 
@@ -119,10 +128,13 @@ fn remove_member(document: &mut DocumentMut, name: &str) -> Option<()> {
             return Some(());
         }
     };
+
     let index = members.iter().position(|member| has_name(member))?;
     let above = text_above(members.get(index)?);
     members.remove(index);
-    // Comments above the first member describe the list. Those right above another describe it.
+
+    // Comments above the first member describe the list. Above any other member, only the last
+    // paragraph describes that member.
     let kept = match above.rfind("\n\n") {
         _ if index == 0 => above.as_str(),
         Some(end) => above.get(..end + 2)?,
@@ -131,6 +143,7 @@ fn remove_member(document: &mut DocumentMut, name: &str) -> Option<()> {
     if !kept.contains('#') {
         return Some(());
     }
+
     if let Some(next) = members.get_mut(index) {
         let text = format!("{kept}{}", text_above(next).trim_start_matches('\n'));
         next.decor_mut().set_prefix(text);
@@ -178,6 +191,7 @@ fn set_setting(root: &mut Table, flag: &str, value: &str) -> Option<()> {
     if value.is_empty() {
         return settings.remove(&key).map(drop);
     }
+
     let number = value.parse::<i64>().ok().filter(|number| number.to_string() == value);
     let typed = number.map(Value::from).or_else(|| value.parse::<bool>().ok().map(Value::from));
     set(settings, &key, typed.unwrap_or_else(|| value.into()));
@@ -196,13 +210,15 @@ fn set_sources(root: &mut Table, key: &str, list: &str) -> Option<()> {
         set(firewall, key, Array::new().into());
     }
     let sources = firewall.get_mut(key)?.as_array_mut()?;
-    let is = |source: &Value, item: &str| source.as_str().map(str::trim) == Some(item);
+
+    let matches = |source: &Value, item: &str| source.as_str().map(str::trim) == Some(item);
     for item in &wanted {
-        if !sources.iter().any(|source| is(source, item)) {
+        if !sources.iter().any(|source| matches(source, item)) {
             append(sources, (*item).into());
         }
     }
-    while let Some(index) = position(sources, |source| !wanted.iter().any(|item| is(source, item)))
+    while let Some(index) =
+        position(sources, |source| !wanted.iter().any(|item| matches(source, item)))
     {
         remove_item(sources, index);
     }
@@ -254,6 +270,7 @@ fn remove_item(array: &mut Array, index: usize) {
     let before = text_before(&removed);
     let next = array.get_mut(index);
     let after = next.as_deref().map_or(end.as_str(), text_before);
+
     let gap = match (before.contains('\n'), after.contains('\n')) {
         (true, true) => format!("{}{}", split_gap(before).0, split_gap(after).1),
         (false, false) if next.is_none() => after.to_owned(),

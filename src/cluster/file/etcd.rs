@@ -58,11 +58,12 @@ const PEER_RESTRICTIONS: [&str; 2] = ["peer-cert-allowed-cn", "peer-cert-allowed
 /// Parses `data_dir`. The path goes into an environment file and into scripts, so characters that are
 /// special to systemd or a shell are rejected (systemd.exec(5), `EnvironmentFile=`).
 pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
-    let Some(Located { value, line }) =
-        etcd.map(|etcd| etcd.text("data_dir")).transpose()?.flatten()
-    else {
-        return Ok(DATA_DIR.to_owned());
+    let configured = match etcd {
+        Some(etcd) => etcd.text("data_dir")?,
+        None => None,
     };
+    let Some(Located { value, line }) = configured else { return Ok(DATA_DIR.to_owned()) };
+
     if let Some(ch) = unsafe_path_char(&value) {
         return Err(error_at(line, Problem::DataDirChar { text: value, ch }));
     }
@@ -111,40 +112,55 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
     let Some(table) = etcd.table("settings", "in [etcd.settings]")? else {
         return Ok(BTreeMap::new());
     };
+
     let mut settings = BTreeMap::new();
     for Located { value: (key, value), line } in table.scalars()? {
         let flag = flag_name(&key);
         if let Some((_, instead)) = MANAGED_FLAGS.iter().find(|(name, _)| *name == flag) {
             return Err(error_at(line, Problem::OwnSetting { key, instead }));
         }
-        if let Some((_, why)) = UNSUPPORTED_FLAGS.iter().find(|(name, _)| *name == flag) {
+        if let Some(why) = setting_problem(&flag, &value, &settings) {
             return Err(error_at(line, Problem::Setting { key, why }));
         }
-        let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        if flag.is_empty() || !flag.chars().all(letters) {
-            return Err(error_at(line, Problem::Setting { key, why: "is not a flag of etcd" }));
-        }
-        if value.chars().any(|c| c.is_control() || "\"'\\$`".contains(c)) {
-            let why = "has a value with a quote, a backslash, '$' or a control character, which \
-                       systemd would change";
-            return Err(error_at(line, Problem::Setting { key, why }));
-        }
-        let is_restricted = |other: &&str| {
-            *other != flag
-                && settings.get(*other).is_some_and(|earlier: &String| !earlier.is_empty())
-        };
-        if PEER_RESTRICTIONS.contains(&flag.as_str())
-            && !value.is_empty()
-            && PEER_RESTRICTIONS.iter().any(is_restricted)
-        {
-            let why = "is a second restriction for peers, and etcd starts with only one; keep \
-                       either peer-cert-allowed-cn or peer-cert-allowed-hostname";
-            return Err(error_at(line, Problem::Setting { key, why }));
-        }
-        if settings.insert(flag.clone(), value).is_some() {
-            return Err(error_at(line, Problem::Setting { key, why: "is set twice" }));
-        }
+        settings.insert(flag, value);
     }
+
     debug_assert!(settings.keys().all(|flag| variable(flag).starts_with("ETCD_")));
     Ok(settings)
+}
+
+/// Why the setting cannot be added to the `earlier` ones, as a phrase after its key.
+fn setting_problem(
+    flag: &str,
+    value: &str,
+    earlier: &BTreeMap<String, String>,
+) -> Option<&'static str> {
+    let is_flag_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    if let Some((_, why)) = UNSUPPORTED_FLAGS.iter().find(|(name, _)| *name == flag) {
+        Some(why)
+    } else if flag.is_empty() || !flag.chars().all(is_flag_char) {
+        Some("is not a flag of etcd")
+    } else if value.chars().any(|c| c.is_control() || "\"'\\$`".contains(c)) {
+        Some(
+            "has a value with a quote, a backslash, '$' or a control character, which systemd \
+             would change",
+        )
+    } else if is_second_peer_restriction(flag, value, earlier) {
+        Some(
+            "is a second restriction for peers, and etcd starts with only one; keep either \
+             peer-cert-allowed-cn or peer-cert-allowed-hostname",
+        )
+    } else if earlier.contains_key(flag) {
+        Some("is set twice")
+    } else {
+        None
+    }
+}
+
+fn is_second_peer_restriction(flag: &str, value: &str, earlier: &BTreeMap<String, String>) -> bool {
+    if !PEER_RESTRICTIONS.contains(&flag) || value.is_empty() {
+        return false;
+    }
+    let mut rivals = PEER_RESTRICTIONS.into_iter().filter(|restriction| *restriction != flag);
+    rivals.any(|rival| earlier.get(rival).is_some_and(|value| !value.is_empty()))
 }

@@ -8,6 +8,7 @@ use std::{
     str::FromStr,
 };
 
+use itertools::Itertools;
 use toml::{
     Spanned,
     de::{DeTable, DeValue},
@@ -38,8 +39,7 @@ pub(super) fn parse(text: &str) -> Result<DeTable<'_>, FileError> {
     DeTable::parse(text).map(Spanned::into_inner).map_err(|error| {
         let line = error.span().map(|span| line_at(text, &span));
         let message = line.and_then(|line| syntax::explain(text, line));
-        let message =
-            message.unwrap_or_else(|| error.message().lines().collect::<Vec<_>>().join(", "));
+        let message = message.unwrap_or_else(|| error.message().lines().join(", "));
         FileError { line, problem: Problem::Syntax(message) }
     })
 }

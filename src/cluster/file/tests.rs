@@ -171,6 +171,7 @@ fn says_the_line_what_is_wrong_and_what_would_be_right() {
             "line 46: the host \"a;reboot\" contains ';'; use letters, digits and '.', '_', '-'",
         ),
     ];
+
     for (from, to, want) in cases {
         assert!(SAMPLE.contains(from), "{from}");
         assert_eq!(error_message(&SAMPLE.replacen(from, to, 1)), want);
@@ -241,6 +242,7 @@ fn errors_from_copying_and_pasting_name_their_cause() {
     let name = "\"icc-etcd\"";
     let member = "name = \"icc-etcd-1\"";
     let with_host = |host: &str| format!("{member}\nssh_host = \"{host}\"");
+
     for (from, to, expected) in [
         (address, "127.0.1.1", "line 34: the address 127.0.1.1 cannot be reached"),
         (address, "192.0.2.32 ", "remove the space to get 192.0.2.32"),

@@ -6,8 +6,8 @@ use toml::Value;
 
 use super::{Spec, VERSION};
 use crate::cluster::{
-    Address, Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source,
-    firewall::FirewallPolicy,
+    Address, Cluster, Etcd, Login, Member, TlsPaths, backup::BackupPolicy, etcd::Source,
+    extra_name::ExtraName, firewall::FirewallPolicy,
 };
 
 /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
@@ -36,6 +36,7 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         client_addresses,
         disposable,
     } = spec;
+
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -49,35 +50,12 @@ pub(super) fn write_spec(spec: &Spec) -> String {
     } else if let Some(application) = used_for {
         lines.push(line("used_for", application.id()));
     }
-    lines.extend(disposable.then(|| "disposable = true".to_owned()));
-    lines.extend([
-        String::new(),
-        "# How to log in. Anything left out comes from ~/.ssh/config, the agent and ssh's \
-         defaults."
-            .to_owned(),
-        "[ssh]".to_owned(),
-    ]);
-    lines.extend(login(&cluster.login, ""));
-    lines.extend(jump.iter().flat_map(|host| {
-        let comment = "# Members without an ssh_host are reached through this machine.";
-        [comment.to_owned(), line("jump", host)]
-    }));
-    lines.extend([
-        String::new(),
-        "# Certificate files on this computer. cert and key can contain {member}.".to_owned(),
-        "[tls]".to_owned(),
-        path("ca", &cluster.tls.ca),
-        path("cert", &cluster.tls.cert),
-        path("key", &cluster.tls.key),
-    ]);
-    if !extra_names.is_empty() {
-        let names: Vec<_> = extra_names.iter().map(ToString::to_string).collect();
-        lines.push(format!("extra_names = {}", Value::from(names)));
+    if *disposable {
+        lines.push("disposable = true".to_owned());
     }
-    lines.extend(etcd.client_ca.iter().flat_map(|ca| {
-        let comment = "# Only certificates of this CA can connect as clients.";
-        [comment.to_owned(), path("client_ca", ca)]
-    }));
+
+    lines.extend(ssh_table(&cluster.login, jump.as_deref()));
+    lines.extend(tls_table(&cluster.tls, extra_names, etcd.client_ca.as_deref()));
     lines.extend([
         String::new(),
         "# Settings on the nodes.".to_owned(),
@@ -90,8 +68,45 @@ pub(super) fn write_spec(spec: &Spec) -> String {
     for entry in &cluster.members {
         lines.extend(member(entry, client_addresses.get(&entry.name).copied()));
     }
+
     lines.push(String::new());
     lines.join("\n")
+}
+
+fn ssh_table(default_login: &Login, jump: Option<&str>) -> Vec<String> {
+    let mut lines = vec![
+        String::new(),
+        "# How to log in. Anything left out comes from ~/.ssh/config, the agent and ssh's \
+         defaults."
+            .to_owned(),
+        "[ssh]".to_owned(),
+    ];
+    lines.extend(login(default_login, ""));
+    if let Some(host) = jump {
+        lines.push("# Members without an ssh_host are reached through this machine.".to_owned());
+        lines.push(line("jump", host));
+    }
+    lines
+}
+
+fn tls_table(tls: &TlsPaths, extra_names: &[ExtraName], client_ca: Option<&Path>) -> Vec<String> {
+    let mut lines = vec![
+        String::new(),
+        "# Certificate files on this computer. cert and key can contain {member}.".to_owned(),
+        "[tls]".to_owned(),
+        path("ca", &tls.ca),
+        path("cert", &tls.cert),
+        path("key", &tls.key),
+    ];
+    if !extra_names.is_empty() {
+        let names: Vec<_> = extra_names.iter().map(ToString::to_string).collect();
+        lines.push(format!("extra_names = {}", Value::from(names)));
+    }
+    if let Some(ca) = client_ca {
+        lines.push("# Only certificates of this CA can connect as clients.".to_owned());
+        lines.push(path("client_ca", ca));
+    }
+    lines
 }
 
 fn release(etcd: &Etcd) -> Vec<String> {
@@ -105,6 +120,7 @@ fn release(etcd: &Etcd) -> Vec<String> {
         Source::Mirror(url) => lines.push(line("source", url)),
         Source::Folder(folder) => lines.push(path("source", folder)),
     }
+
     if !etcd.settings.is_empty() {
         lines.extend([
             String::new(),

@@ -8,7 +8,7 @@ use crate::{
 
 pub(crate) fn is_up(voters: &[Voter], voter: &Voter) -> bool {
     voter.status == VoterStatus::Serving
-        || voter.status == VoterStatus::Waiting && serving(voters) == 0
+        || (voter.status == VoterStatus::Waiting && serving(voters) == 0)
 }
 
 pub(crate) fn has_quorum(voters: &[Voter]) -> bool {
@@ -23,8 +23,11 @@ pub(crate) fn describe_count(voters: &[Voter]) -> String {
 pub(crate) fn start_task(voters: &mut [Voter], node: &MemberName, task: &TaskId) {
     let starts = task.step == Step::Start && task.name == START_TASK;
     let stops = task.step == Step::Configure && task.name == REPLACE_DATA_TASK;
-    let voter = voters.iter_mut().find(|voter| voter.name == *node);
-    if let Some(voter) = voter.filter(|_| starts || stops) {
+    if !starts && !stops {
+        return;
+    }
+
+    if let Some(voter) = voters.iter_mut().find(|voter| voter.name == *node) {
         voter.status = match voter.status {
             _ if stops => VoterStatus::Down,
             VoterStatus::Down | VoterStatus::Starting => VoterStatus::Starting,
@@ -40,9 +43,10 @@ pub(crate) fn finish_start(voters: &mut [Voter], node: &MemberName) {
     if !voters.iter().any(|voter| voter.name == *node && is_starting(voter)) {
         return;
     }
+
     let was_down = serving(voters) == 0;
     for voter in voters {
-        if voter.name == *node || was_down && voter.status == VoterStatus::Waiting {
+        if voter.name == *node || (was_down && voter.status == VoterStatus::Waiting) {
             voter.status = VoterStatus::Serving;
         }
     }

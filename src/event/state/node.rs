@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use crate::{
     cluster::MemberId,
     event::{
-        Finding, Hint, MemberPlan, Remedy, Step, StepOutcome, TaskId, TaskOutcome, TaskPlan,
+        By, Finding, Hint, MemberPlan, Remedy, Step, StepOutcome, TaskId, TaskOutcome, TaskPlan,
         observation::{MemberSeen, NodeSeen, PathSeen},
     },
 };
@@ -95,14 +95,91 @@ pub struct TaskState {
     pub outcome: Option<(TaskOutcome, u64)>,
 }
 
+impl TaskState {
+    pub(super) fn end(&mut self, outcome: &TaskOutcome, took_ms: u64) {
+        self.running = false;
+        self.holds = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
+
+        // Probing a changed task again must not overwrite its outcome.
+        let was_changed = matches!(self.outcome, Some((TaskOutcome::Changed, _)));
+        if !(was_changed && *outcome == TaskOutcome::Unchanged) {
+            self.outcome = Some((outcome.clone(), took_ms));
+        }
+    }
+}
+
 impl NodeState {
+    pub(super) fn start_step(&mut self, step: Step) {
+        // A step is entered again when quorate finishes what the user started by hand.
+        if self.step == Some(step) {
+            self.watch = None;
+        }
+        self.step = Some(step);
+    }
+
+    /// A step is replanned after a new survey; finished tasks keep their outcome.
+    pub(super) fn plan_step(&mut self, step: Step, plans: &[TaskPlan]) {
+        let (before, other_steps): (Vec<_>, Vec<_>) =
+            self.tasks.drain(..).partition(|task| task.plan.id.step == step);
+        let (replanned, dropped): (Vec<_>, Vec<_>) =
+            before.into_iter().partition(|task| plans.iter().any(|plan| plan.id == task.plan.id));
+
+        self.tasks = other_steps;
+        self.tasks.extend(dropped.into_iter().filter(|task| task.outcome.is_some()));
+        for plan in plans {
+            let earlier = replanned.iter().find(|task| task.plan.id == plan.id);
+            self.tasks.push(TaskState {
+                plan: plan.clone(),
+                running: false,
+                holds: false,
+                says: Vec::new(),
+                outcome: earlier.and_then(|task| task.outcome.clone()),
+            });
+        }
+    }
+
+    pub(super) fn record_probe(&mut self, id: &TaskId, passed: bool, differences: &[String]) {
+        let Some(task) = self.task(id) else { return };
+        let is_newly_done = passed && !task.holds;
+        task.holds = passed;
+        differences.clone_into(&mut task.says);
+
+        if is_newly_done {
+            self.overheard.clear();
+        }
+    }
+
+    pub(super) fn end_step(&mut self, step: Step, outcome: StepOutcome, took_ms: u64, by: By) {
+        self.watch = None;
+        self.progress = None;
+
+        self.by_hand.retain(|manual| *manual != step);
+        if by == By::Person {
+            self.by_hand.push(step);
+        }
+
+        self.ended.retain(|(ended, ..)| *ended != step);
+        self.ended.push((step, outcome, took_ms));
+    }
+
+    pub(super) fn clear_failures(&mut self) {
+        self.ended.retain(|(_, outcome, _)| *outcome != StepOutcome::Failed);
+        self.unlike.clear();
+        self.ruled_out.clear();
+        self.remedies.clear();
+        for task in &mut self.tasks {
+            task.outcome.take_if(|(outcome, _)| matches!(outcome, TaskOutcome::Failed { .. }));
+        }
+    }
+
     /// Forgets `step` and all later steps.
     pub(super) fn undo_step(&mut self, step: Step) {
         self.ended.retain(|(ended, ..)| *ended < step);
         self.by_hand.retain(|manual| *manual < step);
         self.tasks.retain(|task| task.plan.id.step < step);
         self.step = self.ended.last().map(|(ended, ..)| *ended);
-        (self.watch, self.undoing) = (None, None);
+        self.watch = None;
+        self.undoing = None;
         self.overheard.clear();
     }
 
