@@ -1,6 +1,7 @@
 //! Implements the engine's [`LockFile`] on top of `cluster.lock`.
 
 use std::{
+    io,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
 };
@@ -77,15 +78,6 @@ fn updated_lock(known: KnownCluster, old: Option<&ClusterLock>) -> ClusterLock {
     lock
 }
 
-impl StoredLock {
-    fn store(&self, lock: Option<&ClusterLock>) {
-        // A read-only folder should not stop the run.
-        if let Err(error) = cluster_lock::write(&self.cluster_file, lock) {
-            tracing::warn!(%error, "failed to write cluster.lock");
-        }
-    }
-}
-
 impl LockFile for StoredLock {
     fn path(&self) -> PathBuf {
         cluster_lock::lock_path(&self.cluster_file)
@@ -104,27 +96,92 @@ impl LockFile for StoredLock {
         })
     }
 
-    fn write(&self, known: Option<KnownCluster>) {
+    fn write(&self, known: Option<KnownCluster>) -> io::Result<()> {
         let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
         let index = known.as_ref().and_then(|known| known.index);
         let mut new = known.map(|known| updated_lock(known, content.as_ref()));
         // The index grows with every write, which alone should not change a file in version control.
         if new == *content {
-            return;
+            return Ok(());
         }
 
         if let Some(lock) = &mut new {
             lock.index = index;
         }
-        self.store(new.as_ref());
         *content = new;
+
+        match cluster_lock::write(&self.cluster_file, content.as_ref()) {
+            // Someone else has removed the file.
+            Err(error) if content.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(()),
+            result => result,
+        }
     }
 
-    fn release_former_cas(&self) {
+    fn release_former_cas(&self) -> io::Result<()> {
         let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(lock) = content.as_mut() else { return };
+        let Some(lock) = content.as_mut() else { return Ok(()) };
         lock.former_cas.clear();
         lock.has_unknown_clients = false;
-        self.store(Some(lock));
+        cluster_lock::write(&self.cluster_file, Some(lock))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, path::Path};
+
+    use super::*;
+    use crate::{
+        cluster::{Identity, file::tests::lab},
+        event::{Ended, Intent, Severity},
+        logic::findings::FindingId,
+        runtime::engine::{
+            RunConfig,
+            tests::fake_host::{self, Behavior, FakeCluster},
+        },
+    };
+
+    /// The lock of the test cluster, as a run has read it from `dir`.
+    fn stored_lock(dir: &Path) -> StoredLock {
+        let lock = ClusterLock::new(Identity::predict(&lab()).cluster, Vec::new());
+        StoredLock { cluster_file: dir.join("cluster.toml"), content: Mutex::new(Some(lock)) }
+    }
+
+    #[test]
+    fn a_lock_that_cannot_be_removed_is_one_warning_of_the_reset() {
+        let dir = tempfile::tempdir().unwrap();
+        let lock = stored_lock(dir.path());
+        let path = lock.path();
+        // Unlike a file's mode, this stops root too.
+        fs::create_dir(&path).unwrap();
+        let config = RunConfig {
+            intent: Intent::Reset,
+            lock: Some(Arc::new(lock)),
+            ..fake_host::config(dir.path())
+        };
+
+        let world = Arc::new(FakeCluster::new(&config));
+        let every_probe_passes: Behavior = Arc::new(|_, _| Some(Ok(0)));
+        let (view, ended) = fake_host::run(config, &world, every_probe_passes, |_, _| ());
+
+        assert_eq!(ended, Ended::Well);
+        let warnings: Vec<_> =
+            view.findings.iter().filter(|found| found.id == FindingId::LockNotRemoved).collect();
+        let [warning] = warnings.as_slice() else { panic!("{:?}", view.findings) };
+        assert_eq!(warning.severity, Severity::Look);
+        assert!(warning.says.contains("os error"), "{}", warning.says);
+        assert!(warning.remedy.contains(path.to_str().unwrap()), "{}", warning.remedy);
+    }
+
+    #[test]
+    fn a_failed_write_is_an_error_and_the_run_keeps_the_new_content() {
+        let dir = tempfile::tempdir().unwrap();
+        let lock = stored_lock(&dir.path().join("gone"));
+        let changed = KnownCluster { accepts_old_ca: true, ..lock.read().unwrap() };
+
+        assert!(lock.write(Some(changed)).is_err());
+        assert!(lock.read().unwrap().accepts_old_ca);
+        assert!(lock.release_former_cas().is_err());
+        assert!(lock.write(None).is_ok(), "a file that is gone needs no removal");
     }
 }
