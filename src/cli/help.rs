@@ -33,7 +33,9 @@ Exit codes:
   130  stopped by you";
 
 pub(super) fn with_groups(command: Command) -> Command {
-    let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
+    let header = command.get_styles().get_header();
+    let literal = command.get_styles().get_literal();
+
     let line = |name: &&str| {
         let about = command.find_subcommand(name)?.get_about()?;
         Some(format!("  {literal}{name:11}{literal:#}  {about}\n"))
@@ -42,6 +44,7 @@ pub(super) fn with_groups(command: Command) -> Command {
         let lines: String = names.iter().filter_map(line).collect();
         format!("{header}{title}:{header:#}\n{lines}\n")
     });
+
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n\
          {}{header}Options:{header:#}\n{{options}}{{after-help}}",

@@ -6,6 +6,7 @@ use std::{
 };
 
 use color_eyre::eyre::Result;
+use itertools::Itertools;
 
 use super::{
     args::{GlobalArgs, Target},
@@ -96,12 +97,10 @@ fn agrees(global: &GlobalArgs, missing: &[MissingKey]) -> bool {
     if global.json || global.yes || !io::stdin().is_terminal() {
         return false;
     }
-    let sentences: Vec<_> = missing.iter().map(MissingKey::sentence).collect();
-    let question = format!(
-        "{}\n{}\nCopy the keys from the nodes? (yes or no) ",
-        sentences.join("\n"),
-        keys::WARNING
-    );
+
+    let sentences = missing.iter().map(MissingKey::sentence).join("\n");
+    let question =
+        format!("{sentences}\n{}\nCopy the keys from the nodes? (yes or no) ", keys::WARNING);
     ask::line(&question).is_some_and(|answer| answer.trim() == "yes")
 }
 

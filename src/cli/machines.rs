@@ -8,6 +8,7 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 use indicatif::{ProgressBar, ProgressStyle};
+use itertools::Itertools;
 
 use super::{args::GlobalArgs, output::print_note};
 use crate::{
@@ -32,6 +33,7 @@ pub(crate) fn start_if_off(global: &GlobalArgs, loaded: &LoadedCluster) -> Resul
     if !practice::needs_root() {
         return start_with_progress(global, &options).map(drop);
     }
+
     ensure_startable(&options)?;
     let mut command = explained_root_command(global, &options)?;
     command.args(["practice", "up", "--quiet"]).args(to_args(&options));
@@ -66,40 +68,59 @@ pub(crate) fn start_machines(
     options: &Options,
     on_progress: &mut dyn FnMut(u8, String),
 ) -> Result<practice::RunningLab> {
-    let paint = Paint(global.output_options().color);
     practice::ensure_manageable(options)?;
-    let checks = practice::check(options);
-    refuse_if_blocked(&checks)?;
-    for check in checks {
-        let message = format!("{}: {}", check.label, check.message);
-        match check.verdict {
-            // Missing packages are handled below, and this process is already root.
-            Verdict::Look if !matches!(check.label.as_str(), "packages" | "root") => {
-                print_note(global, &format!("{} {message}; {}", paint.yellow("!"), check.remedy))?;
-            }
-            Verdict::Ok | Verdict::Look | Verdict::Wrong => {}
-        }
-    }
-    let missing = practice::missing_tools(Mode::of(options));
-    if !missing.is_empty() {
-        for tool in &missing {
-            print_note(global, &format!("missing: {} ({})", tool.name, tool.purpose))?;
-        }
-        let agreed = global.yes
-            || ask::line("Install them with apt-get? (yes or no) ")
-                .is_some_and(|answer| answer.trim() == "yes");
-        if !agreed {
-            return Err(app::Error::from(MachinesError::PackagesDeclined).into());
-        }
-        let names: Vec<_> = missing.iter().map(|tool| tool.name).collect();
-        on_progress(0, format!("installing {} on this computer", names.join(", ")));
-        practice::install(&missing).wrap_err("failed to install the packages")?;
-        // Some checks need the packages.
-        refuse_if_blocked(&practice::check(options))?;
-    }
+    check_computer(global, options)?;
+    install_missing_tools(global, options, on_progress)?;
+
     let up =
         practice::up(options, &mut |progress| on_progress(progress.percent, progress.activity));
     up.wrap_err("failed to start the machines")
+}
+
+/// Fails if this computer cannot run the machines, and prints the warnings about it.
+fn check_computer(global: &GlobalArgs, options: &Options) -> Result<()> {
+    let checks = practice::check(options);
+    refuse_if_blocked(&checks)?;
+
+    let paint = Paint(global.output_options().color);
+    for check in checks {
+        // Missing packages are installed next, and this process is already root.
+        let is_handled = matches!(check.label.as_str(), "packages" | "root");
+        if check.verdict == Verdict::Look && !is_handled {
+            let warning = format!("{}: {}; {}", check.label, check.message, check.remedy);
+            print_note(global, &format!("{} {warning}", paint.yellow("!")))?;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if the user declines.
+fn install_missing_tools(
+    global: &GlobalArgs,
+    options: &Options,
+    on_progress: &mut dyn FnMut(u8, String),
+) -> Result<()> {
+    let missing = practice::missing_tools(Mode::of(options));
+    if missing.is_empty() {
+        return Ok(());
+    }
+
+    for tool in &missing {
+        print_note(global, &format!("missing: {} ({})", tool.name, tool.purpose))?;
+    }
+    let agreed = global.yes
+        || ask::line("Install them with apt-get? (yes or no) ")
+            .is_some_and(|answer| answer.trim() == "yes");
+    if !agreed {
+        return Err(app::Error::from(MachinesError::PackagesDeclined).into());
+    }
+
+    let names = missing.iter().map(|tool| tool.name).join(", ");
+    on_progress(0, format!("installing {names} on this computer"));
+    practice::install(&missing).wrap_err("failed to install the packages")?;
+    // Some checks need the packages.
+    refuse_if_blocked(&practice::check(options))?;
+    Ok(())
 }
 
 /// Asks a user at a terminal before the machines are deleted. Returns whether it has asked.

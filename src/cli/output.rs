@@ -2,7 +2,6 @@
 
 use std::io::{self, IsTerminal, Write};
 
-use color_eyre::eyre::Result;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::args::GlobalArgs;
@@ -10,11 +9,14 @@ use crate::{event::RunState, runtime::backup::Progress, ui::screen::widgets::mem
 
 /// The columns of standard output. A pipe or a file has no limit.
 pub(crate) fn terminal_width() -> usize {
-    let size = io::stdout().is_terminal().then(crossterm::terminal::size).and_then(Result::ok);
-    // A serial line reports a width of zero.
-    size.map(|(columns, _)| usize::from(columns))
-        .filter(|columns| *columns > 0)
-        .unwrap_or(usize::MAX)
+    if !io::stdout().is_terminal() {
+        return usize::MAX;
+    }
+    match crossterm::terminal::size() {
+        // A serial line reports a width of zero.
+        Ok((columns, _)) if columns > 0 => usize::from(columns),
+        _ => usize::MAX,
+    }
 }
 
 /// The table that fits the terminal. A pipe or a file gets that of `etcdctl`, for scripts.

@@ -2,6 +2,7 @@
 
 use std::{
     io::{self, IsTerminal, Write},
+    path::PathBuf,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -11,6 +12,7 @@ use std::{
 };
 
 use color_eyre::eyre::{Result, WrapErr};
+use itertools::Itertools;
 use signal_hook::{
     consts::{SIGHUP, SIGINT, SIGTERM},
     iterator::Signals,
@@ -24,7 +26,7 @@ use crate::{
     app::{
         self, Exit,
         cluster_file::LoadedCluster,
-        confirmation::ConfirmationError,
+        confirmation::{Confirmation, ConfirmationError},
         connector::ssh_connector,
         edits::PendingEdits,
         run::{Claim, Run},
@@ -88,9 +90,11 @@ pub(crate) fn run_engine<W: Write>(
     let loaded = &mut loaded.clone();
     edits.adapt_to_kept_cluster(loaded, &mut config)?;
     edits.add_certificates(loaded, &mut config)?;
+
     let claim = Claim::new(loaded, &config, None)?;
     let (run, records) = Run::start(config, connector, edits, claim)?;
     forward_signals(run.commands())?;
+
     // On an error, stop the run between two changes, and report the error once it has ended.
     let mut first_error: Result<()> = Ok(());
     for record in records {
@@ -106,11 +110,15 @@ pub(crate) fn run_engine<W: Write>(
             run.send(RunCommand::Stop { at_once: false });
         }
     }
+
     let finished = run.finish();
     ask::restore_echo();
     let finished = finished?;
     first_error?;
-    finished.write_failure.map_or(Ok(finished.ended), |error| Err(error.into()))
+    match finished.write_failure {
+        Some(error) => Err(error.into()),
+        None => Ok(finished.ended),
+    }
 }
 
 /// Starts the plan in `view`, after the confirmation that it needs.
@@ -118,31 +126,46 @@ fn answer_plan(global: &GlobalArgs, name: &ClusterName, run: &Run, view: &RunVie
     // The clients can be prepared with the first certificates, even if the user stops here.
     if view.tls_cost().is_some() && run.creates_first_ca() {
         let Some(written) = run.write_pending_files() else { return Ok(()) };
-        if !written.is_empty() {
-            let paths: Vec<_> = written.iter().map(|path| path.display().to_string()).collect();
-            let paths = paths.join("\n");
-            let advice = gitignore::ADVICE;
-            print_note(global, &format!("Created a CA and its certificates:\n{paths}\n{advice}"))?;
-        }
+        print_created_files(global, &written)?;
     }
+
     let Some(asked) = run.confirmation(view) else {
         run.send(RunCommand::Go);
         return Ok(());
     };
+
     let name = name.clone();
     if global.json || !io::stdin().is_terminal() {
         let operation = Some(view.operation_kind());
         let error = ConfirmationError::NoTerminal { asked, name, operation };
         return Err(app::Error::from(error).into());
     }
+
     // `plan` shows only what `up` would do.
     let hint = if view.operation_kind() == OperationKind::Apply {
         format!("To see every command: quorate plan {} --live -v\n", view.cluster_argument())
     } else {
         String::new()
     };
-    // A separate thread, so that Ctrl-C still stops the run.
-    let commands = run.commands();
+    confirm_in_background(asked, name, hint, run.commands())
+}
+
+fn print_created_files(global: &GlobalArgs, written: &[PathBuf]) -> io::Result<()> {
+    if written.is_empty() {
+        return Ok(());
+    }
+    let paths = written.iter().map(|path| path.display()).join("\n");
+    let advice = gitignore::ADVICE;
+    print_note(global, &format!("Created a CA and its certificates:\n{paths}\n{advice}"))
+}
+
+/// Asks on a separate thread, so that Ctrl-C still stops the run. `hint` precedes the question.
+fn confirm_in_background(
+    asked: Confirmation,
+    name: ClusterName,
+    hint: String,
+    commands: Sender<RunCommand>,
+) -> Result<()> {
     thread::Builder::new().name("go".to_owned()).spawn(move || {
         let command = match asked.require(&name, None, |question| ask::line(&(hint + question))) {
             Ok(()) => RunCommand::Go,

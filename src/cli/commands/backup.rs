@@ -45,47 +45,57 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     let mut loaded = load_cluster(global, &args.target)?;
     let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
     keys::obtain(global, &args.target, &mut loaded, &connector, Need::None)?;
+
     let nodes = backups::nodes(&loaded, connector.into())?;
     let dir = args.into.clone().unwrap_or_else(|| backup::default_dir(&loaded.file));
     if args.list {
-        return print_list(
-            global,
-            &loaded.argument(),
-            &backups::name_cluster(&loaded, backup::list(&nodes, &dir)),
-        );
+        let status = backups::name_cluster(&loaded, backup::list(&nodes, &dir));
+        return print_list(global, &loaded.argument(), &status);
     }
+
     let backup = with_progress_bar(global, "Saving", |progress| {
         backups::save(&loaded, &nodes, &dir, progress)
     })?;
-    let rehearsal = args
-        .rehearse
-        .then(|| rehearse(global, &nodes, &backup::open(&backup.path)?))
-        .transpose()?;
-    let (mut out, paint) = (io::stdout(), Paint(global.output_options().color));
-    let Backup { path, metadata, .. } = &backup;
-    if global.json {
-        writeln!(
-            out,
-            "{:#}",
-            json!({ "backup": serde_json::to_value(&backup)?, "rehearsal": rehearsal })
-        )?;
-    } else if global.quiet {
-        writeln!(out, "{}", path.display())?;
+    let rehearsal = if args.rehearse {
+        Some(rehearse(global, &nodes, &backup::open(&backup.path)?)?)
     } else {
-        writeln!(out, "{} Saved {}", paint.green("✓"), path.display())?;
-        writeln!(out, "  {}, {}", bytes(metadata.bytes), backup.summary())?;
-        if let Some(rehearsal) = &rehearsal {
-            writeln!(out, "{} {}", paint.green("✓"), rehearsal.summary())?;
-        }
-    }
+        None
+    };
+
+    print_saved(global, &backup, rehearsal.as_ref())?;
+    let paint = Paint(global.output_options().color);
     for warning in backups::warnings(&loaded, &backup) {
         writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
     }
     Ok(Exit::Success)
 }
 
+fn print_saved(global: &GlobalArgs, backup: &Backup, rehearsal: Option<&Rehearsal>) -> Result<()> {
+    let mut out = io::stdout();
+    let paint = Paint(global.output_options().color);
+    let Backup { path, metadata, .. } = backup;
+
+    if global.json {
+        writeln!(
+            out,
+            "{:#}",
+            json!({ "backup": serde_json::to_value(backup)?, "rehearsal": rehearsal })
+        )?;
+    } else if global.quiet {
+        writeln!(out, "{}", path.display())?;
+    } else {
+        writeln!(out, "{} Saved {}", paint.green("✓"), path.display())?;
+        writeln!(out, "  {}, {}", bytes(metadata.bytes), backup.summary())?;
+        if let Some(rehearsal) = rehearsal {
+            writeln!(out, "{} {}", paint.green("✓"), rehearsal.summary())?;
+        }
+    }
+    Ok(())
+}
+
 fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Result<Exit> {
-    let (mut out, now) = (io::stdout(), jiff::Timestamp::now().as_second());
+    let mut out = io::stdout();
+    let now = jiff::Timestamp::now().as_second();
     if global.json {
         writeln!(out, "{:#}", json!(status.backups))?;
     } else if status.backups.is_empty() {
@@ -98,6 +108,7 @@ fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Resu
             writeln!(out, "{age:>8}  {:>7}  {}{note}", bytes(backup.bytes), backup.location())?;
         }
     }
+
     for (node, reason) in &status.unreachable {
         writeln!(io::stderr(), "! {node} could not be asked: {reason}")?;
     }

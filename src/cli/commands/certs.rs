@@ -92,61 +92,13 @@ pub(crate) enum CertsCommand {
 pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit> {
     match command {
         CertsCommand::Issue { target, days, root_user: true, .. } => {
-            let loaded = target.find()?;
-            let written = root_user::issue(&loaded, *days)?;
-            print_paths(&written)?;
-            if !global.quiet {
-                if written.is_empty() {
-                    writeln!(io::stderr(), "quorate: the root user already has a valid pair")?;
-                }
-                print_next_step(&loaded)?;
-            }
-            Ok(Exit::Success)
+            issue_root_user(global, target, *days)
         }
         CertsCommand::Issue { target, into, days, new_ca, root_user: false } => {
             issue(global, target, into, *days, *new_ca)
         }
-        CertsCommand::Renew { target, days, new_ca } => {
-            let loaded = target.find()?;
-            let days = days.unwrap_or_else(|| renewal::default_days(&loaded));
-            print_paths(&certificates::renew(&loaded, days, *new_ca)?)?;
-            if !global.quiet {
-                print_applications_first(&loaded)?;
-                if *new_ca {
-                    print_unknown_applications(&loaded)?;
-                }
-                print_next_step(&loaded)?;
-            }
-            if !new_ca && renewal::can_renew_only_clients(&loaded) {
-                writeln!(
-                    io::stderr(),
-                    "quorate: only the clients' certificates are new: the key of {} is not beside it{}",
-                    loaded.cluster.tls.ca.display(),
-                    ca_key::advice(&loaded.cluster.tls.ca, &loaded.argument())
-                )?;
-                return Ok(Exit::NeedsAttention);
-            }
-            Ok(Exit::Success)
-        }
-        CertsCommand::Inspect { target } => {
-            let mut loaded = target.find()?;
-            let connector = plain_connector(global, &loaded, false);
-            keys::obtain(global, target, &mut loaded, &connector, Need::None)?;
-
-            let paint = Paint(global.output_options().color);
-            let mut worst = Verdict::Ok;
-            for member in &loaded.cluster.members {
-                writeln!(io::stdout(), "{}", member.name)?;
-                let checks = certificates::inspect(&loaded, member)?;
-                print_checks(&mut io::stdout(), paint, &checks)?;
-                worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
-            }
-            Ok(match worst {
-                Verdict::Ok => Exit::Success,
-                Verdict::Look => Exit::NeedsAttention,
-                Verdict::Wrong => Exit::Incomplete,
-            })
-        }
+        CertsCommand::Renew { target, days, new_ca } => renew(global, target, *days, *new_ca),
+        CertsCommand::Inspect { target } => inspect(global, target),
         CertsCommand::Sort { folder, target, into } => {
             sort::sort(global, folder, target, into.as_deref())
         }
@@ -155,6 +107,20 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             Ok(Exit::Success)
         }
     }
+}
+
+fn issue_root_user(global: &GlobalArgs, target: &Target, days: u32) -> Result<Exit> {
+    let loaded = target.find()?;
+    let written = root_user::issue(&loaded, days)?;
+
+    print_paths(&written)?;
+    if !global.quiet {
+        if written.is_empty() {
+            writeln!(io::stderr(), "quorate: the root user already has a valid pair")?;
+        }
+        print_next_step(&loaded)?;
+    }
+    Ok(Exit::Success)
 }
 
 fn issue(
@@ -173,6 +139,53 @@ fn issue(
     Ok(Exit::Success)
 }
 
+fn renew(global: &GlobalArgs, target: &Target, days: Option<u32>, new_ca: bool) -> Result<Exit> {
+    let loaded = target.find()?;
+    let days = days.unwrap_or_else(|| renewal::default_days(&loaded));
+    let written = certificates::renew(&loaded, days, new_ca)?;
+
+    print_paths(&written)?;
+    if !global.quiet {
+        print_applications_first(&loaded)?;
+        if new_ca {
+            print_unknown_applications(&loaded)?;
+        }
+        print_next_step(&loaded)?;
+    }
+
+    if !new_ca && renewal::can_renew_only_clients(&loaded) {
+        writeln!(
+            io::stderr(),
+            "quorate: only the clients' certificates are new: the key of {} is not beside it{}",
+            loaded.cluster.tls.ca.display(),
+            ca_key::advice(&loaded.cluster.tls.ca, &loaded.argument())
+        )?;
+        return Ok(Exit::NeedsAttention);
+    }
+    Ok(Exit::Success)
+}
+
+fn inspect(global: &GlobalArgs, target: &Target) -> Result<Exit> {
+    let mut loaded = target.find()?;
+    let connector = plain_connector(global, &loaded, false);
+    keys::obtain(global, target, &mut loaded, &connector, Need::None)?;
+
+    let paint = Paint(global.output_options().color);
+    let mut worst = Verdict::Ok;
+    for member in &loaded.cluster.members {
+        writeln!(io::stdout(), "{}", member.name)?;
+        let checks = certificates::inspect(&loaded, member)?;
+        print_checks(&mut io::stdout(), paint, &checks)?;
+        worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
+    }
+
+    Ok(match worst {
+        Verdict::Ok => Exit::Success,
+        Verdict::Look => Exit::NeedsAttention,
+        Verdict::Wrong => Exit::Incomplete,
+    })
+}
+
 fn print_next_step(loaded: &LoadedCluster) -> io::Result<()> {
     let cluster = loaded.argument();
     writeln!(io::stderr(), "quorate: to copy them to the nodes: quorate up {cluster}")
@@ -181,10 +194,12 @@ fn print_next_step(loaded: &LoadedCluster) -> io::Result<()> {
 /// Names the applications that a new CA would lock out. `status` reports an unreadable list.
 fn print_applications_first(loaded: &LoadedCluster) -> io::Result<()> {
     let applications = applications::client_statuses(loaded).unwrap_or_default();
-    applications.iter().filter(|known| known.needs_new_ca()).try_for_each(|known| {
-        let (client, command) = (&known.client, known.command());
-        writeln!(io::stderr(), "quorate: before `up`, let {client} trust the new CA: {command}")
-    })
+    for status in applications.iter().filter(|status| status.needs_new_ca()) {
+        let client = &status.client;
+        let command = status.command();
+        writeln!(io::stderr(), "quorate: before `up`, let {client} trust the new CA: {command}")?;
+    }
+    Ok(())
 }
 
 fn print_unknown_applications(loaded: &LoadedCluster) -> io::Result<()> {
@@ -205,6 +220,7 @@ fn print_issued(
     if global.quiet {
         return Ok(());
     }
+
     if written.is_empty() {
         let message = "all certificates are there; to renew them: quorate certs renew";
         writeln!(io::stderr(), "quorate: {message} {}", loaded.argument())?;

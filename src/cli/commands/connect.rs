@@ -112,6 +112,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
     if let Some(note) = &loaded.note {
         print_note(global, &format!("quorate: {note}"))?;
     }
+
     let client = Client { kind: args.kind, name: args.name };
     if args.forget {
         return forget(global, &loaded, &client);
@@ -131,6 +132,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
         ssh: (!args.offline).then_some(connector),
     };
     let outcome = applications::connect(&loaded, request)?;
+
     if global.json {
         writeln!(io::stdout(), "{:#}", as_json(&loaded, &outcome))?;
     } else {
@@ -181,6 +183,7 @@ fn print(global: &GlobalArgs, outcome: &Outcome, into: Option<&Path>) -> Result<
         }
         writeln!(io::stderr())?;
     }
+
     let paint = Paint(global.output_options().color);
     for (level, note) in outcome.notes() {
         let mark = match level {
@@ -190,6 +193,7 @@ fn print(global: &GlobalArgs, outcome: &Outcome, into: Option<&Path>) -> Result<
         };
         writeln!(io::stderr(), "{mark} {note}")?;
     }
+
     if !global.quiet {
         write!(io::stdout(), "\n{}", outcome.instructions)?;
     }

@@ -85,6 +85,16 @@ struct Tally {
     failed: usize,
 }
 
+impl Tally {
+    fn add(&mut self, verdict: &Verdict) {
+        match verdict {
+            Verdict::Passed(_) => self.passed += 1,
+            Verdict::Skipped(_) => self.skipped += 1,
+            Verdict::Failed(_) => self.failed += 1,
+        }
+    }
+}
+
 pub(crate) fn course(global: &GlobalArgs, command: &CourseCommand) -> Result<Exit> {
     match command {
         CourseCommand::New { folder } => new(global, folder),
@@ -92,7 +102,7 @@ pub(crate) fn course(global: &GlobalArgs, command: &CourseCommand) -> Result<Exi
     }
 }
 
-/// A report follows the course in its log. Says so if `--course` names another one.
+/// A report follows the course in its log. Prints a note if `--course` names another one.
 pub(super) fn note_if_not_followed(global: &GlobalArgs, events: &[Record]) -> Result<()> {
     let Some(chosen) = global.chosen_course()? else { return Ok(()) };
     let logged = runs::split(events).into_iter().rev().find_map(|run| run.state.course);
@@ -119,54 +129,79 @@ fn new(global: &GlobalArgs, argument: &str) -> Result<Exit> {
 
 fn test(global: &GlobalArgs, args: &TestArgs) -> Result<Exit> {
     let chosen = ChosenCourse::open(&args.folder)?;
-    trial::check_scripts(chosen.course).map_err(|error| {
-        usage_error(folder::describe(chosen.folder().unwrap_or(Path::new("built-in")), &error))
-    })?;
+    let course_folder = chosen.folder().unwrap_or(Path::new("built-in"));
+    trial::check_scripts(chosen.course)
+        .map_err(|error| usage_error(folder::describe(course_folder, &error)))?;
     let exercises = trial::select(chosen.course, &args.exercise)?;
     let scope =
         Scope { course: chosen.course, exercises, has_predictions: args.exercise.is_empty() };
+
     refuse_if_blocked(practice::check_platform(platform::CURRENT).as_slice())?;
+    let options = machine_options(args, &chosen);
+    if practice::needs_root() {
+        return exec_as_root(global, args, &options);
+    }
+    test_on_machines(global, options, scope, course_folder)
+}
+
+fn machine_options(args: &TestArgs, chosen: &ChosenCourse) -> Options {
     let defaults = trial::default_options(args.without_root);
-    let options = Options {
+    Options {
         dir: args.dir.clone().unwrap_or_else(|| defaults.dir.clone()),
         subnet: args.subnet.or(defaults.subnet),
         release: args.release,
         machines: args.machines.as_ref().and_then(|number| number.parse().ok()),
         course: chosen.for_new_machines(),
         ..defaults
-    };
-    if practice::needs_root() {
-        ensure_startable(&options)?;
-        let mut command = explained_root_command(global, &options)?;
-        command.args(std::env::args_os().skip(1));
-        if args.dir.is_none() {
-            command.arg("--dir").arg(&options.dir);
-        }
-        return Err(command.exec()).wrap_err_with(|| start_error(&command));
     }
+}
+
+/// Replaces this process with the same command as root, and returns only on error.
+fn exec_as_root(global: &GlobalArgs, args: &TestArgs, options: &Options) -> Result<Exit> {
+    ensure_startable(options)?;
+    let mut command = explained_root_command(global, options)?;
+    command.args(std::env::args_os().skip(1));
+    if args.dir.is_none() {
+        command.arg("--dir").arg(&options.dir);
+    }
+    Err(command.exec()).wrap_err_with(|| start_error(&command))
+}
+
+/// Builds the machines, runs the tests, and deletes the machines whatever the result.
+fn test_on_machines(
+    global: &GlobalArgs,
+    options: Options,
+    scope: Scope,
+    course_folder: &Path,
+) -> Result<Exit> {
     let stop = Arc::new(AtomicBool::new(false));
     for signal in [SIGINT, SIGTERM, SIGHUP] {
         signal_hook::flag::register(signal, Arc::clone(&stop))
             .wrap_err("failed to handle signals")?;
     }
+
     let note = format!("The files are in order. Building machines in {}.", options.dir.display());
     let lab = TestLab::claim(options)?;
     // The machines have to be deleted even if nothing can be printed.
     let _ = print_note(global, &note);
-    let (mut tally, folder) = (Tally::default(), chosen.folder().unwrap_or(Path::new("built-in")));
+
+    let mut tally = Tally::default();
     let tested = lab.start(global.yes, &stop).and_then(|()| {
         trial::run(&lab, scope, &stop, &mut |outcome| {
-            if print_outcome(global, folder, &outcome, &mut tally).is_err() {
+            tally.add(&outcome.verdict);
+            if print_outcome(global, course_folder, &outcome).is_err() {
                 stop.store(true, Ordering::SeqCst);
             }
         })
     });
     lab.delete()?;
+
     if stop.load(Ordering::SeqCst) {
         let _ = print_note(global, "Stopped. The machines are deleted.");
         return Ok(Exit::Stopped);
     }
     tested?;
+
     let Tally { passed, skipped, failed } = tally;
     let summary =
         format!("{passed} passed, {failed} failed, {skipped} skipped. The machines are deleted.");
@@ -174,42 +209,39 @@ fn test(global: &GlobalArgs, args: &TestArgs) -> Result<Exit> {
     Ok(if failed == 0 { Exit::Success } else { Exit::Incomplete })
 }
 
-fn print_outcome(
-    global: &GlobalArgs,
-    course: &Path,
-    outcome: &Outcome,
-    tally: &mut Tally,
-) -> io::Result<()> {
-    let (paint, subject) = (Paint(global.output_options().color), outcome.subject);
-    let (counter, line, value) = match &outcome.verdict {
-        Verdict::Passed(proved) => (
-            &mut tally.passed,
-            format!("{} {subject}: {proved}", paint.green("✓")),
-            json!({ "subject": subject, "result": "passed", "message": proved }),
-        ),
-        Verdict::Skipped(reason) => (
-            &mut tally.skipped,
-            format!("{} {subject}: skipped: {reason}", paint.yellow("!")),
-            json!({ "subject": subject, "result": "skipped", "message": reason }),
-        ),
-        Verdict::Failed(error) => (
-            &mut tally.failed,
-            format!("{} {}", paint.red("✗"), folder::describe(course, error)),
-            json!({
-                "subject": subject,
-                "result": "failed",
-                "message": error.problem,
-                "file": error.location.file,
-                "line": error.location.line,
-            }),
-        ),
-    };
-    *counter += 1;
+fn print_outcome(global: &GlobalArgs, course_folder: &Path, outcome: &Outcome) -> io::Result<()> {
     if global.json {
-        writeln!(io::stdout(), "{value}")
-    } else if global.quiet && matches!(outcome.verdict, Verdict::Passed(_)) {
-        Ok(())
-    } else {
-        writeln!(io::stdout(), "{line}")
+        return writeln!(io::stdout(), "{}", outcome_json(outcome));
+    }
+
+    let paint = Paint(global.output_options().color);
+    let subject = outcome.subject;
+    let line = match &outcome.verdict {
+        Verdict::Passed(_) if global.quiet => return Ok(()),
+        Verdict::Passed(proved) => format!("{} {subject}: {proved}", paint.green("✓")),
+        Verdict::Skipped(reason) => format!("{} {subject}: skipped: {reason}", paint.yellow("!")),
+        Verdict::Failed(error) => {
+            format!("{} {}", paint.red("✗"), folder::describe(course_folder, error))
+        }
+    };
+    writeln!(io::stdout(), "{line}")
+}
+
+fn outcome_json(outcome: &Outcome) -> serde_json::Value {
+    let subject = outcome.subject;
+    match &outcome.verdict {
+        Verdict::Passed(proved) => {
+            json!({ "subject": subject, "result": "passed", "message": proved })
+        }
+        Verdict::Skipped(reason) => {
+            json!({ "subject": subject, "result": "skipped", "message": reason })
+        }
+        Verdict::Failed(error) => json!({
+            "subject": subject,
+            "result": "failed",
+            "message": error.problem,
+            "file": error.location.file,
+            "line": error.location.line,
+        }),
     }
 }

@@ -21,18 +21,19 @@ pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
         }
         return Ok(Exit::Success);
     };
-    let Some(known) = findings::explain(id) else {
-        let near = findings::nearest(id);
-        let near = near.map_or_else(
-            || "; `quorate explain` lists them all".to_owned(),
-            |near| format!("; did you mean {near}?"),
-        );
-        return Err(usage_error(format!("no finding named {id:?}{near}")));
+
+    let Some(entry) = findings::explain(id) else {
+        let hint = match findings::nearest(id) {
+            Some(near) => format!("did you mean {near}?"),
+            None => "`quorate explain` lists them all".to_owned(),
+        };
+        return Err(usage_error(format!("no finding named {id:?}; {hint}")));
     };
-    writeln!(out, "{}\n", known.id)?;
-    writeln!(out, "Problem  {}", known.says)?;
-    writeln!(out, "Cause    {}", known.cause)?;
-    writeln!(out, "Effect   {}", known.means)?;
-    writeln!(out, "To fix   {}", known.remedy)?;
+
+    writeln!(out, "{}\n", entry.id)?;
+    writeln!(out, "Problem  {}", entry.says)?;
+    writeln!(out, "Cause    {}", entry.cause)?;
+    writeln!(out, "Effect   {}", entry.means)?;
+    writeln!(out, "To fix   {}", entry.remedy)?;
     Ok(Exit::Success)
 }

@@ -87,8 +87,7 @@ impl FromStr for Size {
     fn from_str(text: &str) -> Result<Self, String> {
         let invalid = || format!("{text:?} is not a size; write it as 80x24");
         let (columns, rows) = text.split_once(['x', '×']).ok_or_else(invalid)?;
-        let (columns, rows) = (columns.parse(), rows.parse());
-        match (columns, rows) {
+        match (columns.parse(), rows.parse()) {
             (Ok(columns @ 60..=400), Ok(rows @ 16..=200)) => Ok(Self(columns, rows)),
             (Ok(_), Ok(_)) => Err("the size must be between 60x16 and 400x200".to_owned()),
             _ => Err(invalid()),
@@ -137,6 +136,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     if kind == Format::Mp4 {
         require_ffmpeg()?;
     }
+
     let mut run = Recording::open(global.quiet, &args.log)?;
     // A template for captions has to list the skipped chapters too.
     if kind != Format::Captions {
@@ -151,14 +151,31 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     if args.anonymous {
         run.anonymize()?;
     }
+
+    let bytes = render(global, args, kind, &run, at_ms)?;
+    write_and_announce(global, &args.out, &bytes, args.force)
+}
+
+fn render_options(args: &ExportArgs) -> RenderOptions {
     let Size(columns, rows) = args.size;
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
-        reason = "the range is checked above"
+        reason = "`check_flags` checks the range"
     )]
     let idle_ms = (args.idle * 1000.0) as u64;
-    let options = RenderOptions { columns, rows, idle_ms, ..RenderOptions::default() };
+    RenderOptions { columns, rows, idle_ms, ..RenderOptions::default() }
+}
+
+/// Returns the content of the file. `at_ms` selects the frame of a still picture.
+fn render(
+    global: &GlobalArgs,
+    args: &ExportArgs,
+    kind: Format,
+    run: &Recording,
+    at_ms: Option<u64>,
+) -> Result<Vec<u8>> {
+    let options = render_options(args);
     let bytes = match kind {
         Format::Cast => {
             let mut bytes = Vec::new();
@@ -166,11 +183,11 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
             bytes
         }
         Format::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
-        Format::Svg => render_svg(&run, run.still(at_ms, &options), args, &options)?.into_bytes(),
+        Format::Svg => render_svg(run, run.still(at_ms, &options), args, &options)?.into_bytes(),
         Format::Png => note_missing_glyphs(global, png::still(&run.still(at_ms, &options))?)?,
-        Format::Gif => render_gif(global, &run, &options)?.0,
+        Format::Gif => render_gif(global, run, &options)?.0,
         Format::Mp4 => {
-            let (gif, total_ms) = render_gif(global, &run, &options)?;
+            let (gif, total_ms) = render_gif(global, run, &options)?;
             with_percent_bar(global, "Encoding", |progress| {
                 make_video(&gif, |ms| progress(ms, total_ms))
             })?
@@ -178,7 +195,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
         Format::Md => transcript::markdown(&run.events, &run.chapters).into_bytes(),
         Format::Captions => narration::template(&run.chapters).into_bytes(),
     };
-    write_and_announce(global, &args.out, &bytes, args.force)
+    Ok(bytes)
 }
 
 fn check_flags(kind: Format, args: &ExportArgs) -> Result<()> {
@@ -243,6 +260,7 @@ fn render_svg(
     if !args.animate {
         return Ok(svg::still(&still, &title));
     }
+
     let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
     let mut animation = svg::Animation::new(still);
     render_frames(&run.events, &run.chapters, &options, |frame| {
@@ -273,6 +291,7 @@ impl Recording {
                 io::stderr().write_all(format!("quorate: {note}\n").as_bytes())?;
             }
         }
+
         let mut reader = log.events(0);
         let mut events = Vec::new();
         while let Some(record) = reader.until(u64::MAX)? {
@@ -290,8 +309,10 @@ impl Recording {
 
     /// The frame at `ms`; by default, the poster or else the last one.
     fn still(&self, ms: Option<u64>, options: &RenderOptions) -> Buffer {
-        let poster = split_poster(&self.chapters).0.filter(|_| ms.is_none());
-        let chapters = poster.map_or(self.chapters.as_slice(), std::slice::from_ref);
+        let chapters = match split_poster(&self.chapters) {
+            (Some(poster), _) if ms.is_none() => std::slice::from_ref(poster),
+            _ => self.chapters.as_slice(),
+        };
         render_picture(&self.events, chapters, ms.unwrap_or(u64::MAX), options)
     }
 
@@ -306,6 +327,7 @@ impl Recording {
         if self.chapters.is_empty() {
             return Err(usage_error(ExcerptError::Empty.to_string()));
         }
+
         self.events = anonymize_events(&self.events, &mut self.chapters)?;
         Ok(())
     }

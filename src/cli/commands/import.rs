@@ -62,21 +62,20 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     entry.login.known_hosts = args.known_hosts.as_ref().map(path::absolute).transpose()?;
     let ssh = SshConnector::new(Login::default(), global.prompter(), args.accept_new_host_keys);
     let import = PendingImport::discover(&ssh, &entry, &args.into)?;
-    let (found, paint) = (import.summary(), Paint(global.output_options().color));
+
+    let found = import.summary();
+    let paint = Paint(global.output_options().color);
     print_note(global, &found.headline)?;
     for note in &found.notes {
         print_note(global, &format!("{} {note}", paint.yellow("!")))?;
     }
-    let question = found.key_question.as_ref().filter(|_| !args.copy_keys);
-    let answer = question.filter(|_| !global.json).and_then(|question| {
-        ask::line(&format!("{question}\nCopy to {}? (yes or no) ", args.into.display()))
-    });
-    if question.is_some() && answer.is_none() {
-        print_note(global, "There is no terminal to ask whether to copy keys; use --copy-keys.")?;
-    }
-    let copy_keys = args.copy_keys || answer.is_some_and(|answer| answer.trim() == "yes");
+
+    let copy_keys =
+        args.copy_keys || ask_to_copy_keys(global, found.key_question.as_deref(), &args.into)?;
     let saved = import.save(copy_keys)?;
-    let (mut out, file) = (io::stdout(), saved.file.display().to_string());
+
+    let mut out = io::stdout();
+    let file = saved.file.display().to_string();
     if global.json {
         let result = json!({
             "file": file,
@@ -92,4 +91,22 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
         writeln!(out, "{}", saved.verdict)?;
     }
     Ok(if saved.can_open { Exit::Success } else { Exit::NeedsAttention })
+}
+
+/// Returns whether the user agrees. Without a `question`, there is no key to copy.
+fn ask_to_copy_keys(
+    global: &GlobalArgs,
+    question: Option<&str>,
+    into: &path::Path,
+) -> Result<bool> {
+    let Some(question) = question else { return Ok(false) };
+    let prompt = format!("{question}\nCopy to {}? (yes or no) ", into.display());
+    if !global.json
+        && let Some(answer) = ask::line(&prompt)
+    {
+        return Ok(answer.trim() == "yes");
+    }
+
+    print_note(global, "There is no terminal to ask whether to copy keys; use --copy-keys.")?;
+    Ok(false)
 }

@@ -26,9 +26,10 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     keys::obtain(global, target, &mut loaded, &connector, Need::All)?;
 
     let config = run_config(&loaded, Intent::Members)?;
-    let manner = OutputOptions { verbosity: Verbosity::Quiet, ..global.output_options() };
-    let mut reporter = Reporter::new(io::sink(), manner);
+    let options = OutputOptions { verbosity: Verbosity::Quiet, ..global.output_options() };
+    let mut reporter = Reporter::new(io::sink(), options);
     let ended = run_engine(global, &loaded, config, connector.into(), &mut reporter)?;
+
     let responder = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
     let mut out = io::stdout();
     match responder {
@@ -39,6 +40,7 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         Some(_) => writeln!(out, "{}", terminal_table(reporter.state()))?,
         None => {}
     }
+
     if ended != Ended::Well {
         let findings = reporter.state().findings.iter();
         let lines: Vec<_> =

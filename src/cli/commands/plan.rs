@@ -70,34 +70,27 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let need = if args.live { Need::All } else { Need::None };
     keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
 
-    let (cluster, argument) = (&loaded.cluster, loaded.argument());
     if args.form == Some(PlanFormat::Puppet) {
         return print_manifest(&loaded, args);
     }
+
     let files = PlanFiles::open(&loaded, args.form.is_none())?;
-    let missing_keys = missing_with(&loaded, &read_pem);
-    if let Some(key) = missing_keys.first() {
-        if !args.live {
-            writeln!(io::stderr(), "quorate: {key}. {}", fetch_advice(&loaded))?;
-        }
-    } else if let Some((what, path)) = &files.missing {
-        let note = format!(
-            "does not exist yet, so the plan cannot show its content. To create it: \
-             quorate certs issue {argument} --into {}",
-            loaded.ca_folder_argument()
-        );
-        writeln!(io::stderr(), "quorate: {what} {} {note}", path.display())?;
-    }
-    let node_files = &files.node_files;
-    let (surveys, assessed, basis) = if args.live {
+    note_missing_files(&loaded, &files, args.live)?;
+
+    let (surveys, assessed) = if args.live {
         let (surveys, assessed) = survey_nodes(&loaded, &files, &connector)?;
-        (surveys, Some(assessed), Basis::Surveyed)
+        (surveys, Some(assessed))
     } else {
-        (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
+        (assumed_surveys(&loaded, args.release), None)
     };
+    let basis = if args.live { Basis::Surveyed } else { Basis::Assumed(args.release) };
+
+    let cluster = &loaded.cluster;
+    let node_files = &files.node_files;
     let text = if args.form == Some(PlanFormat::Sh) {
         shell_script::as_sh_through(loaded.jump.as_deref(), cluster, node_files, &surveys, basis)
     } else {
+        let argument = loaded.argument();
         let surveys = assessed.as_ref().map_or(&surveys, |nodes| &nodes.surveys);
         let mut plan = PlanText::new(cluster, node_files, surveys, basis)
             .for_cluster(&argument)
@@ -106,22 +99,52 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
             plan = plan.with_changes(node_files, surveys, assessment, assessment.plan());
         }
         if args.save {
-            let (file, plan_id) = (files.save(&loaded, &plan)?, plan.number());
-            let message = format!(
-                "quorate: saved as {}; to run it: quorate up {argument} --plan {plan_id}\n",
-                file.display()
-            );
-            io::stderr().write_all(message.as_bytes())?;
+            save(&loaded, &files, &plan, &argument)?;
         }
         if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
     };
     io::stdout().write_all(text.as_bytes())?;
+
     if files.renewal.is_some() && !args.save && !global.quiet {
         let note = "`up` issues certificates with the new names, so its plan gets another number; \
                     to keep one, use --live --save";
         writeln!(io::stderr(), "quorate: {note}")?;
     }
     if args.live { report_preflight(&files.preflight(&loaded, surveys)) } else { Ok(Exit::Success) }
+}
+
+/// Names the first key or certificate whose content the plan cannot show.
+fn note_missing_files(loaded: &LoadedCluster, files: &PlanFiles, is_live: bool) -> io::Result<()> {
+    if let Some(key) = missing_with(loaded, &read_pem).first() {
+        if !is_live {
+            writeln!(io::stderr(), "quorate: {key}. {}", fetch_advice(loaded))?;
+        }
+    } else if let Some((what, path)) = &files.missing {
+        let note = format!(
+            "does not exist yet, so the plan cannot show its content. To create it: \
+             quorate certs issue {} --into {}",
+            loaded.argument(),
+            loaded.ca_folder_argument()
+        );
+        writeln!(io::stderr(), "quorate: {what} {} {note}", path.display())?;
+    }
+    Ok(())
+}
+
+/// `argument` names the cluster in a command.
+fn save(
+    loaded: &LoadedCluster,
+    files: &PlanFiles,
+    plan: &PlanText<'_>,
+    argument: &str,
+) -> Result<()> {
+    let file = files.save(loaded, plan)?;
+    let message = format!(
+        "quorate: saved as {}; to run it: quorate up {argument} --plan {}\n",
+        file.display(),
+        plan.number()
+    );
+    Ok(io::stderr().write_all(message.as_bytes())?)
 }
 
 fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {

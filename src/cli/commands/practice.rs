@@ -12,6 +12,7 @@ use std::{
 
 use clap::{Args, Subcommand};
 use color_eyre::eyre::{Result, WrapErr};
+use itertools::Itertools;
 
 use super::up::{self, UpArgs};
 use crate::{
@@ -123,67 +124,84 @@ pub(crate) enum PracticeCommand {
 
 pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit> {
     refuse_if_blocked(practice::check_platform(platform::CURRENT).as_slice())?;
+
     let starts = matches!(args.verb, None | Some(PracticeCommand::Up { .. }));
     let mut options = options(&args.options, starts)?;
     if starts {
         options.course = global.chosen_course()?.as_ref().and_then(ChosenCourse::for_new_machines);
     }
-    let file = options.dir.join(CLUSTER_FILE);
-    if matches!(args.verb, Some(PracticeCommand::Up { .. })) && file.exists() {
-        global.chosen_course()?.map(|chosen| chosen.assign_to(&find_file(&file)?)).transpose()?;
-    }
-    // Without a folder, there is nothing to stop or delete, and no namespace may be available.
-    let is_missing = || !options.dir.exists() && Mode::of(&options) == Mode::Rootless;
     let Some(command) = &args.verb else { return up_with_cluster(global, &options) };
+
+    let file = options.dir.join(CLUSTER_FILE);
+    if matches!(command, PracticeCommand::Up { .. })
+        && file.exists()
+        && let Some(chosen) = global.chosen_course()?
+    {
+        chosen.assign_to(&find_file(&file)?)?;
+    }
     let is_confirmed =
         matches!(command, PracticeCommand::Delete) && confirm_deletion(global, &options)?;
+
     match command {
         PracticeCommand::Status => status(&options),
         PracticeCommand::HoldNetwork => hold_network(&options),
         PracticeCommand::Connect { address, port } => connect(&options, (*address, *port).into()),
-        _ if practice::needs_root() && (starts || !is_missing()) => {
+        _ if practice::needs_root() && (starts || !is_rootless_without_folder(&options)) => {
             if starts {
                 ensure_startable(&options)?;
             }
-            let mut command = repeat_as_root(global, &options)?;
-            command.args(is_confirmed.then_some("--yes"));
-            Err(command.exec()).wrap_err_with(|| start_error(&command))
+            exec_as_root(global, &options, is_confirmed)
         }
         PracticeCommand::Up { with_parent } if global.json => {
             up_json(global, &options, *with_parent)
         }
         PracticeCommand::Up { .. } => up(global, &options),
-        PracticeCommand::Stop => {
-            practice::stop(&options).wrap_err("failed to stop the machines")?;
-            let dir = custom_dir(&options).map(|dir| format!(" --dir {dir}")).unwrap_or_default();
-            print_note(
-                global,
-                &format!("stopped; the disks are kept. To continue: quorate practice{dir}"),
-            )?;
-            Ok(Exit::Success)
-        }
-        PracticeCommand::New { nodes } => {
-            let names = nodes.iter().map(MemberName::as_str).collect::<Vec<_>>().join(", ");
-            practice::recreate_machines(&options, nodes)
-                .wrap_err_with(|| format!("failed to give {names} a fresh disk"))?;
-            let cluster = cluster_argument(&options);
-            print_note(
-                global,
-                &format!(
-                    "fresh disk: {names}\nTo bring them back into a cluster: quorate up {cluster}"
-                ),
-            )?;
-            Ok(Exit::Success)
-        }
-        PracticeCommand::Delete => {
-            let existed = delete_with_progress(global, &options)?;
-            print_note(
-                global,
-                if existed { "deleted; nothing is left" } else { "nothing to delete" },
-            )?;
-            Ok(Exit::Success)
-        }
+        PracticeCommand::Stop => stop(global, &options),
+        PracticeCommand::New { nodes } => recreate(global, &options, nodes),
+        PracticeCommand::Delete => delete(global, &options),
     }
+}
+
+/// Without a folder, there is nothing to stop or delete, and no namespace may be available.
+fn is_rootless_without_folder(options: &Options) -> bool {
+    !options.dir.exists() && Mode::of(options) == Mode::Rootless
+}
+
+/// Replaces this process with the same command as root, and returns only on error. If the user has
+/// confirmed the command, it does not ask again.
+fn exec_as_root(global: &GlobalArgs, options: &Options, is_confirmed: bool) -> Result<Exit> {
+    let mut command = repeat_as_root(global, options)?;
+    if is_confirmed {
+        command.arg("--yes");
+    }
+    Err(command.exec()).wrap_err_with(|| start_error(&command))
+}
+
+fn stop(global: &GlobalArgs, options: &Options) -> Result<Exit> {
+    practice::stop(options).wrap_err("failed to stop the machines")?;
+
+    let dir = custom_dir(options).map(|dir| format!(" --dir {dir}")).unwrap_or_default();
+    let note = format!("stopped; the disks are kept. To continue: quorate practice{dir}");
+    print_note(global, &note)?;
+    Ok(Exit::Success)
+}
+
+fn recreate(global: &GlobalArgs, options: &Options, nodes: &[MemberName]) -> Result<Exit> {
+    let names = nodes.iter().join(", ");
+    practice::recreate_machines(options, nodes)
+        .wrap_err_with(|| format!("failed to give {names} a fresh disk"))?;
+
+    let cluster = cluster_argument(options);
+    let note =
+        format!("fresh disk: {names}\nTo bring them back into a cluster: quorate up {cluster}");
+    print_note(global, &note)?;
+    Ok(Exit::Success)
+}
+
+fn delete(global: &GlobalArgs, options: &Options) -> Result<Exit> {
+    let existed = delete_with_progress(global, options)?;
+    print_note(global, if existed { "deleted; nothing is left" } else { "nothing to delete" })?;
+    Ok(Exit::Success)
 }
 
 /// Starts the machines, and sets up a cluster on them.
@@ -233,24 +251,15 @@ fn up(global: &GlobalArgs, options: &Options) -> Result<Exit> {
 /// Starts the machines, and prints progress to stdout as JSON lines.
 fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<Exit> {
     if with_parent {
-        // Exit when the parent closes stdin. The image builder dies with this process, and leaves
-        // no partial image.
-        thread::Builder::new().name("parent".to_owned()).spawn(|| {
-            drop(io::copy(&mut io::stdin(), &mut io::sink()));
-            std::process::exit(Exit::Stopped.code().into());
-        })?;
+        exit_when_stdin_closes()?;
     }
-    let mut out = io::stdout();
-    let mut emit = |event: &BuildEvent| -> Result<()> {
-        serde_json::to_writer(&mut out, event)?;
-        out.write_all(b"\n")?;
-        Ok(out.flush()?)
-    };
+
     emit(&BuildEvent::At { percent: 0, doing: "checking this computer".to_owned() })?;
     let up = start_machines(global, options, &mut |percent, doing| {
         // Ignore a broken pipe: the parent cancels by closing stdin.
         drop(emit(&BuildEvent::At { percent, doing }));
     });
+
     match up {
         Ok(up) => {
             emit(&BuildEvent::Up { machines: up.machines.len() })?;
@@ -263,6 +272,23 @@ fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<
     }
 }
 
+/// The image builder dies with this process, and leaves no partial image.
+fn exit_when_stdin_closes() -> io::Result<()> {
+    thread::Builder::new().name("parent".to_owned()).spawn(|| {
+        drop(io::copy(&mut io::stdin(), &mut io::sink()));
+        std::process::exit(Exit::Stopped.code().into());
+    })?;
+    Ok(())
+}
+
+/// Prints one JSON line.
+fn emit(event: &BuildEvent) -> Result<()> {
+    let mut out = io::stdout();
+    serde_json::to_writer(&mut out, event)?;
+    out.write_all(b"\n")?;
+    Ok(out.flush()?)
+}
+
 /// The machines' folder, quoted for a shell, unless commands find it without being told.
 fn custom_dir(options: &Options) -> Option<String> {
     let is_custom = options.dir != practice::existing_dir();
@@ -272,8 +298,10 @@ fn custom_dir(options: &Options) -> Option<String> {
 /// Names the machines' cluster in an advised command.
 fn cluster_argument(options: &Options) -> String {
     let file = options.dir.join(CLUSTER_FILE);
-    find_file(&file)
-        .map_or_else(|_| quote(&file.to_string_lossy()).into_owned(), |loaded| loaded.argument())
+    match find_file(&file) {
+        Ok(loaded) => loaded.argument(),
+        Err(_) => quote(&file.to_string_lossy()).into_owned(),
+    }
 }
 
 /// `starts` is whether the command may create machines, which decides the default folder.
@@ -289,11 +317,6 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
             ));
         }
     };
-    let existing = || {
-        let dir = practice::existing_dir();
-        (!starts && !args.without_root && practice::is_practice_dir(&dir)).then_some(dir)
-    };
-    let dir = args.dir.clone().or_else(existing);
     let sample = if args.sample {
         Some(SampleAction::Create)
     } else {
@@ -301,10 +324,10 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
     };
 
     Ok(Options {
-        dir: dir.unwrap_or_else(|| practice::default_dir(args.without_root)),
+        dir: machines_dir(args, starts),
         without_root: args.without_root,
         release: args.release,
-        machines: args.machines.as_ref().and_then(|n| n.parse().ok()),
+        machines: args.machines.as_ref().and_then(|number| number.parse().ok()),
         subnet: args.subnet,
         token: args.token.clone(),
         student: args.student.clone(),
@@ -312,6 +335,19 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
         course: None,
         sample,
     })
+}
+
+fn machines_dir(args: &PracticeOptions, starts: bool) -> PathBuf {
+    if let Some(dir) = &args.dir {
+        return dir.clone();
+    }
+
+    let existing = practice::existing_dir();
+    if !starts && !args.without_root && practice::is_practice_dir(&existing) {
+        existing
+    } else {
+        practice::default_dir(args.without_root)
+    }
 }
 
 fn status(options: &Options) -> Result<Exit> {

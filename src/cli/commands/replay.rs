@@ -1,7 +1,7 @@
 //! `quorate replay` and `quorate demo`: play back a run log or the bundled recording.
 
 use std::{
-    io,
+    io::{self, Stdout, Write},
     path::{Path, PathBuf},
     thread,
     time::Duration,
@@ -17,6 +17,7 @@ use crate::{
     },
     cli::{args::GlobalArgs, output::terminal_table},
     event::{Ended, RunEvent},
+    logic::record::Record,
     runtime::history::{
         chapters::{Chapter, index_at},
         excerpt::{Excerpt, split_poster},
@@ -114,12 +115,15 @@ fn play(
     pace: &PlaybackArgs,
     follow: bool,
 ) -> Result<Exit> {
-    let shown = (!follow).then(|| shown_chapters(&log, &excerpt)).transpose()?;
+    let shown = if follow { None } else { Some(shown_chapters(&log, &excerpt)?) };
     if global.wants_tui() {
         return play_in_tui(log, excerpt, pace, follow);
     }
+
     // A script gets the whole log, unless it asks for a part.
-    let shown = shown.filter(|_| !global.json || excerpt.has_bounds());
+    if global.json && !excerpt.has_bounds() {
+        return play_plain(global, log, None, follow);
+    }
     play_plain(global, log, shown.as_deref().map(|shown| split_poster(shown).1), follow)
 }
 
@@ -155,31 +159,11 @@ fn play_plain(
     shown: Option<&[Chapter]>,
     follow: bool,
 ) -> Result<Exit> {
-    let mut reporter = Reporter::new(io::stdout(), global.output_options()).with_full_summary();
+    let mut player = PlainPlayer::new(global, shown);
     let mut events = log.events(0);
-    let (mut start_ms, mut has_summary) = (0, true);
     loop {
         for record in events.by_ref() {
-            let mut record = record.wrap_err("failed to read the log")?;
-            let is_start = matches!(record.event, RunEvent::RunStarted(_));
-            // As text, each run has its own summary and its own clock.
-            if let Some(ended) = reporter.state().ended.filter(|_| is_start && !global.json) {
-                if has_summary {
-                    reporter.finish(ended, &terminal_table(reporter.state()))?;
-                }
-                start_ms = record.ms;
-            }
-            let is_shown = shown.is_none_or(|shown| index_at(shown, record.ms).is_some());
-            // A summary is cut along with its run's verdict.
-            if is_start || reporter.state().ended.is_none() {
-                has_summary = is_shown;
-            }
-            record.ms = record.ms.saturating_sub(start_ms);
-            if is_shown {
-                reporter.report(&record)?;
-            } else {
-                reporter.skip(&record);
-            }
+            player.play(record.wrap_err("failed to read the log")?)?;
         }
         if !follow || log.ended().is_some() {
             break;
@@ -187,14 +171,64 @@ fn play_plain(
         thread::sleep(POLL_INTERVAL);
         log.refresh().wrap_err("failed to read the log")?;
     }
-    if has_summary {
-        let ended = log.ended().unwrap_or(Ended::Incomplete);
-        reporter.finish(ended, &terminal_table(reporter.state()))?;
-    }
+    player.finish_run(log.ended().unwrap_or(Ended::Incomplete))?;
+
     if !global.quiet && !global.json {
         for note in log.notes() {
-            io::Write::write_all(&mut io::stderr(), format!("quorate: {note}\n").as_bytes())?;
+            io::stderr().write_all(format!("quorate: {note}\n").as_bytes())?;
         }
     }
     Ok(Exit::Success)
+}
+
+/// Prints the records of a log, which can have several runs.
+struct PlainPlayer<'a> {
+    reporter: Reporter<Stdout>,
+    /// `None`: the whole log.
+    shown: Option<&'a [Chapter]>,
+    is_json: bool,
+    /// When the current run began, in the log's time.
+    start_ms: u64,
+    /// Whether the current run gets a summary.
+    has_summary: bool,
+}
+
+impl<'a> PlainPlayer<'a> {
+    fn new(global: &GlobalArgs, shown: Option<&'a [Chapter]>) -> Self {
+        let reporter = Reporter::new(io::stdout(), global.output_options()).with_full_summary();
+        Self { reporter, shown, is_json: global.json, start_ms: 0, has_summary: true }
+    }
+
+    fn play(&mut self, mut record: Record) -> Result<()> {
+        let is_start = matches!(record.event, RunEvent::RunStarted(_));
+        // As text, each run has its own summary and its own clock.
+        if is_start
+            && !self.is_json
+            && let Some(ended) = self.reporter.state().ended
+        {
+            self.finish_run(ended)?;
+            self.start_ms = record.ms;
+        }
+
+        let is_shown = self.shown.is_none_or(|shown| index_at(shown, record.ms).is_some());
+        // A summary is cut along with its run's verdict.
+        if is_start || self.reporter.state().ended.is_none() {
+            self.has_summary = is_shown;
+        }
+
+        record.ms = record.ms.saturating_sub(self.start_ms);
+        if is_shown {
+            self.reporter.report(&record)?;
+        } else {
+            self.reporter.skip(&record);
+        }
+        Ok(())
+    }
+
+    fn finish_run(&mut self, ended: Ended) -> Result<()> {
+        if self.has_summary {
+            self.reporter.finish(ended, &terminal_table(self.reporter.state()))?;
+        }
+        Ok(())
+    }
 }

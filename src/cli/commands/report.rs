@@ -24,6 +24,7 @@ use crate::{
         output::{print_note, terminal_width},
     },
     event::words::count,
+    logic::record::Record,
     runtime::history::runs,
     ui::export::report::{
         self, Detail, answers,
@@ -74,22 +75,28 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(out) = &args.out {
         check_output_path(out, args.force)?;
     }
-    let mut events = Recording::open(global.quiet, &args.log)?.events;
-    if let Some(log) = find_log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
-        events = lab_events(&log);
-    }
-    super::course::note_if_not_followed(global, &events)?;
-    if args.anonymous {
-        events = anonymize_events(&events, &mut [])?;
-    }
-    let text =
-        report::markdown(&events, if args.commands { Detail::Commands } else { Detail::Summary });
+
+    let events = load_events(global, args)?;
+    let detail = if args.commands { Detail::Commands } else { Detail::Summary };
+    let text = report::markdown(&events, detail);
+
     if let Some(out) = &args.out {
         let is_lab = runs::split(&events).iter().any(|run| run.state.is_lab());
         return save(global, args, out, text, is_lab);
     }
     io::stdout().write_all(text.as_bytes())?;
     Ok(Exit::Success)
+}
+
+/// The runs of the whole lab, or only those in the file that the user has named.
+fn load_events(global: &GlobalArgs, args: &ReportArgs) -> Result<Vec<Record>> {
+    let mut events = Recording::open(global.quiet, &args.log)?.events;
+    if let Some(log) = find_log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
+        events = lab_events(&log);
+    }
+    super::course::note_if_not_followed(global, &events)?;
+
+    if args.anonymous { anonymize_events(&events, &mut []) } else { Ok(events) }
 }
 
 /// Writes the report. The answers in a report that it replaces stay.
@@ -111,8 +118,12 @@ fn save(
             writeln!(io::stderr(), "{} {note} {}", out.display(), kept.display())?;
         }
     }
+
     let exit = write_and_announce(global, out, text.as_bytes(), args.force)?;
-    if let Some(left) = answers::unanswered(&text, None).filter(|left| is_lab && !left.is_empty()) {
+    if is_lab
+        && let Some(left) = answers::unanswered(&text, None)
+        && !left.is_empty()
+    {
         print_note(global, &format!("It has {} to answer.", count(left.len(), "question")))?;
     }
     Ok(exit)
@@ -137,37 +148,54 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         checks = Some(verify::verify(&text, demo).map_err(|error| refuse(&error))?);
         vec![mark(&name, &text)]
     } else {
-        let listing = Listing::of(&args.verify);
-        // Even with --quiet, since it may be a student's only file.
-        for (path, reason) in &listing.skipped {
-            let path = sanitize::line(path.as_os_str().as_encoded_bytes());
-            writeln!(io::stderr(), "Skipped {path}: {reason}")?;
-        }
-
-        let rows = listing.read()?.map(|Submission { path, text }| {
-            let name = path.display().to_string();
-            match text {
-                Ok(text) => mark(&name, &text),
-                Err(error) => Row::unreadable(&name, &error.to_string()),
-            }
-        });
-        rows.collect()
+        verify_many(&args.verify, mark)?
     };
     let rows = marks::compare(rows);
 
-    let output = if args.csv {
-        marks::csv(&rows)?
-    } else if global.json {
-        let lines = rows.iter().map(|row| Ok(serde_json::to_string(row)? + "\n"));
-        lines.collect::<Result<String>>()?.into_bytes()
-    } else if args.answers {
-        marks::answer_sheet(&rows).into_bytes()
-    } else if let Some(checks) = checks {
-        (marks::rows_of_table(&rows, terminal_width()) + &sanitize::text(&checks.to_string()))
-            .into_bytes()
-    } else {
-        marks::table(&rows, terminal_width()).into_bytes()
-    };
-    io::stdout().write_all(&output)?;
+    let checks = checks.map(|checks| checks.to_string());
+    io::stdout().write_all(&format_marks(global, args, &rows, checks.as_deref())?)?;
     Ok(if rows.iter().any(Row::is_suspect) { Exit::Incomplete } else { Exit::Success })
+}
+
+/// Marks each report in `paths`, which are files or folders. `mark` takes a name and the content.
+fn verify_many(paths: &[PathBuf], mark: impl Fn(&str, &str) -> Row) -> Result<Vec<Row>> {
+    let listing = Listing::of(paths);
+    // Even with --quiet, since it may be a student's only file.
+    for (path, reason) in &listing.skipped {
+        let path = sanitize::line(path.as_os_str().as_encoded_bytes());
+        writeln!(io::stderr(), "Skipped {path}: {reason}")?;
+    }
+
+    let rows = listing.read()?.map(|Submission { path, text }| {
+        let name = path.display().to_string();
+        match text {
+            Ok(text) => mark(&name, &text),
+            Err(error) => Row::unreadable(&name, &error.to_string()),
+        }
+    });
+    Ok(rows.collect())
+}
+
+/// `checks` lists what was verified, if the user has named a single report.
+fn format_marks(
+    global: &GlobalArgs,
+    args: &ReportArgs,
+    rows: &[Row],
+    checks: Option<&str>,
+) -> Result<Vec<u8>> {
+    if args.csv {
+        return Ok(marks::csv(rows)?);
+    }
+
+    let text = if global.json {
+        let lines = rows.iter().map(|row| Ok(serde_json::to_string(row)? + "\n"));
+        lines.collect::<Result<String>>()?
+    } else if args.answers {
+        marks::answer_sheet(rows)
+    } else if let Some(checks) = checks {
+        marks::rows_of_table(rows, terminal_width()) + &sanitize::text(checks)
+    } else {
+        marks::table(rows, terminal_width())
+    };
+    Ok(text.into_bytes())
 }

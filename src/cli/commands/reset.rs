@@ -39,7 +39,8 @@ pub(crate) struct ResetArgs {
 
 pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
     let mut loaded = load_cluster(global, &args.target)?;
-    let (name, nodes) = (&loaded.cluster.name, loaded.cluster.members.len());
+    let name = &loaded.cluster.name;
+    let nodes = loaded.cluster.members.len();
     let given = args.confirm.as_ref().map(ClusterName::as_str);
     if given.is_none()
         && let Some(warning) = reset_warning(&loaded)

@@ -26,6 +26,7 @@ use crate::{
         script::quote,
         steps::{Consents, Operation, Request},
     },
+    runtime::backup::Rehearsal,
     ui::plain::lines::Paint,
 };
 
@@ -62,6 +63,7 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     let mut consents = Consents { gone, ..Consents::default() };
     args.consents.add_to(&mut consents);
     check_argument_order(args)?;
+
     let loaded = up::load(global, &args.target, &consents)?;
     // Without `--confirm`, the run asks once it has shown its plan.
     if let Some(given) = &args.confirm {
@@ -72,23 +74,14 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     for node in args.gone.iter().chain(&args.consents.move_aside) {
         loaded.member(node)?;
     }
+
     let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
     let nodes = backups::nodes(&loaded, Arc::clone(&connector))?;
     let snapshot = with_progress_bar(global, "Copying", |progress| {
         backups::open_argument(&loaded, &nodes, &args.file, progress)
     })?;
     if args.rehearse {
-        let rehearsal = rehearse(global, &nodes, &snapshot)?;
-        let paint = Paint(global.output_options().color);
-        let line = if global.json {
-            serde_json::to_string_pretty(&rehearsal)?
-        } else {
-            format!("{} {}", paint.green("✓"), rehearsal.summary())
-        };
-        writeln!(io::stdout(), "{line}")?;
-        for warning in rehearsal.warnings() {
-            writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
-        }
+        print_rehearsal(global, &rehearse(global, &nodes, &snapshot)?)?;
         return Ok(Exit::Success);
     }
 
@@ -99,11 +92,26 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     up::launch(global, &loaded, config, connector)
 }
 
+fn print_rehearsal(global: &GlobalArgs, rehearsal: &Rehearsal) -> Result<()> {
+    let paint = Paint(global.output_options().color);
+    let line = if global.json {
+        serde_json::to_string_pretty(rehearsal)?
+    } else {
+        format!("{} {}", paint.green("✓"), rehearsal.summary())
+    };
+    writeln!(io::stdout(), "{line}")?;
+
+    for warning in rehearsal.warnings() {
+        writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
+    }
+    Ok(())
+}
+
 /// Every other command takes the cluster first.
 fn check_argument_order(args: &RestoreArgs) -> Result<()> {
     let is_snapshot = |word: &&str| {
         let path = parse_path(word);
-        input_file::is_snapshot(&path) || word.contains(":/") && !path.exists()
+        input_file::is_snapshot(&path) || (word.contains(":/") && !path.exists())
     };
     match args.target.cluster.as_deref().filter(is_snapshot) {
         Some(file) => Err(usage_error(format!(

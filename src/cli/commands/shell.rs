@@ -1,7 +1,6 @@
 //! `quorate shell`: opens a shell on a node. In plain mode, first prints the next step's lesson.
 
 use std::{
-    fmt::Write as _,
     io::{self, IsTerminal, Write as _},
     os::unix::process::CommandExt,
     sync::Arc,
@@ -56,6 +55,7 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
     let loaded = args.target.find()?;
     let member = loaded.member(&args.node)?;
     ensure_readable(&loaded)?;
+
     let plain_terminal = io::stdin().is_terminal() && !global.wants_tui() && !global.quiet;
     if global.plain || plain_terminal {
         let paint = Paint(global.output_options().color);
@@ -67,6 +67,7 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
         );
         io::stderr().write_all(text.as_bytes())?;
     }
+
     Err(ssh_command(&loaded, member)?.exec()).wrap_err("failed to start ssh")
 }
 
@@ -98,25 +99,8 @@ fn format_lesson(
     observed: &ObservedStep,
     paint: Paint,
 ) -> String {
-    let (step, lesson) = (observed.step, lesson_for(observed.step, loaded.etcd.version.is_some()));
-    let position =
-        Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |position| position + 1);
-    let title = format!(
-        "Step {position} of {}: {}, on {}",
-        Step::BOOTSTRAP.len(),
-        lesson.title,
-        member.name
-    );
-    let mut out = format!("{}\n", paint.bold(&title));
-    let rationale = lesson.purpose.iter().find_map(|block| match block {
-        Block::Text(rationale) => Some(rationale.replace('\n', " ").replace('*', "")),
-        Block::Code(_) => None,
-    });
-    for line in
-        text::wrap(&first_sentences(&rationale.unwrap_or_default()), LESSON_WIDTH, "  ", "  ")
-    {
-        out = out + &line + "\n";
-    }
+    let mut lines = introduction(loaded, member, observed.step, paint);
+
     // For a task that has no one-line command.
     let whole_file = format!("(the whole file: quorate plan {} --as sh)", loaded.argument());
     let mut commands = Vec::new();
@@ -125,23 +109,61 @@ fn format_lesson(
         let output = Feedback(differences).lines().next().unwrap_or_default();
         let (sign, detail) =
             if *done { (paint.green("✓"), item.check) } else { (paint.red("✗"), output) };
-        // Writing to a String cannot fail.
-        let _ = writeln!(out, "  {sign} {:24} {detail}", item.goal);
+        lines.push(format!("  {sign} {:24} {detail}", item.goal));
         if !done {
             let command = Feedback(differences).command().or(task.command.as_deref());
             commands.push(command.unwrap_or(&whole_file).to_owned());
         }
     }
+    lines.extend(mistakes(loaded, member, observed, paint));
+
+    let commands = format!("Type this, or do it your own way:   {}", commands.join("; "));
+    lines.extend(text::wrap(&commands, LESSON_WIDTH, "  ", "    "));
+    lines.push("  To check again, type exit and run the same command.".to_owned());
+    lines.join("\n") + "\n\n"
+}
+
+/// The step's title, and the beginning of its purpose.
+fn introduction(loaded: &LoadedCluster, member: &Member, step: Step, paint: Paint) -> Vec<String> {
+    let lesson = lesson_for(step, loaded.etcd.version.is_some());
+    let position = Step::BOOTSTRAP
+        .iter()
+        .position(|candidate| *candidate == step)
+        .map_or(0, |index| index + 1);
+    let title = format!(
+        "Step {position} of {}: {}, on {}",
+        Step::BOOTSTRAP.len(),
+        lesson.title,
+        member.name
+    );
+
+    let rationale = lesson.purpose.iter().find_map(|block| match block {
+        Block::Text(rationale) => Some(rationale.replace('\n', " ").replace('*', "")),
+        Block::Code(_) => None,
+    });
+    let rationale = first_sentences(&rationale.unwrap_or_default());
+
+    let mut lines = vec![paint.bold(&title)];
+    lines.extend(text::wrap(&rationale, LESSON_WIDTH, "  ", "  "));
+    lines
+}
+
+/// One line for each common mistake that the probes have found.
+fn mistakes(
+    loaded: &LoadedCluster,
+    member: &Member,
+    observed: &ObservedStep,
+    paint: Paint,
+) -> Vec<String> {
     let output: Vec<_> =
         observed.tasks.iter().flat_map(|(.., differences)| differences.clone()).collect();
+    let mut lines = Vec::new();
     for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
     {
         let mistake = mistake.for_cluster(&loaded.argument()).finding();
-        let _ = writeln!(out, "  {} {} {}", paint.yellow("!"), mistake.says, mistake.remedy);
+        lines.push(format!("  {} {} {}", paint.yellow("!"), mistake.says, mistake.remedy));
     }
-    let commands = format!("Type this, or do it your own way:   {}", commands.join("; "));
-    let commands = text::wrap(&commands, LESSON_WIDTH, "  ", "    ").join("\n");
-    format!("{out}{commands}\n  To check again, type exit and run the same command.\n\n")
+    lines
 }
 
 /// Keeps the sentences that fit in two lines, so that the lesson and the login banner fit on

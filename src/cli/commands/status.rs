@@ -58,6 +58,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         io::stdout().write_all(metrics(&loaded, &report)?.as_bytes())?;
         return Ok(Exit::Success);
     }
+
     let name = &loaded.cluster.name;
     let summary = summarize(&loaded, &report);
     let out = if global.json {
@@ -98,7 +99,10 @@ fn metrics(loaded: &LoadedCluster, report: &StatusReport) -> Result<String> {
     // The cluster's health matters more than an unreadable list of its clients.
     let clients = match client_expiry::list(loaded) {
         Ok(clients) => Some(clients.into_iter().map(|client| (client.label, client.end_unix))),
-        Err(error) => writeln!(io::stderr(), "quorate: {error}").map(|()| None)?,
+        Err(error) => {
+            writeln!(io::stderr(), "quorate: {error}")?;
+            None
+        }
     };
     let timing = prometheus::Timing {
         now: report.now_unix,

@@ -7,6 +7,7 @@ use std::{
 
 use clap::Args;
 use color_eyre::eyre::Result;
+use itertools::Itertools;
 
 use crate::{
     app::{
@@ -81,7 +82,8 @@ impl ConsentArgs {
         consents.move_aside.extend(self.move_aside.iter().cloned());
         consents.kept =
             KeptSettings { version: self.keep_version, data_dir: self.keep_data_dir.clone() };
-        (consents.adopt, consents.accept_older_file) = (self.adopt, self.accept_older_file);
+        consents.adopt = self.adopt;
+        consents.accept_older_file = self.accept_older_file;
     }
 }
 
@@ -124,6 +126,7 @@ pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Re
     let consents = &mut request.consents;
     args.consents.add_to(consents);
     consents.remove.clone_from(&args.remove);
+
     let loaded = load(global, &args.target, consents)?;
     if let Some(given) = &args.confirm {
         Confirmation::EndCluster
@@ -153,18 +156,19 @@ fn confirm_disposable(
         let file = loaded.file.display();
         return Err(usage_error(format!("--disposable needs disposable = true in {file}")));
     }
-    if !disposable::needs_confirmation(loaded) || given.is_none() && global.wants_tui() {
+    if !disposable::needs_confirmation(loaded) || (given.is_none() && global.wants_tui()) {
         return Ok(());
     }
+
     let can_ask = !global.json && !global.yes && io::stdin().is_terminal();
-    let addresses: Vec<_> =
-        loaded.cluster.members.iter().map(|member| member.address.to_string()).collect();
+    let addresses = loaded.cluster.members.iter().map(|member| member.address).join(", ");
     let machines = format!(
-        "The cluster file says that these machines are disposable: {}\n\
-         A course runs its scripts on them as root.",
-        addresses.join(", ")
+        "The cluster file says that these machines are disposable: {addresses}\n\
+         A course runs its scripts on them as root."
     );
-    let ask = |question: &str| can_ask.then(|| ask::line(&format!("{machines}\n{question}")))?;
+    let ask = |question: &str| {
+        if can_ask { ask::line(&format!("{machines}\n{question}")) } else { None }
+    };
     Confirmation::Disposable.require(&loaded.cluster.name, given, ask).map_err(app::Error::from)?;
     Ok(disposable::confirm(loaded)?)
 }
@@ -210,21 +214,15 @@ pub(super) fn launch(
     if config.approved || !global.wants_tui() {
         return run_plain(global, loaded, config, connector);
     }
+
     let mut terminal = terminal::Session::default();
-    Ok(
-        match interactive::run_loop(
-            &mut terminal,
-            loaded,
-            &config,
-            Some(&connector),
-            None,
-            Vec::new(),
-        )? {
-            interactive::NextAction::Exit(exit) => exit,
-            // There is no wizard to return to.
-            interactive::NextAction::Back { .. } => Exit::Stopped,
-        },
-    )
+    let next =
+        interactive::run_loop(&mut terminal, loaded, &config, Some(&connector), None, Vec::new())?;
+    Ok(match next {
+        interactive::NextAction::Exit(exit) => exit,
+        // There is no wizard to return to.
+        interactive::NextAction::Back { .. } => Exit::Stopped,
+    })
 }
 
 pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {

@@ -15,10 +15,14 @@ use crate::{
             self, folder_scan,
             sorting::{SortedFolder, sort_folder},
         },
+        cluster_file::LoadedCluster,
         user_files::parse_path,
     },
     cli::args::{GlobalArgs, Target},
-    pki::{Need, sort::Column},
+    pki::{
+        Need,
+        sort::{Column, Serves, Sorted},
+    },
     ui::plain::{ask::TerminalPrompter, lines::Paint},
 };
 
@@ -31,6 +35,7 @@ pub(crate) fn sort(
     let loaded = target.find()?;
     let folder = folder.to_str().map_or_else(|| folder.to_owned(), parse_path);
     let scan = folder_scan::read(&folder).map_err(|error| app::Error::Certificate(error.into()))?;
+
     let members = loaded.cluster.members.iter();
     let needs: Vec<_> =
         members.map(|member| Need::member(member.name.clone(), member.address.ip())).collect();
@@ -38,8 +43,35 @@ pub(crate) fn sort(
         sort_folder(scan, loaded.dir(), &needs, &TerminalPrompter, &mut Vec::new());
     let now = jiff::Timestamp::now().as_second();
     let columns = sorted.judge(&assignment, |_| now);
+
     let paint = Paint(global.output_options().color);
     let mut out = io::stdout();
+    print_counts(&mut out, &folder, &sorted)?;
+    for column in &columns {
+        print_member(&mut out, paint, column)?;
+    }
+    for file in request_keys {
+        writeln!(out, "key found with its request: {file}")?;
+    }
+    for (file, message) in problems {
+        writeln!(out, "{} {file} {message}", paint.yellow("!"))?;
+    }
+
+    if !columns.iter().all(Column::serves) {
+        writeln!(
+            io::stderr(),
+            "quorate: to ask your CA team for what is missing: quorate certs request {}",
+            loaded.argument()
+        )?;
+        return Ok(Exit::Incomplete);
+    }
+    if let Some(into) = into {
+        copy_as_pem(&loaded, &sorted, &assignment, into)?;
+    }
+    Ok(Exit::Success)
+}
+
+fn print_counts(out: &mut dyn Write, folder: &Path, sorted: &Sorted) -> io::Result<()> {
     let counts = sorted.counts();
     writeln!(
         out,
@@ -50,50 +82,36 @@ pub(crate) fn sort(
         counts.leaves,
         counts.keys,
         if counts.keys == 1 { "key" } else { "keys" }
-    )?;
-    for column in &columns {
-        if column.rows.is_empty() {
-            writeln!(
-                out,
-                "{}\n  {} no certificate for this member",
-                column.member,
-                paint.red("✗")
-            )?;
-        } else {
-            writeln!(out, "{}  ({})", column.member, column.facts.files.join(", "))?;
-            print_checks(&mut out, paint, &column.rows)?;
-        }
+    )
+}
+
+fn print_member(out: &mut dyn Write, paint: Paint, column: &Column) -> io::Result<()> {
+    let member = &column.member;
+    if column.rows.is_empty() {
+        return writeln!(out, "{member}\n  {} no certificate for this member", paint.red("✗"));
     }
-    for file in request_keys {
-        writeln!(out, "key found with its request: {file}")?;
+    writeln!(out, "{member}  ({})", column.facts.files.join(", "))?;
+    print_checks(out, paint, &column.rows)
+}
+
+/// Writes the chosen files, and prints the `[tls]` table that names them.
+fn copy_as_pem(
+    loaded: &LoadedCluster,
+    sorted: &Sorted,
+    assignment: &Serves,
+    into: &Path,
+) -> Result<()> {
+    let set =
+        sorted.set_with_ca_key(assignment).wrap_err("failed to write the certificates as PEM")?;
+    certificates::new_ca::keep_if_imported(loaded, assignment)
+        .wrap_err("failed to update cluster.lock")?;
+    print_paths(&certificates::replace_with(set, into)?)?;
+
+    let paths = assignment.paths();
+    writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
+    for (key, path) in [("ca", paths.ca), ("cert", paths.cert), ("key", paths.key)] {
+        let path = app::user_files::relative_to(loaded.dir(), &into.join(path));
+        writeln!(io::stderr(), "{key} = \"{}\"", path.display())?;
     }
-    for (file, message) in problems {
-        writeln!(out, "{} {file} {message}", paint.yellow("!"))?;
-    }
-    if !columns.iter().all(Column::serves) {
-        writeln!(
-            io::stderr(),
-            "quorate: to ask your CA team for what is missing: quorate certs request {}",
-            loaded.argument()
-        )?;
-        return Ok(Exit::Incomplete);
-    }
-    if let Some(into) = into {
-        let set = sorted
-            .set_with_ca_key(&assignment)
-            .wrap_err("failed to write the certificates as PEM")?;
-        certificates::new_ca::keep_if_imported(&loaded, &assignment)
-            .wrap_err("failed to update cluster.lock")?;
-        print_paths(&certificates::replace_with(set, into)?)?;
-        let paths = assignment.paths();
-        writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
-        for (key, path) in [("ca", paths.ca), ("cert", paths.cert), ("key", paths.key)] {
-            writeln!(
-                io::stderr(),
-                "{key} = \"{}\"",
-                app::user_files::relative_to(loaded.dir(), &into.join(path)).display()
-            )?;
-        }
-    }
-    Ok(Exit::Success)
+    Ok(())
 }

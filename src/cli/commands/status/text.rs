@@ -1,5 +1,7 @@
 //! The output of `quorate status` for people.
 
+use itertools::Itertools;
+
 use super::{Summary, certificate_warning};
 use crate::{
     app::{Exit, status::StatusReport},
@@ -91,13 +93,15 @@ fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
 
 /// quorate knows only the files that it has written, and nothing about an application's health.
 fn application_line(applications: &[(Client, &str)]) -> String {
-    let all = applications.iter().map(|(client, state)| format!("for {client}: {state}"));
-    let all = all.collect::<Vec<_>>().join("; ");
+    let all =
+        applications.iter().map(|(client, state)| format!("for {client}: {state}")).join("; ");
     if all.is_empty() { all } else { format!("\nConnection files {all}.\n") }
 }
 
 fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
-    let warnings =
-        backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.with_remedy()));
+    let warnings = backups
+        .warnings
+        .iter()
+        .map(|warning| format!("{} {}\n", paint.yellow("!"), warning.with_remedy()));
     format!("\n{}\n{}", backups.headline(now_unix), warnings.collect::<String>())
 }
