@@ -14,7 +14,7 @@ use std::{
 };
 
 pub(crate) use self::client_status::client_statuses;
-use self::{certificate::Certified, proof::Tester};
+use self::{certificate::Certified, hosts::Hosts, proof::Tester};
 use super::{
     Exit, FailedTo, Result,
     certificates::{
@@ -144,14 +144,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     let client = request.client.clone();
     let now_unix = jiff::Timestamp::now().as_second();
 
-    let metrics_hosts =
-        if client.api() == Api::Metrics { hosts::for_metrics(loaded) } else { None };
-    let has_certificate = metrics_hosts.is_none();
-    if has_certificate {
-        require_tls(loaded, request.ssh.is_none())?;
-    }
-    let members = metrics_hosts.unwrap_or_else(|| hosts::for_clients(loaded));
-
+    let Ports { members, has_certificate } = choose_ports(loaded, &request)?;
     let earlier = client_status::known(loaded).map_err(ApplicationError::UnreadableList)?;
     let before = earlier.iter().find(|earlier| earlier.client == client);
     let folder = choose_folder(&request, &earlier)?;
@@ -215,6 +208,24 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         cluster: loaded.argument(),
         now_unix,
     })
+}
+
+/// Where an application reaches the members.
+struct Ports {
+    members: Hosts,
+    has_certificate: bool,
+}
+
+/// Prefers the metrics port for an application that needs no more.
+fn choose_ports(loaded: &LoadedCluster, request: &Request<'_>) -> Result<Ports> {
+    if request.client.api() == Api::Metrics
+        && let Some(members) = hosts::for_metrics(loaded)
+    {
+        return Ok(Ports { members, has_certificate: false });
+    }
+
+    require_tls(loaded, request.ssh.is_none())?;
+    Ok(Ports { members: hosts::for_clients(loaded), has_certificate: true })
 }
 
 /// An application that is set up only needs to know where the files go.

@@ -54,6 +54,7 @@ pub(crate) fn obtain(
         keys::missing(loaded)
     };
     let wants_root_user = target.copy_keys && need == Need::All && lacks_root_user(loaded);
+
     let has_enough = match need {
         Need::None if !target.copy_keys => true,
         Need::Any if !target.copy_keys => keys::can_connect(loaded, &missing),

@@ -17,7 +17,7 @@ use crate::{
         plain_run::{load_cluster, plain_connector, run_engine},
     },
     event::{Ended, Intent},
-    logic::findings::FindingId,
+    logic::{findings::FindingId, steps::backup::status::BackupStatus},
     ui::plain::Reporter,
 };
 
@@ -49,20 +49,28 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
 
     let mut exit = Exit::from(ended);
     if ended != Ended::Stopped {
-        let backups = backups::status(&loaded, &connector);
-        if !global.json && !global.quiet {
-            writeln!(io::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
-        }
-        // The run itself has reported failed and overdue backups.
-        for damage in
-            backups.warnings.iter().filter(|warning| warning.id() == FindingId::BackupDamaged)
-        {
-            writeln!(io::stderr(), "! {}", damage.with_remedy())?;
-            if exit == Exit::Success {
-                exit = Exit::NeedsAttention;
-            }
+        let is_damaged = print_backups(global, &backups::status(&loaded, &connector))?;
+        if is_damaged && exit == Exit::Success {
+            exit = Exit::NeedsAttention;
         }
     }
+
     reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(exit)
+}
+
+/// Returns whether a backup is damaged. The run itself has reported failed and overdue backups.
+fn print_backups(global: &GlobalArgs, backups: &BackupStatus) -> io::Result<bool> {
+    if !global.json && !global.quiet {
+        writeln!(io::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
+    }
+
+    let mut is_damaged = false;
+    for warning in &backups.warnings {
+        if warning.id() == FindingId::BackupDamaged {
+            writeln!(io::stderr(), "! {}", warning.with_remedy())?;
+            is_damaged = true;
+        }
+    }
+    Ok(is_damaged)
 }
