@@ -13,6 +13,7 @@ pub mod host_keys;
 pub mod https;
 pub mod keys;
 mod login;
+mod login_log;
 mod metered;
 pub mod network;
 pub mod numeric_name;

@@ -11,6 +11,7 @@
 
 mod agent;
 mod at_once;
+mod debug_log;
 mod download;
 mod floods;
 mod host_keys;

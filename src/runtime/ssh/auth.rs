@@ -17,6 +17,7 @@ use std::{
 };
 
 use ssh2::{Agent, ErrorCode};
+use tracing::debug;
 use zeroize::Zeroizing;
 
 use self::{
@@ -25,7 +26,9 @@ use self::{
 };
 use super::{
     connect::{AuthMethod, ConnectError},
+    host_keys::fingerprint,
     keys::{KeyCache, KeyFile, wire_format},
+    login_log::printable,
     prompt::{Prompt, Prompter, Reply},
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
@@ -101,7 +104,11 @@ impl AgentEntries {
         let matching = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
         let (keys, certificates) =
             matching.partition(|key| Some(key.blob()) == file.public.as_deref());
-        Self { keys, certificates }
+        let entries = Self { keys, certificates };
+        if !entries.keys.is_empty() {
+            debug!("the key {}: the agent's copy is used", printable(file.path.display()));
+        }
+        entries
     }
 
     /// Certificates come before their key, as in ssh.
@@ -159,6 +166,7 @@ impl Authenticator<'_> {
     /// Returns the methods that the server accepts after the keys; `None` once authenticated.
     fn try_keys(&mut self, mut methods: String) -> Result<Option<String>, ConnectError> {
         if !methods.contains("publickey") {
+            debug!("keys: skipped (the server does not offer publickey)");
             return Ok(Some(methods));
         }
 
@@ -226,16 +234,24 @@ impl Authenticator<'_> {
 
     /// After a timeout, another call continues to wait for the same answer.
     fn request_methods(&self, timeout: Duration) -> Result<Option<String>, WaitError> {
-        self.session.with_retry(timeout, |s| {
+        let methods = self.session.with_retry(timeout, |s| {
             let methods = s.auth_methods(&self.settings.user).map(str::to_owned);
             if s.authenticated() { Ok(None) } else { methods.map(Some) }
-        })
+        })?;
+
+        if let Some(methods) = &methods {
+            debug!("the server offers: {}", printable(methods));
+        }
+        Ok(methods)
     }
 
     /// Lists the keys in the order to try them. If the agent has a file's key, the agent is used.
     fn offers(&self, agent: Option<&Agent>) -> Result<Vec<Offer>, ConnectError> {
         let agent_keys = agent.and_then(|a| a.identities().ok()).unwrap_or_default();
         let mut agent_keys: Vec<_> = agent_keys.into_iter().map(Arc::new).collect();
+        if agent.is_some() {
+            log_agent_keys(&agent_keys);
+        }
 
         let mut preferred = Vec::new();
         if let Some(path) = self.configured_key {
@@ -259,7 +275,11 @@ impl Authenticator<'_> {
             }
         }
 
-        if !self.settings.identities_only {
+        if self.settings.identities_only {
+            for key in agent_keys {
+                debug!("the agent's key {}: skipped (IdentitiesOnly)", printable(key.comment()));
+            }
+        } else {
             preferred.extend(agent_keys.into_iter().map(|key| Offer::Agent(key, None)));
         }
         // Try keys that need a passphrase last.
@@ -269,26 +289,40 @@ impl Authenticator<'_> {
     /// The identity files that can be read, except the configured key.
     fn other_identity_files(&self) -> impl Iterator<Item = KeyFile> {
         let paths = self.settings.identities.iter();
-        paths
-            .filter(|path| Some(path.as_path()) != self.configured_key)
-            .filter_map(|path| KeyFile::read(path).ok())
+        paths.filter(|path| Some(path.as_path()) != self.configured_key).filter_map(|path| {
+            let file = KeyFile::read(path).inspect_err(|error| {
+                debug!("the key {}: skipped ({})", printable(path.display()), printable(error));
+            });
+            file.ok()
+        })
     }
 
     /// Connects to the agent, if one is configured and responds.
     fn agent(&mut self) -> Result<Option<Agent>, ConnectError> {
-        let Some(socket) = self.settings.agent.clone() else { return Ok(None) };
+        let Some(socket) = self.settings.agent.clone() else {
+            debug!("agent: none is configured");
+            return Ok(None);
+        };
+        debug!("agent: {}", printable(socket.display()));
         let cancel = &self.session.cancel;
         let no_response = format!("the agent at {} (does not answer)", socket.display());
 
         let path = socket.clone();
         let ping = cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path));
         if !matches!(ping, Some(Ok(()))) {
+            let reason =
+                ping.and_then(Result::err).map_or_else(|| "no answer".to_owned(), printable);
+            debug!("agent: skipped ({reason})");
             self.tried.push(no_response);
             return if cancel.is_cancelled() { Err(ConnectError::Cancelled) } else { Ok(None) };
         }
 
-        let Ok(mut agent) = self.session.inner.agent() else { return Ok(None) };
-        if agent.set_identity_path(&socket).is_err() {
+        let log_skip =
+            |error: &ssh2::Error| debug!("agent: skipped ({})", printable(reason(error)));
+        let Ok(mut agent) = self.session.inner.agent().inspect_err(log_skip) else {
+            return Ok(None);
+        };
+        if agent.set_identity_path(&socket).inspect_err(log_skip).is_err() {
             return Ok(None);
         }
 
@@ -298,7 +332,8 @@ impl Authenticator<'_> {
         });
         match listed {
             Some(Ok(agent)) => Ok(Some(agent)),
-            Some(Err(_)) => {
+            Some(Err(error)) => {
+                log_skip(&error);
                 self.tried.push(no_response);
                 Ok(None)
             }
@@ -411,6 +446,7 @@ impl Authenticator<'_> {
 
     /// Records a key that cannot be offered.
     fn skip_key(&mut self, name: &str, reason: &str) -> AuthResult {
+        debug!("{}: skipped ({reason})", printable(name));
         self.tried.push(format!("{name} ({reason})"));
         AuthResult::Refused
     }
@@ -427,12 +463,12 @@ impl Authenticator<'_> {
         name: String,
         result: Result<(), WaitError>,
     ) -> Result<AuthResult, ConnectError> {
+        log_attempt(&name, &result);
         let Err(error) = result else { return Ok(self.success_or_partial()) };
         self.tried.push(name);
 
-        let unverified = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED);
         match error {
-            WaitError::Failed(e) if e.code() == unverified => Ok(AuthResult::Partial),
+            WaitError::Failed(e) if e.code() == KEY_UNVERIFIED => Ok(AuthResult::Partial),
             WaitError::Failed(e) if !is_disconnected(&e) => Ok(AuthResult::Refused),
             stop => Err(self.connect_error(stop)),
         }
@@ -464,6 +500,7 @@ impl Authenticator<'_> {
     fn try_password(&mut self) -> Result<AuthResult, ConnectError> {
         for attempt in 0..MAX_PASSWORD_ATTEMPTS {
             let Some(secret) = self.take_or_ask_password(attempt > 0)? else {
+                debug!("password: skipped (prompting is unavailable)");
                 return Ok(AuthResult::Refused);
             };
             let text = Zeroizing::new(String::from_utf8_lossy(secret.reveal()).into_owned());
@@ -473,7 +510,10 @@ impl Authenticator<'_> {
             }
 
             let user = &self.settings.user;
-            match self.session.with_retry(REQUEST_TIMEOUT, |s| s.userauth_password(user, &text)) {
+            let result =
+                self.session.with_retry(REQUEST_TIMEOUT, |s| s.userauth_password(user, &text));
+            log_attempt("password", &result);
+            match result {
                 Ok(()) => {
                     *self.password = Some(secret);
                     return Ok(self.success_or_partial());
@@ -530,6 +570,7 @@ impl Authenticator<'_> {
             let aborted = responder.aborted;
             let entered = responder.password;
             prompted = responder.prompted;
+            log_keyboard_interactive(&result, aborted.as_ref(), prompted);
 
             match (result, aborted) {
                 (_, Some(AbortReason::Declined)) => return Err(ConnectError::Declined),
@@ -581,6 +622,69 @@ impl Authenticator<'_> {
     }
 }
 
+fn log_agent_keys(keys: &[Arc<ssh2::PublicKey>]) {
+    if keys.is_empty() {
+        debug!("the agent has no keys");
+    }
+    for key in keys {
+        let comment = printable(key.comment());
+        if let Ok(public) = ssh_key::PublicKey::from_bytes(key.blob()) {
+            debug!("the agent has {comment}: {}", fingerprint(&public));
+        } else {
+            debug!("the agent has {comment}: a certificate, or a key of an unknown type");
+        }
+    }
+}
+
+/// `name` says which key or method was tried. libssh2's messages quote no credentials.
+fn log_attempt(name: &str, result: &Result<(), WaitError>) {
+    let outcome = match result {
+        Ok(()) => "accepted".to_owned(),
+        // libssh2 has no code for partial success, and uses this one for a failure to sign too.
+        Err(WaitError::Failed(e))
+            if e.code() == KEY_UNVERIFIED && e.message().starts_with("Invalid signature") =>
+        {
+            "accepted, but the login is not complete".to_owned()
+        }
+        // It also reports a missing response as a rejection.
+        Err(WaitError::Failed(e))
+            if e.code() == AUTHENTICATION_FAILED && !e.message().starts_with("Waiting") =>
+        {
+            "refused".to_owned()
+        }
+        Err(WaitError::Failed(e)) => format!("failed ({})", reason(e)),
+        Err(WaitError::TimedOut(_)) => "timed out".to_owned(),
+        Err(WaitError::Flooded) => "failed (the server sends too much data)".to_owned(),
+        Err(WaitError::Cancelled) => "stopped".to_owned(),
+    };
+    debug!("{}: {}", printable(name), printable(outcome));
+}
+
+/// The server's prompts are not logged, because one can quote an earlier answer.
+fn log_keyboard_interactive(
+    result: &Result<(), WaitError>,
+    aborted: Option<&AbortReason>,
+    prompted: PromptKind,
+) {
+    let prompts = match prompted {
+        PromptKind::Nothing => "nothing",
+        PromptKind::Password => "a password",
+        PromptKind::Other => "something other than a password",
+    };
+    debug!("keyboard-interactive: the server asked for {prompts}");
+
+    match aborted {
+        None => log_attempt("keyboard-interactive", result),
+        Some(AbortReason::NoPrompter) => {
+            debug!("keyboard-interactive: skipped (prompting is unavailable)");
+        }
+        Some(AbortReason::Declined) => debug!("keyboard-interactive: the user declined"),
+        Some(AbortReason::Disconnected) => {
+            debug!("keyboard-interactive: the server disconnected during the prompt");
+        }
+    }
+}
+
 /// The server closed the connection during a prompt. The user's answer is kept for the next one.
 fn closed_during_prompt() -> ConnectError {
     ConnectError::Lost { reason: "the server closed the connection before answering".to_owned() }
@@ -596,6 +700,11 @@ fn ping_agent(socket: &Path) -> io::Result<()> {
     agent.read_exact(&mut [0; 5])
 }
 
+const AUTHENTICATION_FAILED: ErrorCode =
+    ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_AUTHENTICATION_FAILED);
+/// The server accepts the key, but the signature has not completed the login.
+const KEY_UNVERIFIED: ErrorCode =
+    ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED);
 /// The server sent `SSH_MSG_DISCONNECT`.
 const DISCONNECTED: ErrorCode = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_SOCKET_DISCONNECT);
 

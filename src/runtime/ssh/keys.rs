@@ -12,9 +12,13 @@ use openssl::{
     pkey::PKey,
 };
 use ssh_key::LineEnding;
+use tracing::debug;
 use zeroize::Zeroizing;
 
-use super::prompt::{Prompt, Prompter, Reply};
+use super::{
+    login_log::printable,
+    prompt::{Prompt, Prompter, Reply},
+};
 use crate::{
     base::input_file::{self, FileKind},
     cluster::Secret,
@@ -180,6 +184,7 @@ impl KeyCache {
                         cache.insert(file.path.clone(), Some(key.clone()));
                         return Some(key);
                     }
+                    debug!("wrong passphrase for the key {}", printable(file.path.display()));
                 }
                 // The user declined: skip this key on all hosts. Another method may still work.
                 Some(_) => {

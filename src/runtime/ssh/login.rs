@@ -11,6 +11,7 @@ use std::{
 
 use ssh_key::PublicKey;
 use ssh2::{ErrorCode, MethodType, Session};
+use tracing::{debug, info, warn};
 
 use super::{
     Cancel,
@@ -18,6 +19,7 @@ use super::{
     connect::{AuthMethod, ConnectError, HostSpec},
     host_keys::{self, KnownHosts, Verdict},
     keys::KeyCache,
+    login_log::{self, printable},
     metered::MeteredSocket,
     network::Network,
     numeric_name::is_numeric_name,
@@ -149,6 +151,10 @@ impl SshRoute<'_> {
         identity: Option<&Path>,
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
+        let Settings { host, port, user, .. } = settings;
+        let _span = (depth > 0).then(|| login_log::jump_host_span(host).entered());
+        info!("logging in to {} port {port} as {}", printable(host), printable(user));
+
         let mut password = None;
         let mut reconnects = 0;
         let mut backoff = BUSY_BACKOFF_SECS.into_iter();
@@ -161,6 +167,7 @@ impl SshRoute<'_> {
                 Err(ConnectError::Lost { .. })
                     if tracker.prompted.load(Ordering::Relaxed) && reconnects < MAX_RECONNECTS =>
                 {
+                    debug!("the connection was lost after a prompt; reconnecting");
                     reconnects += 1;
                 }
                 Err(busy @ ConnectError::Busy { .. }) => match backoff.next() {
@@ -168,7 +175,7 @@ impl SshRoute<'_> {
                     Some(s) if self.cancel.sleep(Duration::from_secs(s)) => {
                         return Err(ConnectError::Cancelled);
                     }
-                    Some(_) => {}
+                    Some(s) => debug!("the server was busy; retrying after {s} s"),
                 },
                 result => return result,
             }
@@ -189,6 +196,7 @@ impl SshRoute<'_> {
         let algorithms = known_hosts.preference(&settings.known_hosts_name());
         let endpoint = address.map_or_else(|| settings.host.clone(), |peer| peer.to_string());
         let session = self.handshake(socket, &algorithms, &endpoint);
+        log_handshake(&session, proxy.is_some());
         let session = session.map_err(|error| match &proxy {
             Some(proxy) => proxy.explain(error),
             None => error,
@@ -211,6 +219,7 @@ impl SshRoute<'_> {
         };
         let auth_method = authenticator.run()?;
         let user = settings.user.clone();
+        info!("logged in as {}", printable(&user));
         Ok(AuthenticatedSession { session, proxy, user, auth_method, address, key })
     }
 
@@ -222,6 +231,7 @@ impl SshRoute<'_> {
         }
 
         if let Some(jump) = self.jump {
+            debug!("route: the jump host {}, from the cluster file", printable(&jump.host));
             let route = self.for_jump_host();
             let transport = resolve_settings(jump, self.cancel)
                 .and_then(|hop| route.log_in(&hop, jump.identity.as_deref(), depth + 1))
@@ -230,15 +240,20 @@ impl SshRoute<'_> {
             return transport.map_err(|error| ConnectError::Jump { hop, error: Box::new(error) });
         }
         if let Some(hop) = settings.jump.last() {
+            debug!("route: the jump host {}, from ProxyJump", printable(hop));
             let jump_error =
                 |error| ConnectError::Jump { hop: hop.clone(), error: Box::new(error) };
             let earlier_hops = settings.jump.get(..settings.jump.len() - 1).unwrap_or_default();
             return self.jump(settings, hop, earlier_hops, depth).map_err(jump_error);
         }
         if let Some(command) = &settings.proxy_command {
+            let program = login_log::program_name(command);
+            debug!("route: the proxy command {}", program.as_deref().unwrap_or("(name omitted)"));
             let (socket, proxy) = Proxy::start(command, settings.proxy_passes_socket, self.cancel)?;
             return Ok(Transport { socket, address: None, proxy: Some(proxy) });
         }
+
+        debug!("route: direct");
         let (socket, address) =
             socket::connect_host(self.network, &settings.host, settings.port, self.cancel)?;
         Ok(Transport { socket, address: Some(address), proxy: None })
@@ -326,7 +341,9 @@ impl SshRoute<'_> {
             self.prompter.report_host_key(&PresentedHostKey { status, ..presented.clone() });
         };
 
-        let replaces = match known_hosts.verdict(&presented.host, key) {
+        let verdict = known_hosts.verdict(&presented.host, key);
+        log_host_key(&presented, &verdict);
+        let replaces = match verdict {
             Verdict::Known(location) => {
                 report(HostKeyStatus::Known(location));
                 return Ok(());
@@ -365,6 +382,7 @@ impl SshRoute<'_> {
     ) -> Result<(), ConnectError> {
         let was_accepted = self.keys.unsaved_host_keys().get(&host) == Some(&fingerprint);
         if self.accept_new || was_accepted {
+            debug!("the new host key is accepted without a prompt");
             return Ok(());
         }
 
@@ -376,6 +394,7 @@ impl SshRoute<'_> {
             replaces,
         };
         if matches!(self.prompter.ask(&prompt), Some(Reply::Yes)) {
+            debug!("the user accepted the new host key");
             return Ok(());
         }
 
@@ -463,6 +482,33 @@ fn host_key(session: &SshSession, endpoint: String) -> Result<PublicKey, Connect
     })
 }
 
+fn log_handshake(result: &Result<SshSession, ConnectError>, has_proxy: bool) {
+    match result {
+        Ok(session) => {
+            debug!("server version: {}", printable(session.inner.banner().unwrap_or_default()));
+        }
+        // With a proxy command, the line can be its own, and quote its arguments.
+        Err(
+            ConnectError::NotSsh { banner: line, .. } | ConnectError::Busy { message: line, .. },
+        ) if !has_proxy => {
+            debug!("the server answered: {}", printable(line));
+        }
+        Err(error) => debug!("handshake failed: {}", login_log::describe(error)),
+    }
+}
+
+fn log_host_key(key: &PresentedHostKey, verdict: &Verdict) {
+    debug!("host key: {} {}", printable(&key.key_type), key.fingerprint);
+    match verdict {
+        Verdict::Known(location) => debug!("the host key matches {}", printable(location)),
+        Verdict::Unknown => debug!("known_hosts has no key for {}", printable(&key.host)),
+        Verdict::Changed(location, known) => {
+            warn!("the host key has changed: {} has {known}", printable(location));
+        }
+        Verdict::Revoked(location) => warn!("the host key is revoked in {}", printable(location)),
+    }
+}
+
 /// Opens a tunnel from the jump host `hop` to the sshd of `to`.
 fn forward(
     jump_host: AuthenticatedSession,
@@ -478,6 +524,7 @@ fn forward(
             ConnectError::NotForwarded { to: to.host.clone(), reason: reason(&e) }
         }
     })?;
+    debug!("TCP connection from {}: established", printable(hop));
 
     let local = |e: std::io::Error| ConnectError::Local(e.to_string());
     let socket = tunnel::relay(jump_host.session, channel).map_err(local)?;

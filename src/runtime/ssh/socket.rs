@@ -8,8 +8,9 @@ use std::{
 };
 
 use rustix::net::sockopt;
+use tracing::debug;
 
-use super::{Cancel, connect::ConnectError, network::Network};
+use super::{Cancel, connect::ConnectError, login_log, network::Network};
 use crate::base::platform::{self, Platform};
 
 const SSH_PORT: u16 = 22;
@@ -29,9 +30,15 @@ pub(super) fn connect_host(
     let mut last_error = not_resolved(host, "the name has none");
     for address in addresses {
         match connect(network, address, cancel) {
-            Ok(socket) => return Ok((socket, address)),
+            Ok(socket) => {
+                debug!("TCP connection to {address}: established");
+                return Ok((socket, address));
+            }
             Err(error @ ConnectError::Cancelled) => return Err(error),
-            Err(error) => last_error = error,
+            Err(error) => {
+                debug!("TCP connection to {address}: {}", login_log::describe(&error));
+                last_error = error;
+            }
         }
     }
     Err(last_error)

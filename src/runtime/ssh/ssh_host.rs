@@ -7,12 +7,14 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tracing::{info, warn};
+
 use super::{
     ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, Upload,
     connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
     download, host_keys,
     keys::KeyCache,
-    login,
+    login, login_log,
     prompt::{NoPrompter, Prompter},
     proxy::Proxy,
     script_runner::{self, REQUEST_TIMEOUT, ScriptRunner},
@@ -58,13 +60,12 @@ impl SshHost {
     ) -> Result<Self, ConnectError> {
         let started_at = Instant::now();
         let mut ssh = Self::connect_without_root(spec, keys, prompter, cancel)?;
-        if ssh.connection_info.user != "root" {
-            ssh.sudo_runner = Some(ssh.open_sudo(prompter)?);
-            let has_password = ssh.sudo_password.is_some();
-            ssh.connection_info.root =
-                if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
-        }
-        ssh.probe()?;
+
+        let _span = login_log::node_span(spec).entered();
+        ssh.become_root(prompter)
+            .inspect_err(|error| warn!("no root access: {}", login_log::describe(error)))?;
+        info!("root access: {}", ssh.connection_info.root);
+
         ssh.connection_info.duration = started_at.elapsed();
         Ok(ssh)
     }
@@ -79,7 +80,10 @@ impl SshHost {
         prompter: &dyn Prompter,
         cancel: &Cancel,
     ) -> Result<Self, ConnectError> {
-        let logged_in = login::log_in(spec, keys, prompter, cancel)?;
+        let _span = login_log::node_span(spec).entered();
+        let logged_in = login::log_in(spec, keys, prompter, cancel)
+            .inspect_err(|error| warn!("login failed: {}", login_log::describe(error)))?;
+
         Ok(Self {
             sudo_runner: None,
             user_runner: None,
@@ -99,6 +103,16 @@ impl SshHost {
                 duration: Duration::ZERO,
             },
         })
+    }
+
+    fn become_root(&mut self, prompter: &dyn Prompter) -> Result<(), ConnectError> {
+        if self.connection_info.user != "root" {
+            self.sudo_runner = Some(self.open_sudo(prompter)?);
+            let has_password = self.sudo_password.is_some();
+            self.connection_info.root =
+                if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
+        }
+        self.probe()
     }
 
     /// Checks that scripts run on the node as root.
@@ -129,7 +143,12 @@ impl SshHost {
     /// Opens another root shell with the cached password, to avoid prompting during a run.
     fn reopen_sudo(&mut self) -> Result<ScriptRunner, HostError> {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-        self.open_sudo(&NoPrompter).map_err(|error| match error {
+
+        let _span = login_log::node_span(&self.spec).entered();
+        let runner = self.open_sudo(&NoPrompter).inspect_err(|error| {
+            warn!("failed to open another root shell: {}", login_log::describe_sudo(error));
+        });
+        runner.map_err(|error| match error {
             SudoError::Host(error) => error,
             other => HostError::NoRoot(other.to_string()),
         })

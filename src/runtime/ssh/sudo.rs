@@ -7,6 +7,7 @@
 use std::time::{Duration, Instant};
 
 use ssh2::Channel;
+use tracing::debug;
 use zeroize::Zeroizing;
 
 use super::{
@@ -85,11 +86,16 @@ pub(super) fn open(
         match try_sudo(session, user, host, password, failures > 0, prompter)? {
             Attempt::Root(shell) => return Ok(shell),
             // Keep the password for the next attempt.
-            Attempt::PromptTimedOut if restarts < MAX_RESTARTS => restarts += 1,
+            Attempt::PromptTimedOut if restarts < MAX_RESTARTS => {
+                debug!("sudo's prompt timed out; starting sudo again");
+                restarts += 1;
+            }
             Attempt::PromptTimedOut => {
+                debug!("sudo's prompt timed out too often");
                 return Err(classify_failure(user, None, PROMPT_TIMEOUT_MESSAGE.as_bytes(), &[]));
             }
             Attempt::WrongPassword { owner } => {
+                debug!("sudo rejected the password");
                 failures += 1;
                 *password = None;
                 if failures == MAX_PASSWORD_ATTEMPTS {
@@ -144,6 +150,7 @@ fn try_sudo(
                     return Ok(Attempt::WrongPassword { owner });
                 }
 
+                debug!("sudo asks for a password");
                 answer = password_line(user, owner, host, password, is_retry, prompter)
                     .inspect_err(|_| session.close(&mut channel))?;
                 input = &answer;
@@ -155,9 +162,11 @@ fn try_sudo(
                     return Ok(Attempt::PromptTimedOut);
                 }
                 let status = exit_status(session, &mut channel);
+                debug!(status, "sudo ended without starting a shell");
                 return Err(classify_failure(user, status, &output.stderr, &output.stdout));
             }
             SudoState::Prompts(_) if Instant::now() >= deadline || output.is_flooding() => {
+                debug!("sudo timed out, or printed too much");
                 session.close(&mut channel);
                 return Err(classify_failure(user, None, &output.stderr, &output.stdout));
             }

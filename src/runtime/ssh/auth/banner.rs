@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use tracing::debug;
+
 use super::Authenticator;
 use crate::{
     base::sanitize,
@@ -22,7 +24,7 @@ impl Authenticator<'_> {
     /// Like [`Self::methods`], but asks the user to act on a banner after which the server waits.
     pub(super) fn auth_methods_after_banner(&self) -> Result<Option<String>, ConnectError> {
         match self.request_methods(ANSWER_TIME) {
-            Err(WaitError::TimedOut(_)) => {}
+            Err(WaitError::TimedOut(_)) => debug!("the server has not listed its methods yet"),
             answer => return answer.map_err(|stop| self.connect_error(stop)),
         }
 
