@@ -199,7 +199,7 @@ impl ChangeProgress {
                 voting::finish_start(&mut self.voters, node);
             }
             RunEvent::StepStarted { step: Step::Verify, .. } if !self.is_empty() => {
-                self.start_verifying()
+                self.start_verifying();
             }
             _ => {}
         }

@@ -245,7 +245,7 @@ impl DrillState {
                 member.back = Some(*by_timer);
             }),
             Drilled::CaughtUp { node, .. } => {
-                self.update_member(node, |member| member.caught_up = true)
+                self.update_member(node, |member| member.caught_up = true);
             }
             Drilled::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
             Drilled::Ended => self.ended = true,

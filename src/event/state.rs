@@ -209,10 +209,10 @@ impl RunState {
             }
             RunEvent::StepStarted { node, step } => self.update_node(node, |n| n.start_step(*step)),
             RunEvent::Planned { node, step, tasks } => {
-                self.update_node(node, |n| n.plan_step(*step, tasks))
+                self.update_node(node, |n| n.plan_step(*step, tasks));
             }
             RunEvent::Probed { node, task, holds, says } => {
-                self.update_node(node, |n| n.record_probe(task, *holds, says))
+                self.update_node(node, |n| n.record_probe(task, *holds, says));
             }
             RunEvent::Compared { node, unlike, ruled_out } => self.update_node(node, |n| {
                 n.unlike.clone_from(unlike);
