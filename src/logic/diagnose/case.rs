@@ -53,16 +53,18 @@ pub struct Case<'a> {
 
 /// Whether anything has failed that evidence from the nodes could explain.
 pub fn needs_evidence(state: &RunView, measurements: &Measurements) -> bool {
-    let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
-    measurements
+    let has_failed_measurement = measurements
         .values()
-        .any(|measured| measured.failure.is_some() || measured.recent_restarts.is_some())
-        || state.nodes.iter().any(|node| {
-            failed_to_start(node)
-                || failed_task(node).is_some() && !has_problem(&state.diagnoses(), node)
-                || node.member.as_ref().is_some_and(|seen| !seen.reads)
-                || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
-        })
+        .any(|measured| measured.failure.is_some() || measured.recent_restarts.is_some());
+    has_failed_measurement || state.nodes.iter().any(|node| has_failure_to_explain(state, node))
+}
+
+fn has_failure_to_explain(state: &RunView, node: &NodeState) -> bool {
+    let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
+    failed_to_start(node)
+        || (failed_task(node).is_some() && !has_problem(&state.diagnoses(), node))
+        || node.member.as_ref().is_some_and(|seen| !seen.reads)
+        || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
 }
 
 /// The title, error and last output of the node's failed task.
@@ -94,20 +96,19 @@ impl<'a> Case<'a> {
     pub fn explain(self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let mut causes: Vec<_> = self.wrong_certificates().into_iter().collect();
         let mut waiting = Vec::new();
-        let mut members = Vec::new();
+
         for node in &self.state.nodes {
             match self.explain_member(node) {
                 Some(finding) if self.is_waiting(node) => waiting.push(finding),
-                Some(finding) => members.push(finding),
+                Some(finding) => causes.push(finding),
                 None => {
-                    members
-                        .extend(self.explain_lost_link(node).or_else(|| self.explain_task(node)));
+                    causes.extend(self.explain_lost_link(node).or_else(|| self.explain_task(node)));
                 }
             }
         }
+
         let (network, others): (Vec<_>, Vec<_>) =
             verdict.into_iter().partition(|f| f.id() == FindingId::Path);
-        causes.extend(members);
         for finding in self.explain_network(network) {
             // The same configuration difference can both keep a member from joining and break its
             // connections. Report it only once.
@@ -117,13 +118,15 @@ impl<'a> Case<'a> {
                 causes.push(finding);
             }
         }
+
         if causes.is_empty() && !self.state.nodes.iter().any(|n| self.has_earlier_cause(n)) {
             causes = waiting;
         }
+
         let others = self.without_consequences(others, !causes.is_empty());
         let unrelated = self.merge_deferred(&mut causes);
         let earlier = self.state.diagnoses();
-        causes.retain(|cause| !earlier.iter().any(|known| cause.repeats(known)));
+        causes.retain(|cause| !earlier.iter().any(|reported| cause.repeats(reported)));
         causes.into_iter().chain(unrelated).chain(others).collect()
     }
 
@@ -139,6 +142,7 @@ impl<'a> Case<'a> {
         let misaddressed = nodes_with(&network::WRONG_ADDRESS_IDS);
         let explains_election = has_cause || !foreign.is_empty();
         let lacks_quorum = !nodes_with(&[FindingId::NoRead]).is_empty();
+
         found.retain(|finding| match FindingId::parse(finding.id()) {
             Some(FindingId::NoAnswer) => {
                 finding.node.as_ref().is_none_or(|node| self.failure(node).is_none())
@@ -149,19 +153,23 @@ impl<'a> Case<'a> {
             Some(FindingId::OtherMembers) => !foreign.contains(&finding.node),
             _ => true,
         });
-        let add_evidence = |finding: Diagnosis| match finding.node.clone() {
-            Some(node) if finding.is(Key::NO_READ) || finding.is(Key::RESTART_LOOP) => {
-                let mut finding = self.lead_with_difference(&node, finding);
-                let line = self.evidence.get(&node).and_then(|evidence| match evidence.state() {
-                    UnitState::Failed => evidence.decisive_line(),
-                    _ => evidence.last_warning(),
-                });
-                finding.evidence.extend(line);
-                finding
-            }
-            _ => finding,
-        };
-        found.into_iter().map(add_evidence).collect()
+        found.into_iter().map(|finding| self.with_log_evidence(finding)).collect()
+    }
+
+    /// Adds the node's differences and a line of its log to a failed read or a restart loop.
+    fn with_log_evidence(self, finding: Diagnosis) -> Diagnosis {
+        let Some(node) = finding.node.clone() else { return finding };
+        if !finding.is(Key::NO_READ) && !finding.is(Key::RESTART_LOOP) {
+            return finding;
+        }
+
+        let mut finding = self.lead_with_difference(&node, finding);
+        let line = self.evidence.get(&node).and_then(|evidence| match evidence.state() {
+            UnitState::Failed => evidence.decisive_line(),
+            _ => evidence.last_warning(),
+        });
+        finding.evidence.extend(line);
+        finding
     }
 
     fn failure(self, node: &MemberName) -> Option<&'a FailedRequest> {
@@ -202,6 +210,7 @@ impl<'a> Case<'a> {
         if self.has_earlier_cause(node) || failed_to_start(node) {
             return None;
         }
+
         if let Some(cause) = self.explain_task_by_path(&node.plan.name, title, tail) {
             return Some(cause);
         }
@@ -209,6 +218,7 @@ impl<'a> Case<'a> {
         if let Some(cause) = unit::cause_in_log(&node.plan.name, &texts) {
             return Some(cause);
         }
+
         let lines: Vec<_> = tail.iter().filter(|line| !line.trim().is_empty()).collect();
         let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
         let finding =

@@ -3,12 +3,14 @@
 //! This module is pure. Its input is the output of the tasks' probes and of one extra read-only
 //! script.
 
+use itertools::Itertools;
+
 use super::LAST_START_LOG;
 use crate::{
     cluster::{Address, Cluster, Member},
     event::{Severity, Step},
     logic::{
-        findings::{self, Diagnosis, FindingId, Key, Values, Wording, values},
+        findings::{self, Diagnosis, FindingId, Has, Key, Values, Wording, placeholder, values},
         script::{Script, layout::KEY},
         steps::configure::env_file,
     },
@@ -20,9 +22,13 @@ const KEY_IS_READABLE: &str = "key readable";
 
 /// Returns the extra read-only script to run with the probes of `step`.
 pub fn probe(step: Step) -> Option<Script> {
+    if step != Step::Start {
+        return None;
+    }
+
     let as_etcd = "setpriv --reuid etcd --regid etcd --init-groups";
     let key = format!("! {as_etcd} test -r {KEY} 2>/dev/null || echo '{KEY_IS_READABLE}'\n");
-    (step == Step::Start).then(|| Script::new(format!("{key}{LAST_START_SCRIPT}{LAST_START_LOG}")))
+    Some(Script::new(format!("{key}{LAST_START_SCRIPT}{LAST_START_LOG}")))
 }
 
 /// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.
@@ -34,11 +40,13 @@ pub fn find(
 ) -> Vec<Diagnosis> {
     let mut found = check_settings(cluster, member, probes);
     found.extend(check_stale_settings(member, probes));
+
     let waiting_finding = start_log.iter().find_map(|line| check_waiting(member, line));
     let lines: Vec<_> = probes.iter().chain(start_log).map(String::as_str).collect();
-    let known = findings::journal(&member.name, &lines).into_iter();
+    let logged = findings::journal(&member.name, &lines).into_iter();
     // Warnings about unreachable peers are expected while the member waits for them to start.
-    found.extend(known.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
+    found.extend(logged.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
+
     // Once a learner is up, quorate's status polls reach its peer port and are refused, which etcd
     // logs as a certificate mismatch. So that counts only while the member is still starting.
     found.retain(|f| waiting_finding.is_some() || f.id() != FindingId::SanDnsMismatch);
@@ -48,13 +56,8 @@ pub fn find(
         found.retain(|f| f.id() != FindingId::KeyNotReadable);
     }
     found.extend(waiting_finding);
-    let mut seen = Vec::new();
-    found.retain(|f| {
-        let new = !seen.contains(&f.id().to_owned());
-        seen.push(f.id().to_owned());
-        new
-    });
-    found
+
+    found.into_iter().unique_by(|finding| finding.id().to_owned()).collect()
 }
 
 fn check_waiting(member: &Member, line: &str) -> Option<Diagnosis> {
@@ -77,32 +80,40 @@ fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<
         else {
             continue;
         };
-        let Some((_, expected)) = expected.iter().find(|(known, _)| *known == key) else {
+        let Some((_, expected)) = expected.iter().find(|(name, _)| *name == key) else {
             continue;
         };
-        let (finding_key, actual) = if let Some(placeholder) = unfilled_placeholder(value) {
-            if placeholder.starts_with("<%") {
-                (Key::TEMPLATE_NOT_FILLED_PUPPET, placeholder)
-            } else {
-                (Key::TEMPLATE_NOT_FILLED, placeholder)
-            }
-        } else if let Some(url) = urls(value).find(|url| url.contains(' ')) {
-            (Key::FOREIGN_ADDRESS_SPACE, url)
-        } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
-            (Key::PEER_URL_WITHOUT_PORT, url)
-        } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
-            (Key::HTTP_AND_HTTPS, url)
-        } else if let Some(url) = urls(value).find(|url| is_foreign(cluster, url)) {
-            (Key::FOREIGN_ADDRESS, url)
-        } else {
-            continue;
-        };
+        let Some((finding_key, actual)) = find_mistake(cluster, value) else { continue };
+
         let values = values!(key = key, actual = actual, expected = expected);
         let mut mistake = finding(finding_key, member, values, line);
         mistake.wording = Wording::Correction;
         found.push(mistake);
     }
     found
+}
+
+/// The first mistake in a setting's value, and the part of the value that is wrong.
+fn find_mistake<'a, V>(cluster: &Cluster, value: &'a str) -> Option<(Key<V>, &'a str)>
+where
+    V: Has<placeholder::key> + Has<placeholder::actual> + Has<placeholder::expected>,
+{
+    if let Some(tag) = unfilled_placeholder(value) {
+        let is_puppet = tag.starts_with("<%");
+        let key =
+            if is_puppet { Key::TEMPLATE_NOT_FILLED_PUPPET } else { Key::TEMPLATE_NOT_FILLED };
+        return Some((key, tag));
+    }
+
+    if let Some(url) = urls(value).find(|url| url.contains(' ')) {
+        Some((Key::FOREIGN_ADDRESS_SPACE, url))
+    } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
+        Some((Key::PEER_URL_WITHOUT_PORT, url))
+    } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
+        Some((Key::HTTP_AND_HTTPS, url))
+    } else {
+        urls(value).find(|url| is_foreign(cluster, url)).map(|url| (Key::FOREIGN_ADDRESS, url))
+    }
 }
 
 /// A placeholder that nothing filled in: a template tag, a shell variable, or an empty value.
@@ -201,6 +212,7 @@ mod tests {
             assert!(found[0].finding().says.contains(fragment), "{}", found[0].finding().says);
             assert!(!found[0].finding().remedy.is_empty());
         }
+
         let open_task = "/etc/etcd/kubernetes-key.pem cannot be read by etcd: root:root 600";
         assert_eq!(find(&cluster, member, &[open_task.to_owned()], &[]), []);
         let failed_start = "open /etc/etcd/kubernetes-key.pem: permission denied";
@@ -208,6 +220,7 @@ mod tests {
             find(&cluster, member, &[], &[failed_start.to_owned()])[0].id(),
             "key-not-readable"
         );
+
         let expected = format!("is: ETCD_INITIAL_CLUSTER={}", cluster.initial_cluster());
         assert_eq!(find(&cluster, member, &[expected, "is: ETCD_X=$y".to_owned()], &[]), vec![]);
     }

@@ -41,40 +41,58 @@ pub fn differences(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Ve
     if others.len() < 2 {
         return Vec::new();
     }
-    let count = others.len();
-    let mut lines = Vec::new();
-    let first = others.first().map(|f| &f.shared_config).into_iter().flatten();
-    for item in first.filter(|item| !facts.shared_config.contains(*item)) {
-        if others.iter().all(|f| f.shared_config.contains(item)) {
-            lines.push(format!("missing on {node}, but on the other {count}: {item}"));
-        }
-    }
-    for item in facts
-        .shared_config
-        .iter()
-        .filter(|item| !others.iter().any(|f| f.shared_config.contains(*item)))
-    {
-        lines.push(format!("only on {node}: {item}"));
-    }
-    if let Some(theirs) =
-        common_value(&others, Facts::system).filter(|theirs| *theirs != facts.system())
-    {
-        lines.push(format!("{node} has {}; the other {count} have {theirs}", facts.system()));
-    }
-    let offer = |f: &Facts| f.installed.or(f.offered);
-    if let Some(Some(theirs)) =
-        common_value(&others, offer).filter(|theirs| *theirs != offer(facts))
-    {
-        let ours = offer(facts).map_or("none".to_owned(), |version| version.to_string());
-        lines.push(format!("etcd in apt: {theirs} on the other {count}; {ours} on {node}"));
-    }
+
+    let mut lines = config_differences(node, facts, &others);
+    lines.extend(software_differences(node, facts, &others));
+
     let skew = clock_skew_ms(facts, &others);
     if skew.unsigned_abs() > MAX_SKEW_MS {
         let direction = if skew > 0 { "ahead of" } else { "behind" };
         lines.push(format!("its clock is {} s {direction} the others", skew.unsigned_abs() / 1000));
     }
+
     if free_kib(facts) < MIN_FREE_KIB && others.iter().all(|f| free_kib(f) >= MIN_FREE_KIB) {
+        let count = others.len();
         lines.push(format!("{} MB free; the other {count} have more", free_kib(facts) >> 10));
+    }
+    lines
+}
+
+/// The configuration that only `node` lacks, and that only `node` has.
+fn config_differences(node: &MemberName, facts: &Facts, others: &[&Facts]) -> Vec<String> {
+    let count = others.len();
+    let mut lines = Vec::new();
+    for item in others.first().into_iter().flat_map(|first| &first.shared_config) {
+        let is_on_all_others = others.iter().all(|peer| peer.shared_config.contains(item));
+        if is_on_all_others && !facts.shared_config.contains(item) {
+            lines.push(format!("missing on {node}, but on the other {count}: {item}"));
+        }
+    }
+
+    for item in &facts.shared_config {
+        if !others.iter().any(|peer| peer.shared_config.contains(item)) {
+            lines.push(format!("only on {node}: {item}"));
+        }
+    }
+    lines
+}
+
+/// Differences in the operating system, and in the version of etcd that apt has.
+fn software_differences(node: &MemberName, facts: &Facts, others: &[&Facts]) -> Vec<String> {
+    let count = others.len();
+    let mut lines = Vec::new();
+    if let Some(theirs) = common_value(others, Facts::system)
+        && theirs != facts.system()
+    {
+        lines.push(format!("{node} has {}; the other {count} have {theirs}", facts.system()));
+    }
+
+    let offer = |f: &Facts| f.installed.or(f.offered);
+    if let Some(Some(theirs)) = common_value(others, offer)
+        && Some(theirs) != offer(facts)
+    {
+        let ours = offer(facts).map_or("none".to_owned(), |version| version.to_string());
+        lines.push(format!("etcd in apt: {theirs} on the other {count}; {ours} on {node}"));
     }
     lines
 }

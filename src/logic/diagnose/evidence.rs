@@ -144,6 +144,7 @@ impl Evidence {
                 _ => evidence.properties.parse_line(key, rest),
             }
         }
+
         evidence.is_suspended |= evidence.property("FreezerState") == Some("frozen");
         evidence
     }
@@ -218,6 +219,7 @@ impl Evidence {
         };
         let is_from_systemd = |line: &&String| line.contains("etcd.service");
         let last_from_etcd = || self.log.iter().rev().find(|line| !is_from_systemd(line));
+
         let line = (self.fatal.as_ref())
             .or_else(|| find(&[".service: Failed to ", ".service: Failed at step"]))
             .or_else(|| find(&["'watchdog'", "'oom-kill'", "'timeout'", "'protocol'"]))

@@ -118,25 +118,33 @@ pub(super) fn diagnose(
         UnitState::Stopped => report(Symptom::Inactive),
         UnitState::Failed => {
             let line = evidence.decisive_line();
-            let known = line.as_deref().and_then(|line| cause_in_log(name, &[line]));
-            match known {
-                // etcd logs the same error whether all its data is gone, or only the write-ahead
-                // log.
-                Some(known) if known.id() == FindingId::MemberWasWiped && evidence.lacks_log => {
-                    let damaged = found(Key::DAMAGED_DATA, Some(name), values!());
-                    Diagnosis { evidence: known.evidence, ..damaged }
-                }
-                // A full disk can also keep etcd's error out of the journal.
-                None if evidence.has_full_disk => Diagnosis {
-                    evidence: line.into_iter().collect(),
-                    ..found(Key::DATA_DISK_FULL, Some(name), values!())
-                },
-                known => known.unwrap_or_else(|| quoting(line, Symptom::Failed)),
-            }
+            cause_of_failure(name, evidence, line.as_deref())
+                .unwrap_or_else(|| quoting(line, Symptom::Failed))
         }
         UnitState::Starting if !has_quorum => report(Symptom::Activating),
         UnitState::Starting => quoting(evidence.last_warning(), Symptom::LeftOut),
         UnitState::Active => quoting(evidence.last_warning(), Symptom::Active),
+    }
+}
+
+/// Why etcd has ended, from the decisive `line` of its log or the state of its disk.
+fn cause_of_failure(
+    name: &MemberName,
+    evidence: &Evidence,
+    line: Option<&str>,
+) -> Option<Diagnosis> {
+    match line.and_then(|line| cause_in_log(name, &[line])) {
+        // etcd logs the same error whether all its data is gone, or only the write-ahead log.
+        Some(logged) if logged.id() == FindingId::MemberWasWiped && evidence.lacks_log => {
+            let damaged = found(Key::DAMAGED_DATA, Some(name), values!());
+            Some(Diagnosis { evidence: logged.evidence, ..damaged })
+        }
+        // A full disk can also keep etcd's error out of the journal.
+        None if evidence.has_full_disk => Some(Diagnosis {
+            evidence: line.into_iter().map(str::to_owned).collect(),
+            ..found(Key::DATA_DISK_FULL, Some(name), values!())
+        }),
+        logged => logged,
     }
 }
 
@@ -150,6 +158,7 @@ pub fn down_cause(name: &MemberName, evidence: &Evidence) -> Option<DownCause> {
     // Only the short message is shown, and it does not quote the request's error.
     let reason = "";
     let no_answer = |key| found(key, Some(name), values!(reason = reason, ago = ago));
+
     let (diagnosis, can_start) = match (observed_cause(name, evidence), evidence.state()) {
         (Some(cause), _) => (cause, false),
         (_, UnitState::Active | UnitState::Unknown) => return None,
@@ -173,6 +182,7 @@ pub fn down_cause(name: &MemberName, evidence: &Evidence) -> Option<DownCause> {
             (diagnose(name, evidence, false, report), state == UnitState::Stopped && is_loaded)
         }
     };
+
     Some(DownCause { message: diagnosis.short(), can_start, log: evidence.recent_log() })
 }
 
@@ -195,6 +205,7 @@ mod tests {
         let setting = "fatal invalid value \"fast\" for ETCD_HEARTBEAT_INTERVAL: strconv";
         let full =
             "fatal cannot commit tx (write /var/lib/etcd/member/snap/db: no space left on device)";
+
         for (output, want, can_start) in [
             (
                 "unit ActiveState=inactive\nunit Result=success",
@@ -244,6 +255,7 @@ mod tests {
         ] {
             assert_eq!(cause(output), Some((want.to_owned(), can_start)), "{output}");
         }
+
         assert_eq!(cause("unit ActiveState=active\nunit Result=success"), None);
     }
 }

@@ -35,11 +35,14 @@ impl Case<'_> {
         if !has_healthy && references.len() < 2 {
             return Vec::new();
         }
+
         let Some(evidence) = self.evidence.get(name) else { return Vec::new() };
         let error =
             if evidence.state() == UnitState::Failed { evidence.decisive_line() } else { None };
-        let (error, old_addresses) = (error.unwrap_or_default(), self.old_addresses());
+        let error = error.unwrap_or_default();
+        let old_addresses = self.old_addresses();
         let lines = evidence.properties.differences(&references, scope, &error, &old_addresses);
+
         let shorten = |(source, line): &(String, String)| Lead {
             node: name.clone(),
             source: source.clone(),
@@ -90,40 +93,44 @@ impl Case<'_> {
     /// Returns the deferred findings that no cause covers. If a failure's leading difference is in an
     /// edited file, the remedy for that file repairs the failure too.
     pub(super) fn merge_deferred(self, causes: &mut [Diagnosis]) -> Vec<Diagnosis> {
-        let mut unrelated = Vec::new();
         let (edited, blocked): (Vec<_>, Vec<_>) =
             self.deferred.iter().partition(|finding| finding.id() == FindingId::FileInTheWay);
-        let network = [FindingId::Path, FindingId::PeerPortClosed, FindingId::WrongRoute];
-        let has_network_cause =
-            causes.iter().any(|cause| network.iter().any(|id| cause.id() == *id));
-        for blocked in blocked {
-            let mut leads = causes.iter().filter_map(|cause| cause.lead.as_ref());
-            let is_own = |name: &MemberName| blocked.node.as_ref() == Some(name);
-            let is_covered = leads.any(|lead| is_own(&lead.node))
-                || has_network_cause
-                    && self.broken_pairs().iter().any(|(from, _)| is_own(&from.name));
-            if !is_covered {
-                unrelated.push(blocked.clone());
-            }
-        }
-        for edited in edited {
-            let listed = edited.value(placeholder::files);
-            let files = || listed.into_iter().flat_map(|files| files.split(", "));
-            let is_about_file = |cause: &&mut Diagnosis| {
-                cause.lead.as_ref().is_some_and(|Lead { node, source, .. }| {
-                    edited.node.as_ref() == Some(node) && files().any(|file| file == source)
-                })
-            };
-            match causes.iter_mut().find(is_about_file) {
+
+        let uncovered = blocked.into_iter().filter(|finding| !self.is_covered(finding, causes));
+        let mut unrelated: Vec<_> = uncovered.cloned().collect();
+
+        for finding in edited {
+            match causes.iter_mut().find(|cause| leads_with_edited_file(cause, finding)) {
                 Some(cause) => *cause = cause.clone().with_remedy_of(Key::NODE_DIFFERS_EDITED),
-                None => unrelated.push(edited.clone()),
+                None => unrelated.push(finding.clone()),
             }
         }
         unrelated
+    }
+
+    /// Whether one of the `causes` already explains a deferred finding about a blocked connection.
+    fn is_covered(self, blocked: &Diagnosis, causes: &[Diagnosis]) -> bool {
+        let is_blocked_node = |name: &MemberName| blocked.node.as_ref() == Some(name);
+        let mut leads = causes.iter().filter_map(|cause| cause.lead.as_ref());
+        if leads.any(|lead| is_blocked_node(&lead.node)) {
+            return true;
+        }
+
+        let network = [FindingId::Path, FindingId::PeerPortClosed, FindingId::WrongRoute];
+        let has_network_cause =
+            causes.iter().any(|cause| network.iter().any(|id| cause.id() == *id));
+        has_network_cause && self.broken_pairs().iter().any(|(from, _)| is_blocked_node(&from.name))
     }
 }
 
 /// Formats differences as further evidence.
 pub(super) fn as_evidence(differences: &[Lead]) -> Vec<String> {
     differences.iter().map(|lead| format!("also on {}: {}", lead.node, lead.description)).collect()
+}
+
+/// Whether the leading difference of `cause` is in one of the files that `edited` lists.
+fn leads_with_edited_file(cause: &Diagnosis, edited: &Diagnosis) -> bool {
+    let Some(Lead { node, source, .. }) = &cause.lead else { return false };
+    let Some(files) = edited.value(placeholder::files) else { return false };
+    edited.node.as_ref() == Some(node) && files.split(", ").any(|file| file == source)
 }

@@ -7,6 +7,7 @@ use crate::{
     logic::{
         diagnose::evidence::UnitState,
         findings::{Diagnosis, FindingId, Key, found, values},
+        survey::route::Route,
     },
 };
 
@@ -18,14 +19,19 @@ impl<'a> Case<'a> {
     /// Replaces the findings about broken `paths` with their causes, where those were seen.
     pub(super) fn explain_network(self, mut paths: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let broken = self.broken_pairs();
-        let is_broken = |a: &Member, b: &Member| {
+        let is_either_way_broken = |a: &Member, b: &Member| {
             broken.iter().any(|pair| [(a, b), (b, a)].contains(&(pair.0, pair.1)))
         };
+
         let mut causes = Vec::new();
         let mut culprits = Vec::new();
         for member in &self.cluster.members {
-            let peers: Vec<_> =
-                self.cluster.members.iter().filter(|peer| is_broken(member, peer)).collect();
+            let peers: Vec<_> = self
+                .cluster
+                .members
+                .iter()
+                .filter(|peer| is_either_way_broken(member, peer))
+                .collect();
             if self.has_wrong_address(member) {
                 culprits.push(member);
             } else if let Some(finding) = self.wrong_route(member, &peers) {
@@ -39,6 +45,7 @@ impl<'a> Case<'a> {
                 culprits.push(member);
             }
         }
+
         let unexplained: Vec<_> = broken
             .iter()
             .filter(|(from, to)| !culprits.contains(from) && !culprits.contains(to))
@@ -46,37 +53,55 @@ impl<'a> Case<'a> {
         if unexplained.is_empty() && !culprits.is_empty() {
             return causes;
         }
+
         if paths.is_empty() {
             paths.extend(self.blocked_port(&unexplained));
         }
-        // A node that is part of every broken path is the likely place of the fault.
-        let is_suspect = |member: &&Member| {
-            !unexplained.is_empty()
-                && unexplained.iter().all(|(from, to)| from == member || to == member)
-        };
+        causes.extend(self.merge_path_findings(paths, &unexplained));
+        causes
+    }
+
+    /// Merges the findings about the `broken` pairs into one, if a single node or firewalls that
+    /// `up` would open are likely at fault.
+    fn merge_path_findings(
+        self,
+        paths: Vec<Diagnosis>,
+        broken: &[&(&Member, &Member)],
+    ) -> Vec<Diagnosis> {
+        let suspect = self.find_suspect(broken);
+        let up_opens_all =
+            !broken.is_empty() && broken.iter().all(|(_, to)| self.opens_firewall(&to.name));
+        if suspect.is_none() && !up_opens_all {
+            return paths;
+        }
+
+        let mut paths = paths.into_iter();
+        let Some(mut merged) = paths.next() else { return Vec::new() };
+        merged.evidence.extend(paths.map(|path| path.finding().says));
+        if let Some(suspect) = suspect {
+            merged = self.lead_with_difference(&suspect.name, merged);
+        }
+
+        if up_opens_all {
+            merged = merged.with_remedy_of(Key::PATH_FIREWALL);
+        } else if broken.iter().all(|(_, to)| self.has_unmanaged_firewall(to)) {
+            merged = merged.with_remedy_of(Key::PATH_UNMANAGED_FIREWALL);
+        }
+        vec![merged]
+    }
+
+    /// A node that is part of every broken path is the likely place of the fault.
+    fn find_suspect(self, broken: &[&(&Member, &Member)]) -> Option<&'a Member> {
+        if broken.is_empty() {
+            return None;
+        }
+
+        let is_suspect =
+            |member: &&Member| broken.iter().all(|(from, to)| from == member || to == member);
         let suspects: Vec<_> = self.cluster.members.iter().filter(is_suspect).collect();
         let differing = suspects.iter().find(|member| !self.differences(&member.name).is_empty());
         let sole_suspect = if suspects.len() == 1 { suspects.first() } else { None };
-        let suspect = differing.or(sole_suspect);
-        let up_opens_all = !unexplained.is_empty()
-            && unexplained.iter().all(|(_, to)| self.opens_firewall(&to.name));
-        if suspect.is_none() && !up_opens_all {
-            return causes.into_iter().chain(paths).collect();
-        }
-        let mut paths = paths.into_iter();
-        let Some(mut first) = paths.next() else { return causes };
-        first.evidence.extend(paths.map(|other| other.finding().says));
-        if let Some(suspect) = suspect {
-            first = self.lead_with_difference(&suspect.name, first);
-        }
-        causes.push(if up_opens_all {
-            first.with_remedy_of(Key::PATH_FIREWALL)
-        } else if unexplained.iter().all(|(_, to)| self.has_unmanaged_firewall(to)) {
-            first.with_remedy_of(Key::PATH_UNMANAGED_FIREWALL)
-        } else {
-            first
-        });
-        causes
+        differing.or(sole_suspect).copied()
     }
 
     /// `up` leaves such a firewall alone unless a peer has tested it, or the file has `[firewall]`.
@@ -93,15 +118,16 @@ impl<'a> Case<'a> {
 
     /// The connections that fail although their target listens.
     pub(super) fn broken_pairs(self) -> Vec<(&'a Member, &'a Member)> {
-        let is_broken = |from: &Member, to: &Member| {
-            let answers = self.state.node(&to.name).is_some_and(|node| node.member.is_some());
-            let paths = self.state.node(&from.name).into_iter().flat_map(|node| &node.paths);
-            answers && paths.filter(|path| path.to == to.name).any(|path| path.fault.is_some())
-                || self.connection_error(from, to).is_some()
-        };
         let members = &self.cluster.members;
         let pairs = members.iter().flat_map(|from| members.iter().map(move |to| (from, to)));
-        pairs.filter(|(from, to)| is_broken(from, to)).collect()
+        pairs.filter(|(from, to)| self.is_broken(from, to)).collect()
+    }
+
+    fn is_broken(self, from: &Member, to: &Member) -> bool {
+        let answers = self.state.node(&to.name).is_some_and(|node| node.member.is_some());
+        let mut paths = self.state.node(&from.name).into_iter().flat_map(|node| &node.paths);
+        let has_fault = paths.any(|path| path.to == to.name && path.fault.is_some());
+        (answers && has_fault) || self.connection_error(from, to).is_some()
     }
 
     fn connection_error(self, from: &Member, to: &Member) -> Option<&'a str> {
@@ -111,40 +137,44 @@ impl<'a> Case<'a> {
 
     /// An unusual route counts only if the peer's route back is not unusual too.
     fn wrong_route(self, member: &Member, peers: &[&Member]) -> Option<Diagnosis> {
-        let route = |from: &Member, to: &Member| {
-            self.evidence.get(&from.name)?.routes.get(&to.address.ip())
-        };
-        let anomaly = |from: &Member, to: &Member, name: &str| {
-            let is_closed = self.evidence.get(&from.name)?.unreached.contains_key(&to.address.ip());
-            let route = route(from, to)?;
-            if is_closed {
-                route.describe_misrouting(name)
-            } else {
-                route.other_source(from.address.ip(), name)
-            }
-        };
         let affected: Vec<_> = peers
             .iter()
-            .filter(|peer| anomaly(member, peer, "").is_some())
-            .filter(|peer| anomaly(peer, member, "").is_none())
+            .filter(|peer| self.route_anomaly(member, peer, "").is_some())
+            .filter(|peer| self.route_anomaly(peer, member, "").is_none())
             .collect();
-        let names: Vec<&MemberName> = affected.iter().map(|peer| &peer.name).collect();
-        let anomaly = anomaly(member, affected.first()?, &list(&names))?;
-        let line = |peer: &&&Member| {
-            Some(format!("ip route get {}: {}", peer.address, route(member, peer)?.line))
-        };
-
         let first = affected.first()?;
+        let names: Vec<&MemberName> = affected.iter().map(|peer| &peer.name).collect();
+        let anomaly = self.route_anomaly(member, first, &list(&names))?;
+
         let connects =
             !self.evidence.get(&member.name)?.unreached.contains_key(&first.address.ip());
         let node = Some(&member.name);
-        let finding = match route(member, first)?.source() {
+        let finding = match self.route(member, first)?.source() {
             Some(source) if connects && !self.is_temporary(member, source) => {
                 found(Key::WRONG_ROUTE_SOURCE, node, values!(anomaly = anomaly, address = source))
             }
             _ => found(Key::WRONG_ROUTE, node, values!(anomaly = anomaly)),
         };
-        Some(Diagnosis { evidence: affected.iter().filter_map(line).collect(), ..finding })
+
+        let evidence = affected.iter().filter_map(|peer| {
+            Some(format!("ip route get {}: {}", peer.address, self.route(member, peer)?.line))
+        });
+        Some(Diagnosis { evidence: evidence.collect(), ..finding })
+    }
+
+    fn route(self, from: &Member, to: &Member) -> Option<&'a Route> {
+        self.evidence.get(&from.name)?.routes.get(&to.address.ip())
+    }
+
+    /// Describes what is unusual about a route. The description calls its target `target_name`.
+    fn route_anomaly(self, from: &Member, to: &Member, target_name: &str) -> Option<String> {
+        let is_closed = self.evidence.get(&from.name)?.unreached.contains_key(&to.address.ip());
+        let route = self.route(from, to)?;
+        if is_closed {
+            route.describe_misrouting(target_name)
+        } else {
+            route.other_source(from.address.ip(), target_name)
+        }
     }
 
     /// No certificate can keep up with an address from IPv6's privacy extensions.
@@ -167,10 +197,14 @@ impl<'a> Case<'a> {
             Some(format!("{} → {}: {}", from.name, to.name, self.connection_error(from, to)?))
         };
         let evidence: Vec<_> = pairs().filter_map(line).collect();
+        if evidence.is_empty() {
+            return None;
+        }
+
         let members = self.cluster.members.iter();
         let targets = members.filter(|member| pairs().any(|(_, to)| to == member));
         let targets: Vec<_> = targets.map(|member| &member.name).collect();
-        (!evidence.is_empty()).then(|| Diagnosis {
+        Some(Diagnosis {
             evidence,
             ..found(Key::PEER_PORT_CLOSED, None, values!(nodes = list(&targets)))
         })

@@ -60,6 +60,7 @@ impl Case<'_> {
         let mut others = self.state.nodes.iter().filter(|node| self.serves(node));
         let usual = others
             .find_map(|other| self.evidence.get(&other.plan.name)?.properties.permissions(path));
+
         let finding = |key, (owner, mode): (&str, &str)| {
             let values = values!(path = path, actual = actual, owner = owner, mode = mode);
             found(key, Some(name), values)

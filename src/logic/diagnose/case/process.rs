@@ -44,34 +44,46 @@ impl Case<'_> {
             None if failed_to_start(node) => None,
             Some(FailedRequest::OtherAddress) | None => return None,
         };
-        if self.state.findings.iter().any(|finding| finding.id == FindingId::CaExpired) {
+        if self.is_outage_explained(name) {
             return None;
         }
-        if self.state.has_earlier_attempt() {
-            return None;
-        }
-        let mut earlier = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
-        if earlier.any(|f| has_tag(&f.id, Tag::ExplainsOutage)) {
-            return None;
-        }
-        let report = |symptom: Symptom| match reason {
-            Some(reason) => symptom.no_answer(name, reason, ""),
-            None => symptom.start_failed(name),
-        };
+
+        self.explain_outage(node, reason.map(String::as_str))
+    }
+
+    /// Whether the run has already reported why the member is down.
+    fn is_outage_explained(self, name: &MemberName) -> bool {
+        let findings = &self.state.findings;
+        let mut on_node = findings.iter().filter(|finding| finding.node.as_ref() == Some(name));
+        findings.iter().any(|finding| finding.id == FindingId::CaExpired)
+            || self.state.has_earlier_attempt()
+            || on_node.any(|finding| has_tag(&finding.id, Tag::ExplainsOutage))
+    }
+
+    /// Finds the cause in the node's evidence. `reason` is why the request to the member has
+    /// failed, or `None` if its start has failed.
+    fn explain_outage(self, node: &NodeState, reason: Option<&str>) -> Option<Diagnosis> {
+        let name = &node.plan.name;
         let evidence = self.evidence.get(name);
         let observed = evidence.and_then(|evidence| self.observed_cause(name, evidence));
         let cause = match cause_of_failed_start(node) {
             Some(logged) if logged.has_tag(Tag::ExplainsOutage) => Some(logged),
             logged => observed.or_else(|| Some(self.lead_with_difference(name, logged?))),
         };
-        if cause.is_some() || reason.is_none() && self.has_earlier_cause(node) {
+        if cause.is_some() || (reason.is_none() && self.has_earlier_cause(node)) {
             return cause;
         }
+
+        let report = |symptom: Symptom| match reason {
+            Some(reason) => symptom.no_answer(name, reason, ""),
+            None => symptom.start_failed(name),
+        };
         let Some(evidence) = evidence else { return Some(report(Symptom::Unknown)) };
         let mut finding = unit::diagnose(name, evidence, self.has_quorum(), report);
         finding
             .evidence
             .extend(evidence.selinux_denial.iter().map(|line| format!("SELinux: {line}")));
+
         Some(match evidence.state() {
             UnitState::Stopped if evidence.runs_outside_unit => finding,
             UnitState::Stopped if !evidence.has_bad_unit() => {
@@ -129,11 +141,14 @@ impl Case<'_> {
     pub(super) fn is_waiting(self, node: &NodeState) -> bool {
         let name = &node.plan.name;
         let Some(evidence) = self.evidence.get(name) else { return false };
+        if self.observed_cause(name, evidence).or_else(|| cause_of_failed_start(node)).is_some() {
+            return false;
+        }
+
         let is_starting = evidence.state() == UnitState::Starting;
         let is_cut_off = self.broken_pairs().iter().any(|(from, _)| from.name == *name);
-        self.observed_cause(name, evidence).or_else(|| cause_of_failed_start(node)).is_none()
-            && (is_cut_off && (is_starting || evidence.has_timed_out())
-                || is_starting && self.differences_in(name, Scope::Process).is_empty())
+        let waits_for_peers = is_cut_off && (is_starting || evidence.has_timed_out());
+        waits_for_peers || (is_starting && self.differences_in(name, Scope::Process).is_empty())
     }
 
     /// Whether the changes that `up` plans would repair the member. A mere start or restart helps

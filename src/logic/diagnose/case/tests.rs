@@ -39,21 +39,9 @@ impl Scene {
             id: MemberId(id),
         };
         let members: Vec<_> = cluster.members.iter().zip(1..).map(plan).collect();
-        let mut state = RunView::default();
-        let started = RunStarted {
-            format: 1,
-            quorate: String::new(),
-            at: String::new(),
-            intent: Intent::Check,
-            practice: false,
-            cluster: cluster.name.clone(),
-            cluster_id: ClusterId(1),
-            token: None,
-            members: members.clone(),
-            steps: vec![Step::Verify],
-            frame: String::new(),
-        };
-        state.apply(&Record::new(0, RunEvent::RunStarted(started)));
+
+        let mut state = started_check(&cluster, &members);
+
         let mut evidence = BTreeMap::new();
         let mut measurements = Measurements::new();
         let named = members.iter().map(|m| (m.name.clone(), m.address, m.id));
@@ -65,12 +53,14 @@ impl Scene {
                 if id == 3 { output } else { "" }
             );
             evidence.insert(member.name.clone(), Evidence::parse(&cluster, member, &printed));
+
             if id == 3 && !answers {
                 let failure = Some(FailedRequest::Other("no answer".to_owned()));
                 let measurement = Measurement { failure, ..Measurement::default() };
                 measurements.insert(member.name.clone(), measurement);
                 continue;
             }
+
             let seen = MemberSeen {
                 node: member.name.clone(),
                 cluster: ClusterId(1),
@@ -86,6 +76,7 @@ impl Scene {
             };
             state.apply(&Record::new(1, RunEvent::Seen { what: Observation::Member(seen) }));
         }
+
         let start = (!answers).then(|| Change::for_nodes(ChangeKind::Start, vec![2]));
         let plan = Plan { changes: start.into_iter().collect(), blocker: None };
         Self {
@@ -135,6 +126,26 @@ impl Scene {
         let Finding { says, cause, evidence, remedy, .. } = finding.finding();
         format!("{says}\n{cause}\n{}\n{remedy}", evidence.join("\n"))
     }
+}
+
+/// The view of a `check` that has just started.
+fn started_check(cluster: &Cluster, members: &[MemberPlan]) -> RunView {
+    let mut state = RunView::default();
+    let started = RunStarted {
+        format: 1,
+        quorate: String::new(),
+        at: String::new(),
+        intent: Intent::Check,
+        practice: false,
+        cluster: cluster.name.clone(),
+        cluster_id: ClusterId(1),
+        token: None,
+        members: members.to_vec(),
+        steps: vec![Step::Verify],
+        frame: String::new(),
+    };
+    state.apply(&Record::new(0, RunEvent::RunStarted(started)));
+    state
 }
 
 #[test]

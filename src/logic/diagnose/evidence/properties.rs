@@ -5,6 +5,8 @@ use std::{
     net::IpAddr,
 };
 
+use itertools::Itertools;
+
 use super::redact::{HIDDEN, directive, variable};
 use crate::cluster::{Cluster, Member};
 
@@ -48,8 +50,23 @@ struct Property {
     comparable: String,
 }
 
-/// A property's kind, source and comparable name.
-type Key = (Kind, String, String);
+/// Identifies the same property on every node.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    kind: Kind,
+    source: String,
+    /// The name, with the members' addresses masked.
+    name: String,
+}
+
+/// A property in which one node differs from all others.
+struct Difference<'a> {
+    kind: Kind,
+    /// This node's property, or the others' if it is missing here.
+    property: &'a Property,
+    is_missing: bool,
+    text: String,
+}
 
 /// Unit directives, variables, files and network settings, each with the place it comes from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -74,17 +91,14 @@ impl Properties {
         let (first, second) = rest.split_once(' ').unwrap_or((rest, ""));
         let assignment = second.split_once('=').map(|(name, value)| (name.trim(), value.trim()));
         let words: Vec<_> = rest.splitn(3, ' ').collect();
+
         match (key, assignment, words.as_slice()) {
             ("variable", Some((name, _)), _) if name.starts_with("ETCD_INITIAL_CLUSTER") => {}
             ("variable", Some((name, value)), _) => {
                 self.insert(Kind::Setting, first, &format!("{name}="), &variable(name, value));
             }
             ("directive", Some((name, value)), _) => {
-                let value = directive(name, value);
-                let name = format!("{name}=");
-                let earlier = self.values.get(&(Kind::Setting, first.to_owned(), name.clone()));
-                let earlier = earlier.map(|earlier| format!("{} ", earlier.value));
-                self.insert(Kind::Setting, first, &name, &(earlier.unwrap_or_default() + &value));
+                self.append_directive(first, name, value);
             }
             ("preload", ..) => self.insert(Kind::Setting, "/etc/ld.so.preload", "", rest),
             ("groups", ..) => {
@@ -110,18 +124,32 @@ impl Properties {
                 let name = if first == "via" { "the gateway " } else { "mtu " };
                 self.insert(Kind::Filter, ROUTE, name, second);
             }
-            ("filter", ..) => {
-                let (source, noun) = match first {
-                    "firewall" => (FIREWALL.to_owned(), "rule"),
-                    "neighbor" => ("`ip neighbor`".to_owned(), "static entry"),
-                    "qdisc" => ("`tc qdisc`".to_owned(), "entry"),
-                    "xfrm" => ("`ip xfrm policy`".to_owned(), "entry"),
-                    _ => (format!("`ip {first}`"), "entry"),
-                };
-                self.insert(Kind::Filter, &source, &format!("the {noun} `{second}`"), "");
-            }
+            ("filter", ..) => self.insert_filter(first, second),
             _ => {}
         }
+    }
+
+    /// A unit file can repeat a directive, so its values are joined.
+    fn append_directive(&mut self, file: &str, name: &str, value: &str) {
+        let value = directive(name, value);
+        let name = format!("{name}=");
+        let key = Key { kind: Kind::Setting, source: file.to_owned(), name: name.clone() };
+        let joined = match self.values.get(&key) {
+            Some(earlier) => format!("{} {value}", earlier.value),
+            None => value,
+        };
+        self.insert(Kind::Setting, file, &name, &joined);
+    }
+
+    fn insert_filter(&mut self, table: &str, entry: &str) {
+        let (source, noun) = match table {
+            "firewall" => (FIREWALL.to_owned(), "rule"),
+            "neighbor" => ("`ip neighbor`".to_owned(), "static entry"),
+            "qdisc" => ("`tc qdisc`".to_owned(), "entry"),
+            "xfrm" => ("`ip xfrm policy`".to_owned(), "entry"),
+            _ => (format!("`ip {table}`"), "entry"),
+        };
+        self.insert(Kind::Filter, &source, &format!("the {noun} `{entry}`"), "");
     }
 
     fn insert(&mut self, kind: Kind, source: &str, name: &str, value: &str) {
@@ -129,20 +157,22 @@ impl Properties {
         // Each network has its own gateway, so only its presence is compared.
         let comparable = if source == ROUTE { "" } else { value }.replace(['"', '\''], "");
         let comparable = self.identity.iter().fold(comparable, hide);
+
         // Each node's firewall rules name different members, so their addresses are masked.
         let is_member = |word: &str| {
             let address = word.trim_matches(['`', ',']).split('/').next().unwrap_or(word);
             address.parse().is_ok_and(|address| self.members.contains(&address))
         };
-        let words = name.split(' ').map(|word| if is_member(word) { HIDDEN } else { word });
-        let key = (kind, source.to_owned(), words.collect::<Vec<_>>().join(" "));
+        let mut words = name.split(' ').map(|word| if is_member(word) { HIDDEN } else { word });
+        let key = Key { kind, source: source.to_owned(), name: words.join(" ") };
+
         let [source, name, value] = [source, name, value].map(str::to_owned);
         self.values.insert(key, Property { source, name, value, comparable });
     }
 
     /// The owner and mode of a path: `root:root 700`.
     pub fn permissions(&self, path: &str) -> Option<&str> {
-        let key = (Kind::File, path.to_owned(), PERMISSIONS.to_owned());
+        let key = Key { kind: Kind::File, source: path.to_owned(), name: PERMISSIONS.to_owned() };
         self.values.get(&key).map(|property| property.value.as_str())
     }
 
@@ -160,56 +190,76 @@ impl Properties {
             return Vec::new();
         }
         let Some(first) = others.first() else { return Vec::new() };
+
         let keys: BTreeSet<_> = self.values.keys().chain(first.values.keys()).collect();
         let mut differences = Vec::new();
         for key in keys {
-            let kind = key.0;
+            let is_network = matches!(key.kind, Kind::Filter | Kind::Network);
+            let is_in_scope = scope != Scope::Process || !is_network;
             let usual = first.comparable(key);
-            if scope == Scope::Process && matches!(kind, Kind::Filter | Kind::Network)
-                || others.iter().any(|other| other.comparable(key) != usual)
-                || self.comparable(key) == usual
-            {
-                continue;
-            }
-            let (ours, theirs) = (self.values.get(key), first.values.get(key));
-            let mut values = [ours, theirs].into_iter().flatten().map(|property| &property.value);
-            if values.any(|value| old_addresses.iter().any(|old| has_address(value, old))) {
-                continue;
-            }
-            let text = match (ours, theirs) {
-                (Some(ours), Some(theirs)) => format!("{ours}, elsewhere {}", theirs.value),
-                // For these kinds, a missing property does not count as different: only a node with
-                // data has the data paths, and only a running etcd has limits and sockets.
-                _ if matches!(kind, Kind::File | Kind::Network | Kind::Limit) => continue,
-                (Some(only), None) | (None, Some(only)) => only.to_string(),
-                (None, None) => continue,
-            };
-            let Some(property) = ours.or(theirs) else { continue };
-            let rank = (!property.is_mentioned_in(error), kind, ours.is_none());
-            differences.push((rank, (ours.is_none(), &property.source), text));
-        }
-        differences.sort_by_key(|(rank, ..)| *rank);
-        let mut lines: Vec<(_, Vec<String>)> = Vec::new();
-        for (_, source, text) in differences {
-            match lines.iter_mut().find(|(other, _)| *other == source) {
-                Some((_, texts)) => texts.push(text),
-                None => lines.push((source, vec![text])),
+            let others_agree = others.iter().all(|peer| peer.comparable(key) == usual);
+            if is_in_scope && others_agree && self.comparable(key) != usual {
+                differences.extend(self.difference(first, key, old_addresses));
             }
         }
-        let describe = |((is_missing, source), texts): ((bool, &String), Vec<String>)| {
-            let line = if is_missing {
-                format!("only elsewhere, {source} has {}", abridge(&texts))
-            } else {
-                format!("{source} has {}", texts.join("; "))
-            };
-            (source.clone(), line)
+
+        differences.sort_by_key(|difference| {
+            (!difference.property.is_mentioned_in(error), difference.kind, difference.is_missing)
+        });
+        describe_by_source(differences)
+    }
+
+    /// Describes a property that differs from the one in `reference`, unless that is expected.
+    fn difference<'a>(
+        &'a self,
+        reference: &'a Self,
+        key: &Key,
+        old_addresses: &[String],
+    ) -> Option<Difference<'a>> {
+        let ours = self.values.get(key);
+        let theirs = reference.values.get(key);
+        let mut values = [ours, theirs].into_iter().flatten().map(|property| &property.value);
+        if values.any(|value| old_addresses.iter().any(|old| has_address(value, old))) {
+            return None;
+        }
+
+        let property = ours.or(theirs)?;
+        let text = match (ours, theirs) {
+            (Some(ours), Some(theirs)) => format!("{ours}, elsewhere {}", theirs.value),
+            // For these kinds, a missing property does not count as different: only a node with
+            // data has the data paths, and only a running etcd has limits and sockets.
+            _ if matches!(key.kind, Kind::File | Kind::Network | Kind::Limit) => return None,
+            _ => property.to_string(),
         };
-        lines.into_iter().map(describe).collect()
+        Some(Difference { kind: key.kind, property, is_missing: ours.is_none(), text })
     }
 
     fn comparable(&self, key: &Key) -> Option<&str> {
         self.values.get(key).map(|property| property.comparable.as_str())
     }
+}
+
+/// Returns each source with a line for what this node has, and one for what it lacks.
+fn describe_by_source(differences: Vec<Difference<'_>>) -> Vec<(String, String)> {
+    let mut groups: Vec<(_, Vec<String>)> = Vec::new();
+    for Difference { property, is_missing, text, .. } in differences {
+        let key = (is_missing, &property.source);
+        match groups.iter_mut().find(|(group_key, _)| *group_key == key) {
+            Some((_, texts)) => texts.push(text),
+            None => groups.push((key, vec![text])),
+        }
+    }
+
+    let mut lines = Vec::new();
+    for ((is_missing, source), texts) in groups {
+        let line = if is_missing {
+            format!("only elsewhere, {source} has {}", abridge(&texts))
+        } else {
+            format!("{source} has {}", texts.join("; "))
+        };
+        lines.push((source.clone(), line));
+    }
+    lines
 }
 
 /// A node that lacks a file lacks all its settings, so the first two say enough.

@@ -1,5 +1,7 @@
 //! Removes what may be a secret from a unit's directives and variables, before a finding shows them.
 
+use itertools::Itertools;
+
 pub(super) const HIDDEN: &str = "…";
 const GO_SETTINGS: [&str; 4] = ["GOMAXPROCS", "GOMEMLIMIT", "GOGC", "GODEBUG"];
 
@@ -9,14 +11,16 @@ pub(super) fn variable(name: &str, value: &str) -> String {
     let value = value.trim().trim_matches(['"', '\'']);
     // Debian's unit passes this variable to etcd as arguments.
     if name == "DAEMON_ARGS" {
-        return flag_names(value).collect::<Vec<_>>().join(" ");
+        return flag_names(value).join(" ");
     }
+
     let is_known = name.starts_with("ETCD_")
         || name.ends_with("_PROXY")
         || GO_SETTINGS.contains(&name.as_str());
     if !is_known || ["PASS", "SECRET", "TOKEN"].iter().any(|word| name.contains(word)) {
         return HIDDEN.to_owned();
     }
+
     match value.rsplit_once('@') {
         Some((_, host)) => format!("{HIDDEN}@{host}"),
         None => value.to_owned(),
@@ -27,10 +31,11 @@ pub(super) fn variable(name: &str, value: &str) -> String {
 pub(super) fn directive(name: &str, value: &str) -> String {
     if name.ends_with("Environment") {
         let assignments = words(value).filter_map(|word| word.split_once('='));
-        let shown = assignments.map(|(name, value)| format!("{name}={}", variable(name, value)));
-        shown.collect::<Vec<_>>().join(" ")
+        let mut shown =
+            assignments.map(|(name, value)| format!("{name}={}", variable(name, value)));
+        shown.join(" ")
     } else if name.starts_with("Exec") {
-        words(value).take(1).chain(flag_names(value)).collect::<Vec<_>>().join(" ")
+        words(value).take(1).chain(flag_names(value)).join(" ")
     } else if name.contains("Credential") || name.starts_with("StandardInput") {
         HIDDEN.to_owned()
     } else {
