@@ -33,11 +33,10 @@ pub fn add_defaults(etcd: &mut Etcd, cluster: &Cluster, closes_peer_port: bool) 
 /// Whether the node's etcd package is known to have [`PEER_NAME_FLAG`]. Without apt's package
 /// lists, only the Debian release tells: Debian 12 has etcd 3.4.
 pub fn package_can_close_peer_port(facts: &Facts) -> bool {
-    let is_recent = || facts.os == "debian" && facts.os_version.parse().is_ok_and(|n: u32| n >= 12);
-    facts
-        .installed
-        .or(facts.offered)
-        .map_or_else(is_recent, |version| version.has(Feature::PeerAllowedHostname))
+    match facts.installed.or(facts.offered) {
+        Some(version) => version.has(Feature::PeerAllowedHostname),
+        None => facts.os == "debian" && facts.os_version.parse().is_ok_and(|n: u32| n >= 12),
+    }
 }
 
 /// The addresses for metrics that the node's etcd does not listen on yet. Other checks cover the

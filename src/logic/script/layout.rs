@@ -57,10 +57,10 @@ pub const RELEASES_DIR: &str = "/opt/etcd";
 
 /// The path of a binary in an upstream release, or in the package if `release` is `None`.
 pub fn program_path(release: Option<EtcdVersion>, name: &str) -> String {
-    release.map_or_else(
-        || format!("/usr/bin/{name}"),
-        |version| format!("{RELEASES_DIR}/{version}/{name}"),
-    )
+    match release {
+        Some(version) => format!("{RELEASES_DIR}/{version}/{name}"),
+        None => format!("/usr/bin/{name}"),
+    }
 }
 
 /// Matches the entries allowed in a data directory: etcd's, the file system's, and data moved

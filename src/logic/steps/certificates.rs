@@ -25,9 +25,42 @@ use crate::{
 
 /// Returns the tasks that create `/etc/etcd` and copy the member's and the client's TLS files.
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    let step = Step::Certificates;
-    let directory = Task::new(
-        step,
+    let NodeContext { files, facts, .. } = *node;
+    let public = |name, title, path, content| {
+        public_file(Step::Certificates, name, title, path, content, facts)
+    };
+    let private = |name, path, key| private_file(Step::Certificates, name, path, key, facts);
+
+    let mut tasks = vec![create_directory(), public(task_name::CA, "Copy ca.pem", CA, &files.ca)];
+    if facts.is_unit_started() && facts.installed.is_some() && !facts.is_foreign() {
+        tasks.push(replace_pair(node));
+    } else {
+        tasks.extend([
+            public(task_name::CERTIFICATE, "Copy kubernetes.pem", CERT, &files.cert),
+            private(task_name::KEY, KEY, &files.key),
+        ]);
+    }
+
+    if let Some(client) = &files.client {
+        tasks.extend([
+            public(task_name::CLIENT_CA, "Copy client-ca.pem", CLIENT_CA, &client.ca),
+            public(task_name::CLIENT_CERT, "Copy client.pem", CLIENT_CERT, &client.cert),
+            private(task_name::CLIENT_KEY, CLIENT_KEY, &client.key),
+        ]);
+    }
+
+    if let Some(user) = &files.root_user {
+        tasks.extend([
+            private(task_name::ROOT_USER_KEY, ROOT_USER_KEY, &user.key),
+            public(task_name::ROOT_USER_CERT, "Copy root-user.pem", ROOT_USER_CERT, &user.cert),
+        ]);
+    }
+    tasks
+}
+
+fn create_directory() -> Task {
+    Task::new(
+        Step::Certificates,
         task_name::DIRECTORY,
         "Create /etc/etcd",
         Script::new("[ -d /etc/etcd ] || { echo '/etc/etcd does not exist'; exit 1; }\n"),
@@ -36,61 +69,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
             .line("install -d -o root -g root -m 0755 /etc/etcd")
             .build(),
     )
-    .with_command("mkdir -p /etc/etcd");
-    let mut tasks = vec![
-        directory,
-        public_file(step, task_name::CA, "Copy ca.pem", CA, &node.files.ca, node.facts),
-    ];
-    if node.facts.is_unit_started() && node.facts.installed.is_some() && !node.facts.is_foreign() {
-        tasks.push(replace_pair(node));
-    } else {
-        tasks.extend([
-            public_file(
-                step,
-                task_name::CERTIFICATE,
-                "Copy kubernetes.pem",
-                CERT,
-                &node.files.cert,
-                node.facts,
-            ),
-            private_file(step, task_name::KEY, KEY, &node.files.key, node.facts),
-        ]);
-    }
-    if let Some(client) = &node.files.client {
-        tasks.extend([
-            public_file(
-                step,
-                task_name::CLIENT_CA,
-                "Copy client-ca.pem",
-                CLIENT_CA,
-                &client.ca,
-                node.facts,
-            ),
-            public_file(
-                step,
-                task_name::CLIENT_CERT,
-                "Copy client.pem",
-                CLIENT_CERT,
-                &client.cert,
-                node.facts,
-            ),
-            private_file(step, task_name::CLIENT_KEY, CLIENT_KEY, &client.key, node.facts),
-        ]);
-    }
-    if let Some(root_user) = &node.files.root_user {
-        tasks.extend([
-            private_file(step, task_name::ROOT_USER_KEY, ROOT_USER_KEY, &root_user.key, node.facts),
-            public_file(
-                step,
-                task_name::ROOT_USER_CERT,
-                "Copy root-user.pem",
-                ROOT_USER_CERT,
-                &root_user.cert,
-                node.facts,
-            ),
-        ]);
-    }
-    tasks
+    .with_command("mkdir -p /etc/etcd")
 }
 
 /// A task that replaces certificate and key at once. A running etcd reads both for each new
@@ -98,6 +77,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 fn replace_pair(node: &NodeContext<'_>) -> Task {
     let cert = ExpectedFile::public(CERT, &node.files.cert);
     let key = ExpectedFile::private(KEY, &node.files.key.digest);
+
     let key_line = format!("{}\n", node.files.key.placeholder());
     let change = Script::builder()
         .line("set -e")
@@ -111,6 +91,7 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
         .line(format!("mv -f {} {CERT}", temp_path(CERT)))
         .line(format!("mv -f {} {KEY}", temp_path(KEY)))
         .line("flush /etc/etcd");
+
     Task::new(
         Step::Certificates,
         task_name::CERTIFICATE,

@@ -6,6 +6,8 @@ mod plan;
 
 use std::{collections::BTreeSet, time::Duration};
 
+use itertools::Itertools;
+
 pub use self::plan::{FirewallPlan, NodeFirewall};
 use super::{NodeContext, files::DURABLE};
 use crate::{
@@ -40,11 +42,8 @@ pub(crate) fn remove_rules(node: &NodeContext<'_>) -> Option<Task> {
 }
 
 pub(super) fn reset(node: &NodeContext<'_>) -> Option<Task> {
-    node.facts
-        .firewall
-        .as_ref()
-        .is_some_and(Firewall::has_rules)
-        .then(|| removal(Step::Reset, node))
+    let has_rules = node.facts.firewall.as_ref().is_some_and(Firewall::has_rules);
+    has_rules.then(|| removal(Step::Reset, node))
 }
 
 fn open(node: &NodeContext<'_>, adds_only: bool) -> Option<Task> {
@@ -76,8 +75,8 @@ fn set_rules(
 ) -> Task {
     let line =
         |(rule_set, rule): (&str, Rule)| format!("{rule_set} {} {}", rule.source(), rule.ports());
-    let [rules, kept] =
-        rules_and_kept.map(|rules| rules.into_iter().map(line).collect::<Vec<_>>().join(", "));
+    let [rules, kept] = rules_and_kept.map(|rules| rules.into_iter().map(line).join(", "));
+
     let script = |last: &str| {
         Script::builder()
             .var("rules", &rules)
@@ -89,6 +88,7 @@ fn set_rules(
             .include(last)
             .build()
     };
+
     let probe = include_str!("firewall/probe.sh");
     let change = &[DURABLE, include_str!("firewall/change.sh")].concat();
     Task::new(step, task_name::FIREWALL, title, script(probe), script(change).with_timeout(TIMEOUT))

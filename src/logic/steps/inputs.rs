@@ -69,9 +69,10 @@ impl NodeInputs {
 
     /// The ID of the cluster that the node should belong to.
     pub fn cluster_id(&self, cluster: &Cluster) -> ClusterId {
-        self.existing
-            .as_ref()
-            .map_or_else(|| Identity::predict(cluster).cluster, |existing| existing.id)
+        match &self.existing {
+            Some(existing) => existing.id,
+            None => Identity::predict(cluster).cluster,
+        }
     }
 
     /// The running etcd, if it belongs to another cluster and somebody has used it.

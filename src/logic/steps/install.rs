@@ -22,22 +22,33 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
     tasks.extend(node.inputs.peer_copies.iter().filter_map(peer_copy::copy_file));
     tasks.extend(remnants::task(node));
+
     // The unit of a running member is replaced only during its guarded restart.
     let is_serving = node.is_member() && node.facts.running.is_some();
     if obstacles::has_conflicting_unit(node) && !is_serving {
         tasks.push(move_user_unit_aside());
     }
+
     if let Some(version) = node.release() {
-        tasks.extend(node.facts.dpkg_broken.then(apt::repair_dpkg));
+        if node.facts.dpkg_broken {
+            tasks.push(apt::repair_dpkg());
+        }
         tasks.extend(tarball::tasks(node, version));
-        return tasks;
+    } else {
+        tasks.extend(package_tasks(node));
     }
-    tasks.push(drop_in::task(node));
+    tasks
+}
+
+/// The tasks that install etcd from a peer's packages, or with apt.
+fn package_tasks(node: &NodeContext<'_>) -> Vec<Task> {
+    let mut tasks = vec![drop_in::task(node)];
     // Masked first, because finishing an interrupted installation starts etcd, too.
     tasks.push(apt::mask_unit().passed_in_survey(apt::is_installed(node.facts)));
     if node.facts.dpkg_broken {
         tasks.push(apt::repair_dpkg());
     }
+
     let copy_tasks = node.inputs.peer_copies.iter().find_map(|copy| match copy {
         PeerCopy::Packages { from, debs } => Some(peer_copy::receive_packages(from, debs)),
         PeerCopy::File { .. } => None,

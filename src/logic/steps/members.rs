@@ -171,6 +171,8 @@ pub fn clear_corrupt_alarm(host: &Host<'_>) -> Task {
 mod tests {
     use std::{fs, os::unix::fs::PermissionsExt};
 
+    use itertools::Itertools;
+
     use super::*;
     use crate::{cluster::file::tests::lab, logic::script::node_shell};
 
@@ -206,11 +208,11 @@ esac
             script.replace("/usr/bin/etcdctl", program.to_str().unwrap()).replace("exec 3<>", ": ");
         let out = node_shell().args(["-c", &script]).output().unwrap();
         assert!(out.stderr.is_empty(), "{out:?}\n{script}");
+
         let requests = fs::read_to_string(dir.join("etcdctl.log")).unwrap_or_default();
         let requests =
             requests.lines().filter(|l| !l.contains("endpoint") && !l.ends_with("member list"));
-        let requests =
-            requests.map(|l| l.split_once(' ').unwrap().1).collect::<Vec<_>>().join("; ");
+        let requests = requests.map(|l| l.split_once(' ').unwrap().1).join("; ");
         (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap(), requests)
     }
 

@@ -75,17 +75,28 @@ fn sanitize_field(text: &str) -> String {
 pub fn parse_holder(output: &str) -> Option<Holder> {
     let fields: Vec<_> = output.lines().next_back()?.split_whitespace().collect();
     let [state, run, since, identity @ ..] = fields.as_slice() else { return None };
-    let (user, host, cluster) = match identity {
-        [user, host, cluster, ..] => (*user, *host, cluster.parse().ok()?),
+    let run = (*run).to_owned();
+    let owner = match identity {
+        [user, host, cluster, ..] => NodeLock {
+            run,
+            user: (*user).to_owned(),
+            host: (*host).to_owned(),
+            cluster: cluster.parse().ok()?,
+        },
         // The holder has just locked the node, and has not identified itself yet.
-        _ => ("somebody", "another computer", "unknown".parse().ok()?),
+        _ => NodeLock {
+            run,
+            user: "somebody".to_owned(),
+            host: "another computer".to_owned(),
+            cluster: "unknown".parse().ok()?,
+        },
     };
-    let (run, user, host) = ((*run).to_owned(), user.to_owned(), host.to_owned());
+
     Some(Holder {
         disconnected: *state == "ends",
         program: output.lines().find_map(|line| line.strip_prefix("busy ")).map(str::to_owned),
         held_for: Duration::from_secs(since.parse().unwrap_or_default()),
-        owner: NodeLock { run, user, host, cluster },
+        owner,
     })
 }
 

@@ -203,7 +203,7 @@ fn check_apt_lock(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
     let main_pid = node.facts.unit.get("MainPID");
-    let member = node.facts.process.as_ref().filter(|_| node.is_member());
+    let member = if node.is_member() { node.facts.process.as_ref() } else { None };
     let others = node.facts.listeners.iter().filter(move |(pid, _)| {
         // A container's ports are published by a proxy.
         let is_other = |process: &Process| process.pid != *pid && !process.has_private_network;
@@ -243,38 +243,38 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
         .map(|(to, _)| to.to_string())
         .collect();
     // The verify step reports the broken connections of a running member.
-    if blocked.is_empty() || node.inputs.existing.is_some() && node.facts.active_pid().is_some() {
+    let is_running_member = node.inputs.existing.is_some() && node.facts.active_pid().is_some();
+    if blocked.is_empty() || is_running_member {
         return None;
     }
-    let peers = blocked.join(", ");
-    let unusual = node.facts.routes.iter().find_map(|(peer, route)| {
-        Some((
-            route.describe_misrouting(&peer.to_string())?,
-            format!("ip route get {peer}: {}", route.line),
-        ))
-    });
-    let is_dropped = node.facts.peer_ports.values().any(|state| *state == PortState::Timeout);
-    let finding = match unusual {
-        Some((anomaly, line)) => Diagnosis {
-            evidence: vec![line],
-            ..node_finding(
-                node,
-                Key::PEER_PORT_BLOCKED_MISROUTED,
-                values!(peers = peers, anomaly = anomaly),
-            )
-        },
-        None if is_dropped => node_finding(node, Key::PEER_PORT_BLOCKED, values!(peers = peers)),
-        None => match node.facts.peer_error.as_ref().filter(|error| *error != "no route to host") {
-            Some(error) => node_finding(
-                node,
-                Key::PEER_PORT_BLOCKED_FAILED,
-                values!(peers = peers, error = error),
-            ),
-            None => node_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),
-        },
-    };
+
+    let finding = blocked_peers_finding(node, &blocked.join(", "));
     // In an existing cluster, a peer that does not answer may just be powered off.
     Some(if node.inputs.existing.is_some() { finding.look() } else { finding })
+}
+
+/// The finding that names the most specific reason why the node cannot connect to `peers`.
+fn blocked_peers_finding(node: &NodeContext<'_>, peers: &str) -> Diagnosis {
+    for (peer, route) in &node.facts.routes {
+        if let Some(anomaly) = route.describe_misrouting(&peer.to_string()) {
+            let values = values!(peers = peers, anomaly = anomaly);
+            return Diagnosis {
+                evidence: vec![format!("ip route get {peer}: {}", route.line)],
+                ..node_finding(node, Key::PEER_PORT_BLOCKED_MISROUTED, values)
+            };
+        }
+    }
+
+    if node.facts.peer_ports.values().any(|state| *state == PortState::Timeout) {
+        return node_finding(node, Key::PEER_PORT_BLOCKED, values!(peers = peers));
+    }
+
+    match &node.facts.peer_error {
+        Some(error) if error != "no route to host" => {
+            node_finding(node, Key::PEER_PORT_BLOCKED_FAILED, values!(peers = peers, error = error))
+        }
+        _ => node_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),
+    }
 }
 
 fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -289,18 +289,14 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.inputs.may_move_aside || harmless || in_cluster {
         return None;
     }
+
     let data = node.foreign_data()?;
-    // If etcd's journal shows that the cluster already knows this member, a database without a
-    // readable WAL is this member's damaged data, not another cluster's.
-    let failures: Vec<_> = node.facts.inspection.failures.iter().map(String::as_str).collect();
-    let mut logged = findings::journal(&node.member.name, &failures).into_iter();
-    if let Some(Diagnosis { evidence, .. }) =
-        logged.find(|line| line.id() == FindingId::MemberWasWiped)
-        && data == Data::Unknown
+    if data == Data::Unknown
+        && let Some(finding) = damaged_data(node)
     {
-        let finding = node_finding(node, Key::DAMAGED_DATA, values!());
-        return Some(Diagnosis { evidence, ..finding });
+        return Some(finding);
     }
+
     let owner = match data {
         Data::Member(member, cluster) => format!("member {member} of cluster {cluster}"),
         Data::Unknown => "an unknown cluster".to_owned(),
@@ -324,6 +320,15 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     })
 }
 
+/// If etcd's journal shows that the cluster already knows this member, a database without a
+/// readable WAL is this member's damaged data, not another cluster's.
+fn damaged_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let failures: Vec<_> = node.facts.inspection.failures.iter().map(String::as_str).collect();
+    let mut logged = findings::journal(&node.member.name, &failures).into_iter();
+    let wiped = logged.find(|line| line.id() == FindingId::MemberWasWiped)?;
+    Some(Diagnosis { evidence: wiped.evidence, ..node_finding(node, Key::DAMAGED_DATA, values!()) })
+}
+
 /// Reports data in another directory, which the new cluster will not include.
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_new = node.inputs.existing.is_none() && node.facts.running.is_none();
@@ -340,7 +345,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // Never suggest moving aside the files of an etcd that is in use.
     if others.is_empty()
         || node.inputs.may_move_aside
-        || node.is_member() && node.facts.is_foreign()
+        || (node.is_member() && node.facts.is_foreign())
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
         || node.inputs.foreign_etcd(node.cluster, node.facts).is_some()
         || foreign_data(node).is_some_and(|finding| finding.is(Key::FOREIGN_DATA_RUNNING))
@@ -402,13 +407,32 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
         node.facts.files.get(*path).is_some_and(|actual| actual != sum.as_str())
             && !node.facts.managed_files.contains(*path)
     };
+
     // A member's old certificates belong to this cluster, so replacing them is a renewal.
     let role = node.inputs.existing.as_ref().map(|existing| existing.role(&node.member.name));
     let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
     let renewed = |path: &str| is_ours && path != layout::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
+
+    let mut files: Vec<_> = paths.map(str::to_owned).collect();
+    if has_conflicting_settings(node, is_ours) {
+        files.push(layout::ENV_FILE.to_owned());
+    }
+    files.extend(remnants::conflicting_drop_ins(node));
+    files
+}
+
+/// `is_or_was_member`: the existing cluster knows the node as a current, removed or lost member.
+fn has_conflicting_settings(node: &NodeContext<'_>, is_or_was_member: bool) -> bool {
     let cluster = &node.facts.before_data_move(node.cluster);
     let settings_differ = |member, inputs| env_file::differs(cluster, member, node.facts, inputs);
+    if !settings_differ(node.member, node.inputs) || env_file::lost_its_data(node) {
+        return false;
+    }
+    if !is_or_was_member {
+        return true;
+    }
+
     // Settings for the member's previous addresses or name also belong to this cluster.
     let previous = Member {
         address: env_file::address(node.facts).unwrap_or(node.member.address),
@@ -417,32 +441,12 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
     };
     let previous_inputs =
         NodeInputs { client_address: client_address::on_node(node.facts), ..node.inputs.clone() };
-    let is_own = || renewed(layout::ENV_FILE) && !settings_differ(&previous, &previous_inputs);
-    let settings =
-        settings_differ(node.member, node.inputs) && !env_file::lost_its_data(node) && !is_own();
-    let settings = settings.then_some(layout::ENV_FILE);
-    paths.chain(settings).map(str::to_owned).chain(remnants::conflicting_drop_ins(node)).collect()
+    settings_differ(&previous, &previous_inputs)
 }
 
 /// Summarizes the survey for display. A pinned upstream release counts as the offered version.
 pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
-    let mut present = Vec::from_iter(node.facts.is_in_exam.then(|| "an exam".to_owned()));
-    present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
-    present.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
-    present.extend(node.facts.data.map(|data| match (node.foreign_data(), data) {
-        (None, _) => "this cluster's data".to_owned(),
-        _ if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) => {
-            "restored data".to_owned()
-        }
-        (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
-        (Some(_), Data::Unknown) => "unknown data".to_owned(),
-    }));
-    let expected = expected_digests(node);
-    let in_place = expected.iter().filter(|(path, _)| node.facts.has_file(path)).count();
-    let files = in_place + usize::from(node.facts.has_settings());
-    let total = expected.len() + 1;
-    present.extend((files > 0).then(|| format!("{files} of {total} files in place")));
     NodeSeen {
         node: node.member.name.clone(),
         system: node.facts.system(),
@@ -454,7 +458,47 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
         offered: release.or(node.facts.offered),
         free_bytes: node.facts.disk.as_ref().map_or(0, |(free, _)| free << 10),
         ahead_ms: node.facts.ahead_ms,
-        there: present,
+        there: describe_present(node),
+    }
+}
+
+/// Lists what the node already has of an etcd setup.
+fn describe_present(node: &NodeContext<'_>) -> Vec<String> {
+    let facts = node.facts;
+    let mut present = Vec::new();
+    if facts.is_in_exam {
+        present.push("an exam".to_owned());
+    }
+    if let Some(version) = facts.installed {
+        present.push(format!("etcd {version} installed"));
+    }
+    if facts.etcd_runs() {
+        present.push(NodeSeen::RUNS.to_owned());
+    }
+    if let Some(data) = facts.data {
+        present.push(describe_data(node, data));
+    }
+
+    let expected = expected_digests(node);
+    let in_place = expected.iter().filter(|(path, _)| facts.has_file(path)).count();
+    let files = in_place + usize::from(facts.has_settings());
+    let total = expected.len() + 1;
+    if files > 0 {
+        present.push(format!("{files} of {total} files in place"));
+    }
+    present
+}
+
+fn describe_data(node: &NodeContext<'_>, data: Data) -> String {
+    if node.foreign_data().is_none() {
+        return "this cluster's data".to_owned();
+    }
+    if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) {
+        return "restored data".to_owned();
+    }
+    match data {
+        Data::Member(_, cluster) => format!("data of cluster {cluster}"),
+        Data::Unknown => "unknown data".to_owned(),
     }
 }
 

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     event::Step,
     logic::{
-        script::{Script, Task, layout::client_pair, task_name},
+        script::{Script, ScriptBuilder, Task, layout::client_pair, task_name},
         survey::{inspect, response::DENIALS},
     },
 };
@@ -25,15 +25,10 @@ use crate::{
 pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment) -> Task {
     let record = assignment.restore.as_ref();
     let can_start = !assignment.recovers_damaged_data;
-    let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
-    let read = Query::Read.etcdctl(node.member.address, pair);
-    let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
-    let can_read = Script::builder().line(format!(
-        "can_read() {{ {} 2>&1 | grep -q -e '^{{\"header\"'{denials}; }}",
-        read.trim_end()
-    ));
+    let can_read = can_read_function(node);
     let probe =
         can_read.clone().line("can_read || { echo 'it waits for members that are gone'; exit 1; }");
+
     let mut change = can_read
         .flag("restores", record.is_some())
         .include(READ_UNIT)
@@ -53,6 +48,7 @@ pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment)
             .include(include_str!("recover/restore_own_data.sh"))
             .include(restore::exchange(node, record));
     }
+
     let timeout = restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts);
     Task::new(
         Step::Start,
@@ -61,4 +57,15 @@ pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment)
         probe.build(),
         change.line("systemctl start etcd").build().with_timeout(timeout),
     )
+}
+
+/// Defines `can_read`, which succeeds if the member serves a read or denies access to it.
+fn can_read_function(node: &NodeContext<'_>) -> ScriptBuilder {
+    let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
+    let read = Query::Read.etcdctl(node.member.address, pair);
+    let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
+    Script::builder().line(format!(
+        "can_read() {{ {} 2>&1 | grep -q -e '^{{\"header\"'{denials}; }}",
+        read.trim_end()
+    ))
 }

@@ -109,9 +109,15 @@ impl From<Keep> for Request {
 impl Request {
     /// The command line that makes this request. `cluster` is quoted for a shell.
     pub fn command(&self, cluster: &str) -> String {
-        let Consents { move_aside, remove, adopt, kept, gone, accept_older_file, .. } =
-            &self.consents;
-        let mut words = vec![match &self.operation {
+        let mut words = vec![self.subcommand(cluster)];
+        if self.operation.takes_consents() {
+            words.extend(self.consent_flags());
+        }
+        format!("quorate {}", words.join(" "))
+    }
+
+    fn subcommand(&self, cluster: &str) -> String {
+        match &self.operation {
             Operation::Apply => format!("up {cluster}"),
             Operation::Restart { .. } => format!("restart {cluster}"),
             Operation::Replace(node) => format!("replace {node} {cluster}"),
@@ -124,18 +130,25 @@ impl Request {
             Operation::EnableTls => format!("enable-tls {cluster}"),
             Operation::Reset { remove_packages: false } => format!("reset {cluster}"),
             Operation::Reset { remove_packages: true } => format!("reset {cluster} --packages"),
-        }];
-        if self.operation.takes_consents() {
-            let (flag, values) = match self.operation {
-                Operation::Apply => ("--remove", remove),
-                _ => ("--gone", gone),
-            };
-            words.extend(values.iter().map(|value| format!("{flag} {}", quote(value))));
-            words.extend(move_aside.iter().map(|node| format!("--move-aside {node}")));
-            words.extend(adopt.map(|id| format!("--adopt {id}{}", kept.flags())));
-            words.extend(accept_older_file.then(|| "--accept-older-file".to_owned()));
         }
-        format!("quorate {}", words.join(" "))
+    }
+
+    fn consent_flags(&self) -> Vec<String> {
+        let Consents { move_aside, remove, adopt, kept, gone, accept_older_file, .. } =
+            &self.consents;
+        let (flag, values) = match self.operation {
+            Operation::Apply => ("--remove", remove),
+            _ => ("--gone", gone),
+        };
+
+        let mut flags: Vec<_> =
+            values.iter().map(|value| format!("{flag} {}", quote(value))).collect();
+        flags.extend(move_aside.iter().map(|node| format!("--move-aside {node}")));
+        flags.extend(adopt.map(|id| format!("--adopt {id}{}", kept.flags())));
+        if *accept_older_file {
+            flags.push("--accept-older-file".to_owned());
+        }
+        flags
     }
 }
 

@@ -44,6 +44,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks =
         vec![stop_etcd(), unmask, disable_etcd(), etcdctl_profile::reset(), remove_settings(node)];
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
+
     let files = [(task_name::KEY, KEY), (task_name::CERTIFICATE, CERT), (task_name::CA, CA)];
     tasks.extend(files.map(|(name, path)| move_file_aside(name, path)));
     let clients = [
@@ -55,10 +56,16 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     ];
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
     tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
+
     tasks.extend(tarball::reset(node));
-    tasks.extend(node.facts.backup_timer.is_some().then(|| schedule::remove(STEP)));
-    tasks.extend(node.facts.has_state_dir.then(remove_state_dir));
+    if node.facts.backup_timer.is_some() {
+        tasks.push(schedule::remove(STEP));
+    }
+    if node.facts.has_state_dir {
+        tasks.push(remove_state_dir());
+    }
     tasks.extend(firewall::reset(node));
+
     let removes_packages =
         node.inputs.request.operation == Operation::Reset { remove_packages: true };
     if removes_packages && !node.facts.obstacles.lacks_apt {

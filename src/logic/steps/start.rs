@@ -134,6 +134,7 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
     let may_be_serving = node.inputs.assignment.as_ref().is_none_or(|assignment| {
         !matches!(assignment.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
     });
+
     // The script uses `restart`, because `start` would leave a running etcd with its old settings.
     // It then polls for the new process, since systemd acts only after `systemctl` returns.
     let change = Script::builder()
@@ -147,6 +148,7 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
         .line("read_unit")
         .include_if(may_be_serving, restart_guard::restart_if_serving(node))
         .include(include_str!("start/start.sh"));
+
     Task::new(
         Step::Start,
         task_name::STARTED,

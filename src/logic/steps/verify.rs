@@ -97,7 +97,8 @@ pub fn user(version: EtcdVersion, name: &str) -> ApiRequest {
 
 /// Requests a write of `value` to the test key.
 pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
-    let (key, value) = (encode_block(KEY.as_bytes()), encode_block(value.as_bytes()));
+    let key = encode_block(KEY.as_bytes());
+    let value = encode_block(value.as_bytes());
     let body = format!(r#"{{"key":"{key}","value":"{value}"}}"#);
     (format!("{}/kv/put", version.gateway()), body)
 }

@@ -63,7 +63,7 @@ impl Attempt {
         }
 
         let mut contents: Vec<_> = logs.values().map(|log| wal::content(log)).collect();
-        if !has_line("attempt ends") || logs.is_empty() && expects_data {
+        if !has_line("attempt ends") || (logs.is_empty() && expects_data) {
             contents.push(Content::Unreadable);
         }
         let has_users = facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open);

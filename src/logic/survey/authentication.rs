@@ -55,15 +55,23 @@ impl Authentication {
             return None;
         }
 
-        let both = self.users.zip(other.users.as_ref());
-        let users = both.and_then(|(mut users, others)| {
-            for (name, user) in &mut users {
-                let other = others.get(name).filter(|other| other.rights == user.rights)?;
-                user.password_hashes.extend_from_slice(&other.password_hashes);
+        let unknown_users = Self { is_on: self.is_on, users: None };
+        let (Some(mut users), Some(others)) = (self.users, &other.users) else {
+            return Some(unknown_users);
+        };
+        if users.len() != others.len() {
+            return Some(unknown_users);
+        }
+
+        for (name, user) in &mut users {
+            match others.get(name) {
+                Some(theirs) if theirs.rights == user.rights => {
+                    user.password_hashes.extend_from_slice(&theirs.password_hashes);
+                }
+                _ => return Some(unknown_users),
             }
-            if users.len() == others.len() { Some(users) } else { None }
-        });
-        Some(Self { is_on: self.is_on, users })
+        }
+        Some(Self { is_on: self.is_on, users: Some(users) })
     }
 
     /// Whether any client can have a token. True if the users are unknown.

@@ -24,15 +24,17 @@ impl Facts {
         if self.data.is_some() || !is_previous {
             return;
         }
+
         self.previous_data_dir = self.elsewhere.take();
         if let Some(previous) = &self.previous_data_dir {
-            (self.data, self.db_bytes) = (Some(previous.data), previous.db_bytes);
+            self.data = Some(previous.data);
+            self.db_bytes = previous.db_bytes;
         }
     }
 
     /// The directory that has the node's data, or else the one in the file.
     pub fn data_dir<'a>(&'a self, cluster: &'a Cluster) -> &'a Path {
-        let elsewhere = self.elsewhere.as_ref().filter(|_| self.data.is_none());
+        let elsewhere = if self.data.is_none() { self.elsewhere.as_ref() } else { None };
         self.previous_data_dir.as_ref().or(elsewhere).map_or(&cluster.data_dir, |other| &other.dir)
     }
 

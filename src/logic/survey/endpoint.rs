@@ -41,6 +41,7 @@ impl Endpoint {
             let has_tls = !entry.peer_urls.iter().any(|url| url.starts_with("http:"));
             return Self { has_tls, ..standard };
         };
+
         let ip = url.ip().filter(IpAddr::is_loopback).unwrap_or(member.address.ip());
         // A member has a name below `.invalid` while it swaps its address with another one.
         let is_name = url.host.parse::<IpAddr>().is_err() && !url.host.ends_with(".invalid");
@@ -51,7 +52,9 @@ impl Endpoint {
     /// Moves the endpoint to the address at which an imported member listens, if it has another one.
     #[must_use]
     pub fn at_listener(mut self, listener: Option<&IpAddr>) -> Self {
-        if let Some(ip) = listener.filter(|_| !self.address.ip().is_loopback()) {
+        if let Some(ip) = listener
+            && !self.address.ip().is_loopback()
+        {
             self.address.set_ip(*ip);
         }
         self

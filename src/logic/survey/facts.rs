@@ -331,23 +331,14 @@ impl Facts {
     /// # Errors
     /// Fails if the header or the end marker is missing.
     pub fn parse(output: &str, arrived_ms: i64) -> Result<Self, ParseFactsError> {
-        let mut lines = output.lines();
-        if lines.next() != Some("survey 1") {
-            return Err(ParseFactsError::UnexpectedOutput(
-                output.lines().next().unwrap_or_default().to_owned(),
-            ));
-        }
-        if !output.lines().any(|line| line == "survey ends") {
-            return Err(ParseFactsError::Truncated(
-                output.lines().last().unwrap_or_default().to_owned(),
-            ));
-        }
+        check_complete(output)?;
+
         let mut facts = Self::default();
         let mut packages = Vec::new();
         let mut log = Vec::new();
         let mut schedule = Vec::new();
         let mut prunable = None;
-        for line in lines {
+        for line in output.lines().skip(1) {
             let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
             let fields: Vec<_> = rest.split(' ').collect();
             match (key, fields.as_slice()) {
@@ -365,6 +356,7 @@ impl Facts {
                 _ => facts.parse_line(key, rest, &fields),
             }
         }
+
         let version =
             |wanted: &str| packages.iter().find(|(name, _)| *name == wanted).map(|(_, v)| *v);
         if version("etcd-client").is_some() {
@@ -382,7 +374,8 @@ impl Facts {
     fn parse_line(&mut self, key: &str, rest: &str, fields: &[&str]) {
         match (key, fields) {
             ("os", [id, version, ..]) => {
-                (self.os, self.os_version) = ((*id).to_owned(), (*version).to_owned());
+                (*id).clone_into(&mut self.os);
+                (*version).clone_into(&mut self.os_version);
             }
             ("hostname", [name, ..]) => {
                 name.split('.').next().unwrap_or(name).clone_into(&mut self.hostname);
@@ -399,18 +392,7 @@ impl Facts {
             ("large", [kib, path @ ..]) => {
                 self.largest_dirs.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
             }
-            ("reach", [to, result, error @ ..]) => {
-                if !error.is_empty() {
-                    self.peer_error = Some(error.join(" ").to_lowercase());
-                }
-                let result = match *result {
-                    "open" => PortState::Open,
-                    "refused" => PortState::Refused,
-                    "timeout" => PortState::Timeout,
-                    _ => PortState::Unreachable,
-                };
-                self.peer_ports.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
-            }
+            ("reach", [to, result, error @ ..]) => self.add_peer_port(to, result, error),
             ("route", _) => self.routes.extend(Route::parse(rest)),
             ("bootlink", _) => self.has_boot_link = true,
             ("lists", _) => self.has_apt_lists = true,
@@ -418,14 +400,7 @@ impl Facts {
             ("lock", [pid, name @ ..]) => {
                 self.apt_lock = pid.parse().ok().map(|pid| (pid, name.join(" ")));
             }
-            ("offer", [name, version]) => match (*name, version.parse().ok()) {
-                ("etcd", Some(version)) => {
-                    self.offers_etcd = true;
-                    self.offered = self.offered.or(Some(version));
-                }
-                ("etcd-server", version) => self.offered = version.or(self.offered),
-                _ => {}
-            },
+            ("offer", [name, version]) => self.add_offer(name, version),
             ("unit", _) => self.unit.extend(
                 rest.split_once('=').map(|(key, value)| (key.to_owned(), value.to_owned())),
             ),
@@ -470,10 +445,40 @@ impl Facts {
             }
             ("elsewhere-size", [kib, bytes]) => {
                 if let Some(other) = &mut self.elsewhere {
-                    (other.copy_kib, other.db_bytes) = (kib.parse().ok(), bytes.parse().ok());
+                    other.copy_kib = kib.parse().ok();
+                    other.db_bytes = bytes.parse().ok();
                 }
             }
             _ => self.obstacles.parse_line(key, fields),
+        }
+    }
+
+    /// Records the result of a connection to the peer port of `to`.
+    fn add_peer_port(&mut self, to: &str, result: &str, error: &[&str]) {
+        if !error.is_empty() {
+            self.peer_error = Some(error.join(" ").to_lowercase());
+        }
+
+        let state = match result {
+            "open" => PortState::Open,
+            "refused" => PortState::Refused,
+            "timeout" => PortState::Timeout,
+            _ => PortState::Unreachable,
+        };
+        if let Ok(to) = to.parse() {
+            self.peer_ports.insert(to, state);
+        }
+    }
+
+    /// Records a package that apt offers. The version of `etcd-server` takes precedence.
+    fn add_offer(&mut self, package: &str, version: &str) {
+        match (package, version.parse().ok()) {
+            ("etcd", Some(version)) => {
+                self.offers_etcd = true;
+                self.offered = self.offered.or(Some(version));
+            }
+            ("etcd-server", version) => self.offered = version.or(self.offered),
+            _ => {}
         }
     }
 
@@ -507,15 +512,14 @@ impl Facts {
         // quorate also uses the package's unit, so the unit alone does not tell whose etcd this is.
         // The unused etcd that the package starts has no peer URLs, and does not count as foreign.
         let has_other_tls = |process: &Process| {
-            let is_standard = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"].iter();
-            let is_standard =
-                is_standard.map(|key| process.setting(key)).all(|p| p == Some(layout::CERT))
-                    && process.is_on("ETCD_CLIENT_CERT_AUTH");
+            let keys = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"];
+            let is_standard = keys.iter().all(|key| process.setting(key) == Some(layout::CERT))
+                && process.is_on("ETCD_CLIENT_CERT_AUTH");
             !is_standard && process.setting("ETCD_LISTEN_PEER_URLS").is_some()
         };
         self.obstacles.unit == Some(LocalUnit::Foreign)
             || self.process.as_ref().is_some_and(|process| {
-                process.is_foreign() || !self.was_set_up() && has_other_tls(process)
+                process.is_foreign() || (!self.was_set_up() && has_other_tls(process))
             })
     }
 
@@ -539,16 +543,12 @@ impl Facts {
 
     /// Whether someone else's etcd has no TLS for its clients, or none for its peers.
     pub fn lacks_tls(&self) -> bool {
-        let is_plain = |process: &Process, variable| {
-            !process.urls(variable).any(|url| url.starts_with("https:"))
-        };
-        self.process.as_ref().filter(|_| self.is_foreign() || !self.was_set_up()).is_some_and(
-            |process| {
-                process.unreadable.is_empty()
-                    && (is_plain(process, "ETCD_LISTEN_CLIENT_URLS")
-                        || is_plain(process, "ETCD_LISTEN_PEER_URLS"))
-            },
-        )
+        let Some(process) = &self.process else { return false };
+        let is_someone_elses = self.is_foreign() || !self.was_set_up();
+        let is_plain = |variable| !process.urls(variable).any(|url| url.starts_with("https:"));
+        is_someone_elses
+            && process.unreadable.is_empty()
+            && (is_plain("ETCD_LISTEN_CLIENT_URLS") || is_plain("ETCD_LISTEN_PEER_URLS"))
     }
 
     /// Whether a takeover would cut someone else's etcd off from its peers or its clients, because
@@ -562,7 +562,7 @@ impl Facts {
                 || process.setting("ETCD_CERT_FILE").is_none()
         };
         let process = self.process.as_ref().filter(|process| process.unreadable.is_empty());
-        self.lacks_tls() || self.is_foreign() && process.is_some_and(is_unfit)
+        self.lacks_tls() || (self.is_foreign() && process.is_some_and(is_unfit))
     }
 
     /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on,
@@ -682,6 +682,19 @@ impl Facts {
     pub fn runs_on_deleted_data(&self) -> bool {
         self.running.is_some() && self.data.is_none() && self.elsewhere.is_none()
     }
+}
+
+/// Checks that a survey's output has its header and its end marker.
+fn check_complete(output: &str) -> Result<(), ParseFactsError> {
+    let first = output.lines().next().unwrap_or_default();
+    if first != "survey 1" {
+        return Err(ParseFactsError::UnexpectedOutput(first.to_owned()));
+    }
+    if !output.lines().any(|line| line == "survey ends") {
+        let last = output.lines().last().unwrap_or_default();
+        return Err(ParseFactsError::Truncated(last.to_owned()));
+    }
+    Ok(())
 }
 
 impl Data {

@@ -102,6 +102,18 @@ struct Binding {
     source: Option<Network>,
 }
 
+impl Binding {
+    fn parse(rule_set: &str, target: &str, source: &[&str]) -> Self {
+        let target = match target {
+            "accepts" => Target::Accepts,
+            "blocks" => Target::Blocks,
+            _ => Target::Filters,
+        };
+        let source = source.first().and_then(|source| Network::around(source));
+        Self { rule_set: rule_set.to_owned(), target, source }
+    }
+}
+
 /// Another firewall rule, which can match a packet before one of quorate's does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Filter {
@@ -165,15 +177,9 @@ impl Firewall {
                     let other = address.parse().map(|address| (address, rule_set.to_owned()));
                     firewall.other_rule_sets.extend(other);
                 }
-                ["zone", rule_set, target, ref source @ ..] => firewall.bindings.push(Binding {
-                    rule_set: rule_set.to_owned(),
-                    target: match target {
-                        "accepts" => Target::Accepts,
-                        "blocks" => Target::Blocks,
-                        _ => Target::Filters,
-                    },
-                    source: source.first().and_then(|source| Network::around(source)),
-                }),
+                ["zone", rule_set, target, ref source @ ..] => {
+                    firewall.bindings.push(Binding::parse(rule_set, target, source));
+                }
                 ["rule", rule_set, source, ports] => {
                     if let Some(rule) = Rule::parse(source, ports) {
                         firewall.rules.entry(rule).or_default().insert(rule_set.to_owned());
@@ -183,6 +189,7 @@ impl Firewall {
                 _ => {}
             }
         }
+
         firewall.tool = words::list(&Vec::from_iter(tools));
         (!firewall.tool.is_empty()).then_some(firewall)
     }
@@ -216,14 +223,18 @@ impl Firewall {
             _ => false,
         };
         let by_source = self.bindings.iter().filter(needs_rule).map(|binding| &binding.rule_set);
-        let for_clients = self.other_rule_sets.iter().filter(|_| !rule.is_member());
-        let for_clients = for_clients.filter(|(address, _)| Some(*address) == client_address);
-        let rule_sets =
-            self.rule_sets.iter().chain(by_source).chain(for_clients.map(|(_, set)| set));
+        let mut rule_sets: BTreeSet<_> =
+            self.rule_sets.iter().chain(by_source).map(String::as_str).collect();
+
+        if !rule.is_member() {
+            let for_clients =
+                self.other_rule_sets.iter().filter(|(address, _)| Some(*address) == client_address);
+            rule_sets.extend(for_clients.map(|(_, set)| set.as_str()));
+        }
+        if self.lacks_family(rule) {
+            rule_sets.remove(UFW);
+        }
         rule_sets
-            .map(String::as_str)
-            .filter(|set| *set != UFW || !self.lacks_family(rule))
-            .collect()
     }
 
     /// Whether any traffic to the machine passes this rule set.
@@ -238,17 +249,10 @@ impl Firewall {
         if self.lacks_family(rule) {
             return Some(Conflict::Ipv6);
         }
-        // The survey does not read the administrator's rules in firewalld's permanent
-        // configuration.
-        let is_read = |rule_set: &str| !rule_set.starts_with("permanent:");
-        let blocking = self.bindings.iter().filter(|binding| binding.target == Target::Blocks);
-        let in_zone = blocking.filter(|binding| is_read(&binding.rule_set)).find_map(|binding| {
-            let rule_set = &*binding.rule_set;
-            let source = binding.source?.shared_with(rule.source())?;
-            let is_admitted = self.decision(rule_set, source, rule.port()) == Some(true)
-                || rule.is_member() && self.rule_sets_with(rule).any(|other| other == rule_set);
-            (!is_admitted).then_some(Conflict::Zone { rule_set, source })
-        });
+        if let Some(conflict) = self.zone_conflict(rule) {
+            return Some(conflict);
+        }
+
         // A source that has a zone never reaches the zone of the network device.
         let covering = |binding: &&Binding| binding.source.is_some_and(|s| s.covers(rule.source()));
         let own_zones: Vec<_> =
@@ -258,7 +262,22 @@ impl Firewall {
             self.rule_sets_needing(rule, client_address).into_iter().filter(is_passed);
         let denies =
             |rule_set: &&str| self.decision(rule_set, rule.source(), rule.port()) == Some(false);
-        in_zone.or_else(|| rule_sets.find(denies).map(|rule_set| Conflict::Denied { rule_set }))
+        rule_sets.find(denies).map(|rule_set| Conflict::Denied { rule_set })
+    }
+
+    /// A blocking zone that is bound to a part of the rule's source, and does not admit that part.
+    fn zone_conflict(&self, rule: Rule) -> Option<Conflict<'_>> {
+        // The survey does not read the administrator's rules in firewalld's permanent
+        // configuration.
+        let is_read = |rule_set: &str| !rule_set.starts_with("permanent:");
+        let blocking = self.bindings.iter().filter(|binding| binding.target == Target::Blocks);
+        blocking.filter(|binding| is_read(&binding.rule_set)).find_map(|binding| {
+            let rule_set = &*binding.rule_set;
+            let source = binding.source?.shared_with(rule.source())?;
+            let is_admitted = self.decision(rule_set, source, rule.port()) == Some(true)
+                || (rule.is_member() && self.rule_sets_with(rule).any(|set| set == rule_set));
+            (!is_admitted).then_some(Conflict::Zone { rule_set, source })
+        })
     }
 
     /// Whether the first filter for the whole source allows it. `None` if there is no such filter.

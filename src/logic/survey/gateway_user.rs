@@ -5,6 +5,7 @@
 //! has neither a token nor an `Accept` header (`AuthInfoFromTLS` in `auth/store.go`, the same from
 //! 3.3 to 3.7). So every client of the gateway can use that user's roles.
 
+use itertools::Itertools;
 use serde::Deserialize;
 
 use super::{Facts, STARTED_AT, local_etcd::process_ctl, process::Process};
@@ -70,8 +71,7 @@ pub fn roles_script(facts: &Facts, name: &str) -> Script {
 
 /// The commands that delete these users, so that the gateway's clients lose their roles.
 pub fn delete_commands<'a>(users: impl Iterator<Item = &'a str>) -> String {
-    let commands = users.map(|name| format!("etcdctl user delete {}", quote(name)));
-    commands.collect::<Vec<_>>().join("; ")
+    users.map(|name| format!("etcdctl user delete {}", quote(name))).join("; ")
 }
 
 impl GatewayUser {

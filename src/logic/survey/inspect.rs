@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use itertools::Itertools;
 use openssl::base64::decode_block;
 
 use crate::{
@@ -70,25 +71,17 @@ pub fn script(
 ) -> Script {
     let dir = layout::quoted_data_dir(cluster);
     let seconds = timeout.as_secs();
-    let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
-    let clients_ca =
-        if facts.has_client_ca() { (CLIENTS_CA.0, layout::CLIENT_CA) } else { CLIENTS_CA };
-    let files =
-        [PEER_CA, PEER_CERT, clients_ca, SERVER_CERT].into_iter().filter(|_| reads_certificates);
-    let pem = |(setting, default_path): (&str, &str)| {
-        let path = foreign.and_then(|process| Some(process.path(process.setting(setting)?)));
-        format!("pem {setting} {}", quote(path.as_deref().unwrap_or(default_path)))
-    };
-    let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 3 }).map(pem).collect();
+    let mut calls = if reads_certificates { certificate_calls(facts) } else { Vec::new() };
     match &facts.process {
         _ if has_failed_without_data(facts) => calls.push(format!("last_failure {dir}")),
         _ if facts.data.is_none() => {}
-        Some(_) if foreign.is_some() => {}
+        Some(_) if facts.is_foreign() => {}
         Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
         None => {
             calls.extend([format!("last_failure {dir}"), format!("stopped_data {dir} {seconds}")]);
         }
     }
+
     if let (Some(old), Some(new)) = (facts.upstream, etcd.version)
         && old.has(Feature::Etcdutl)
         && Feature::V2ApiRemoved.arrives_between(old, new)
@@ -99,6 +92,7 @@ pub fn script(
         let program = layout::program_path(facts.upstream, "etcd");
         calls.push(format!("flags {program} {}", flags(etcd.settings.iter())));
     }
+
     let functions = Script::builder()
         .include(FATAL)
         .include(REVISION)
@@ -106,6 +100,24 @@ pub fn script(
         .include(super::STARTED_AT)
         .include(include_str!("inspect.sh"));
     calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
+}
+
+/// The calls that print the node's certificates. Someone else's etcd has its own paths, and may
+/// have a separate server certificate.
+fn certificate_calls(facts: &Facts) -> Vec<String> {
+    let foreign = if facts.is_foreign() { facts.process.as_ref() } else { None };
+    let clients_ca =
+        if facts.has_client_ca() { (CLIENTS_CA.0, layout::CLIENT_CA) } else { CLIENTS_CA };
+    let mut files = vec![PEER_CA, PEER_CERT, clients_ca];
+    if foreign.is_some() {
+        files.push(SERVER_CERT);
+    }
+
+    let calls = files.into_iter().map(|(setting, default_path)| {
+        let path = foreign.and_then(|process| Some(process.path(process.setting(setting)?)));
+        format!("pem {setting} {}", quote(path.as_deref().unwrap_or(default_path)))
+    });
+    calls.collect()
 }
 
 /// Asks the process's own executable which of `settings` it rejects, for [`Inspection::parse`].
@@ -119,8 +131,7 @@ pub fn check_flags(process: &Process, settings: &BTreeMap<String, String>) -> Sc
 pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>) -> String {
     // etcd ignores an empty variable, but not an empty flag.
     let set = settings.filter(|(_, value)| !value.is_empty());
-    let flags = set.map(|(flag, value)| quote(&format!("--{flag}={value}")).into_owned());
-    flags.collect::<Vec<_>>().join(" ")
+    set.map(|(flag, value)| quote(&format!("--{flag}={value}")).into_owned()).join(" ")
 }
 
 impl Inspection {

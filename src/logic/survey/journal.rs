@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use itertools::Itertools;
 use serde_json::{Map, Value};
 
 use crate::{base::sanitize, logic::script::Script};
@@ -69,7 +70,7 @@ impl JournalEntry {
         let (time, rest) = line.split_once(' ')?;
         let at_unix = time.split_once('.')?.0.parse().ok()?;
         let (_, text) = rest.split_once(": ")?;
-        let (level, message, fields) = match json_fields(text) {
+        let LogLine { level, message, fields } = match json_fields(text) {
             Some(fields) => from_json(&fields),
             None => from_text(text, priorities.get(time).copied().unwrap_or(Level::Info)),
         };
@@ -80,44 +81,56 @@ impl JournalEntry {
     }
 }
 
+/// A line of etcd's log, before it is sanitized.
+struct LogLine {
+    level: Level,
+    message: String,
+    fields: String,
+}
+
 /// Parses the fields of a JSON log line. A truncated line is cut back to its last complete field.
 fn json_fields(text: &str) -> Option<Map<String, Value>> {
+    if !text.starts_with('{') {
+        return None;
+    }
+
     let starts = text.rmatch_indices(",\"").filter_map(|(at, _)| text.get(..at)).take(8);
     let mut candidates =
         std::iter::once(text.to_owned()).chain(starts.map(|start| format!("{start}}}")));
-    text.starts_with('{').then(|| candidates.find_map(|json| serde_json::from_str(&json).ok()))?
+    candidates.find_map(|json| serde_json::from_str(&json).ok())
 }
 
-fn from_json(fields: &Map<String, Value>) -> (Level, String, String) {
+fn from_json(fields: &Map<String, Value>) -> LogLine {
     let text = |key| fields.get(key).and_then(Value::as_str).unwrap_or_default();
     let level = match text("level") {
         "warn" => Level::Warning,
         "error" | "dpanic" | "panic" | "fatal" => Level::Error,
         _ => Level::Info,
     };
+
     let is_shown =
         |key: &str| !matches!(key, "level" | "ts" | "caller" | "logger" | "msg" | "stacktrace");
     let mut others: Vec<_> = fields.iter().filter(|(key, _)| is_shown(key)).collect();
     others.sort_by_key(|(key, _)| *key != "error");
-    let others = others.into_iter().map(|(key, value)| match value.as_str() {
+    let mut others = others.into_iter().map(|(key, value)| match value.as_str() {
         Some(text) => format!("{key}={text}"),
         None => format!("{key}={value}"),
     });
-    (level, text("msg").to_owned(), others.collect::<Vec<_>>().join(" "))
+    LogLine { level, message: text("msg").to_owned(), fields: others.join(" ") }
 }
 
 /// Up to 3.4, etcd logs `DATE TIME W | package: message`, and 3.4's Raft library logs
 /// `raftDATE TIME WARN: message`. Any other line has only its `priority`.
-fn from_text(text: &str, priority: Level) -> (Level, String, String) {
+fn from_text(text: &str, priority: Level) -> LogLine {
     let separator = if text.starts_with("raft") { ": " } else { " | " };
     let (head, message) = text.split_once(separator).unwrap_or(("", text));
     let level = match head.rsplit(' ').next() {
         Some("W" | "WARN") => Level::Warning,
         Some("E" | "C" | "ERROR" | "FATAL") => Level::Error,
         Some("I" | "N" | "D" | "INFO" | "DEBUG") => Level::Info,
-        _ => return (priority, text.to_owned(), String::new()),
+        _ => return LogLine { level: priority, message: text.to_owned(), fields: String::new() },
     };
-    (level, message.to_owned(), String::new())
+    LogLine { level, message: message.to_owned(), fields: String::new() }
 }
 
 #[cfg(test)]

@@ -42,21 +42,27 @@ pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
     let beside = process.map(|process| format!("{}/etcdctl", process.program_dir()));
     let private = process.filter(|process| process.has_private_network);
     let url = local_url(facts);
-    let pairs = process.filter(|_| url.starts_with("https:")).into_iter().flat_map(|process| {
-        let path = |variable| Some(quote(&process.path(process.setting(variable)?)).into_owned());
-        CERT_KEY_VARIABLES
-            .iter()
-            .filter_map(move |[cert, key]| Some(format!("use_pair {} {}", path(cert)?, path(key)?)))
-    });
-    let functions = Script::builder()
+    let mut script = Script::builder()
         .var("etcdctl", beside.unwrap_or_else(|| layout::program_path(facts.upstream, "etcdctl")))
         .var("url", &url)
         .var("network", private.map(|p| format!("/proc/{}/ns/net", p.pid)).unwrap_or_default())
         .include(LOGGED_IN)
         .include(include_str!("process_ctl.sh"));
-    let root_user = (facts.has_root_user() && !facts.is_foreign())
-        .then(|| format!("use_pair {ROOT_USER_CERT} {ROOT_USER_KEY}"));
-    root_user.into_iter().chain(pairs).fold(functions, ScriptBuilder::line)
+
+    if facts.has_root_user() && !facts.is_foreign() {
+        script = script.line(format!("use_pair {ROOT_USER_CERT} {ROOT_USER_KEY}"));
+    }
+    if let Some(process) = process
+        && url.starts_with("https:")
+    {
+        let path = |variable| Some(quote(&process.path(process.setting(variable)?)).into_owned());
+        for [cert, key] in CERT_KEY_VARIABLES {
+            if let (Some(cert), Some(key)) = (path(cert), path(key)) {
+                script = script.line(format!("use_pair {cert} {key}"));
+            }
+        }
+    }
+    script
 }
 
 fn script(facts: &Facts, calls: &str) -> Script {
@@ -102,6 +108,7 @@ pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
         .and_then(parse_json)
         .unwrap_or(MemberListResponse { members: Some(Vec::new()) });
     let mut seen = status.observation(&LOCAL_LABEL.parse().ok()?, list)?;
+
     let is_denied = line("read").is_some_and(response::is_denial);
     seen.reads = is_denied
         || line("read")

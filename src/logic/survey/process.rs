@@ -63,6 +63,7 @@ impl Process {
         let flags = flags(values("process-arg "));
         let variables = values("process-env ").filter_map(|line| line.split_once('='));
         let variables = variables.map(|(key, value)| (key.to_owned(), value.to_owned()));
+
         let mut process = Self {
             pid: pid.parse().ok()?,
             executable: executable.trim_end_matches(" (deleted)").to_owned(),
@@ -76,6 +77,7 @@ impl Process {
             has_private_network: values("process-network ").next().is_some(),
             tools: values("process-tool ").map(str::to_owned).collect(),
         };
+
         if let Some(path) = process.settings.remove("ETCD_CONFIG_FILE") {
             let bytes = values("process-config ").filter_map(|part| decode_block(part).ok());
             let text = String::from_utf8_lossy(&bytes.flatten().collect::<Vec<_>>()).into_owned();
@@ -91,7 +93,7 @@ impl Process {
         // Aliases can expand without limit, and nesting is parsed by recursion.
         let is_safe_to_parse =
             text.matches('&').count() < 4 && text.matches(['[', '{']).count() < 200;
-        let documents = is_safe_to_parse.then(|| YamlLoader::load_from_str(text).ok()).flatten();
+        let documents = if is_safe_to_parse { YamlLoader::load_from_str(text).ok() } else { None };
         match documents.as_deref() {
             Some([table @ Yaml::Hash(_), ..]) => self.read_table("", table),
             _ => drop(self.unreadable.insert(path)),

@@ -35,13 +35,14 @@ impl Route {
     /// sentence.
     pub fn describe_misrouting(&self, peer: &str) -> Option<String> {
         let own_device = &self.own_device;
-        match self.field("dev") {
-            None => Some(format!("has no route to {peer}")),
-            // Routed networks put the address on the loopback interface.
-            Some(device) => (device != own_device && own_device != "lo").then(|| {
-                format!("sends traffic for {peer} to {device}, but its address is on {own_device}")
-            }),
+        let Some(device) = self.field("dev") else {
+            return Some(format!("has no route to {peer}"));
+        };
+        // Routed networks put the address on the loopback interface.
+        if device == own_device || own_device == "lo" {
+            return None;
         }
+        Some(format!("sends traffic for {peer} to {device}, but its address is on {own_device}"))
     }
 
     /// Why a peer may reject an open connection: etcd checks its source against the certificate.

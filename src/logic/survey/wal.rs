@@ -95,6 +95,7 @@ fn is_client_write(entry: &[u8]) -> bool {
     if number_field(&entry, 1).unwrap_or_default() != 0 {
         return false;
     }
+
     let request = decode_message(bytes_field(&entry, 4).unwrap_or_default());
     let is_internal = |request: &[(u64, Field<'_>)]| {
         // Before 3.5, a health check is a quorum read of the v2 API.

@@ -82,6 +82,7 @@ impl LoginChange {
                 changed(|old, new| !old.shares_password_with(new)),
             ),
         ];
+
         let groups: Vec<_> = groups
             .into_iter()
             .filter_map(|(label, names)| Some(format!("{label}: {}", names?)))

@@ -57,6 +57,7 @@ impl RestoreRecord {
         let serial =
             records.map(|r| r.serial.saturating_add(1)).fold(now_unix.unsigned_abs(), u64::max);
         let token: Token = format!("restore-{serial}").parse().ok()?;
+
         let highest = highest_revision(surveys, lineage)
             .max(recorded_revision(surveys, lineage, snapshot))
             .max(snapshot.map(|snapshot| snapshot.content.revision));

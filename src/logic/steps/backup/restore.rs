@@ -100,6 +100,7 @@ pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     } else {
         ("Record the restore", "")
     };
+
     let record = RestoreRecord { pending: None, ..record.clone() };
     let change = Script::builder()
         .include(shell::for_member(node, FAILURE))
@@ -107,6 +108,7 @@ pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
         .include(disarm)
         .line("set -e")
         .line("record_restore");
+
     Task::new(
         Step::Start,
         task_name::RESTORED,

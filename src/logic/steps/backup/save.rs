@@ -61,7 +61,9 @@ pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
 
 fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &str) -> Script {
     let mut script = Script::builder().include(shell::for_process(cluster, facts, ""));
-    if let Some(process) = facts.process.as_ref().filter(|_| facts.runs_on_deleted_data()) {
+    if let Some(process) = &facts.process
+        && facts.runs_on_deleted_data()
+    {
         script = script.var("pid", process.pid).include(include_str!("deleted_database.sh"));
     }
     script

@@ -43,48 +43,44 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
 
 fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
     let BackupPolicy { schedule, keep, dir, .. } = policy;
-    // /var may be mounted noexec, and SELinux lets systemd run nothing there.
-    let (path, command, unused) = if node.facts.obstacles.restrictions.has_read_only_local {
-        (FALLBACK_BACKUP_SCRIPT, format!("/bin/sh {FALLBACK_BACKUP_SCRIPT}"), BACKUP_SCRIPT)
+    let is_fallback = node.facts.obstacles.restrictions.has_read_only_local;
+    let (path, unused) = if is_fallback {
+        (FALLBACK_BACKUP_SCRIPT, BACKUP_SCRIPT)
     } else {
-        (BACKUP_SCRIPT, BACKUP_SCRIPT.to_owned(), FALLBACK_BACKUP_SCRIPT)
+        (BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT)
     };
-    let service = format!(
-        "[Unit]\nDescription=Back up etcd\nAfter=etcd.service\nRequiresMountsFor={dir}\n\n\
-         [Service]\nType=oneshot\nUser=root\nExecStart={command}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
-    );
-    let timer = format!(
-        "[Unit]\nDescription=Back up etcd on a schedule\n\n\
-         [Timer]\nOnCalendar={schedule}\nPersistent=true\nAccuracySec=5s\n\n[Install]\nWantedBy=timers.target\n"
-    );
-    let files =
-        [(path, "0700", script(node, policy)), (SERVICE, "0644", service), (TIMER, "0644", timer)];
-    let digest = Digest::of(
-        files.iter().map(|(.., content)| content.as_str()).collect::<String>().as_bytes(),
-    );
+    // /var may be mounted noexec, and SELinux lets systemd run nothing there.
+    let command = if is_fallback { format!("/bin/sh {path}") } else { path.to_owned() };
+    let script = script(node, policy);
+    let service = service_unit(policy, &command);
+    let timer = timer_unit(schedule);
+
+    let digest = Digest::of(format!("{script}{service}{timer}").as_bytes());
     let probe = Script::builder()
         .var("sha256", digest)
         .var("status_file", status_file())
         .var("policy", format!("{schedule}, keep {keep} in {dir}"))
         .args([path, SERVICE, TIMER])
         .include(include_str!("probe_schedule.sh"));
-    let [script, service, timer] = files.map(|(path, mode, content)| {
-        write_atomically(path, "root:root", mode, node.facts, |temp| cat(&content, temp))
-    });
+
+    let write = |path, mode, content: &str| {
+        write_atomically(path, "root:root", mode, node.facts, |temp| cat(content, temp))
+    };
     let change = Script::builder()
         .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))
         .var("script", BACKUP_SCRIPT)
         .var("ledger", BACKUP_LEDGER)
         .include(DURABLE)
         .include(include_str!("start_ledger.sh"))
-        .include(script)
+        .include(write(path, "0700", &script))
         .line(format!("{command} --reschedule"))
-        .include(service)
-        .include(timer)
+        .include(write(SERVICE, "0644", &service))
+        .include(write(TIMER, "0644", &timer))
         .line("systemctl enable -q quorate-backup.timer")
         .line("flush /etc/systemd/system/timers.target.wants")
         .line("systemctl restart quorate-backup.timer")
         .line(format!("[ ! -w {unused} ] || rm {unused}"));
+
     Task::new(
         Step::Configure,
         task_name::BACKUP_SCHEDULE,
@@ -94,6 +90,21 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
     )
     .with_caption(format!("systemctl enable --now {TIMER}"))
     .with_undo(remove(Step::Configure).change.text)
+}
+
+fn service_unit(policy: &BackupPolicy, command: &str) -> String {
+    let dir = &policy.dir;
+    format!(
+        "[Unit]\nDescription=Back up etcd\nAfter=etcd.service\nRequiresMountsFor={dir}\n\n\
+         [Service]\nType=oneshot\nUser=root\nExecStart={command}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
+    )
+}
+
+fn timer_unit(schedule: &str) -> String {
+    format!(
+        "[Unit]\nDescription=Back up etcd on a schedule\n\n\
+         [Timer]\nOnCalendar={schedule}\nPersistent=true\nAccuracySec=5s\n\n[Install]\nWantedBy=timers.target\n"
+    )
 }
 
 /// [`crate::logic::survey::records::InstalledSchedule`] parses the variables at the top.

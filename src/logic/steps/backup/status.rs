@@ -62,7 +62,10 @@ impl BackupEntry {
         let mut entries: Vec<Self> = Vec::new();
         for line in output.lines() {
             match (line, entries.last_mut()) {
-                ("damaged", Some(entry)) => (entry.damaged, entry.doubtful) = (true, true),
+                ("damaged", Some(entry)) => {
+                    entry.damaged = true;
+                    entry.doubtful = true;
+                }
                 ("earlier", Some(entry)) => entry.earlier_cluster = true,
                 _ => entries.extend(Self::parse(node, line)),
             }
@@ -119,13 +122,19 @@ impl BackupEntry {
 
     /// Why a node saved this backup, from the end of its name. Empty for a manual one.
     pub fn occasion(&self) -> &str {
-        let name = self.path.strip_suffix(".db").filter(|_| self.node.is_some());
+        if self.node.is_none() {
+            return "";
+        }
+        let name = self.path.strip_suffix(".db");
         name.and_then(|name| name.rsplit_once('_')).map_or("", |(_, occasion)| occasion)
     }
 
     /// The argument for `quorate restore`.
     pub fn location(&self) -> String {
-        self.node.as_ref().map_or_else(|| self.path.clone(), |node| format!("{node}:{}", self.path))
+        match &self.node {
+            Some(node) => format!("{node}:{}", self.path),
+            None => self.path.clone(),
+        }
     }
 }
 
@@ -206,11 +215,12 @@ impl BackupStatus {
     pub fn unreachable_warnings(&self) -> Vec<Diagnosis> {
         let mut reasons: Vec<(&String, Vec<&MemberName>)> = Vec::new();
         for (node, reason) in &self.unreachable {
-            match reasons.iter_mut().find(|(known, _)| *known == reason) {
+            match reasons.iter_mut().find(|(listed, _)| *listed == reason) {
                 Some((_, nodes)) => nodes.push(node),
                 None => reasons.push((reason, vec![node])),
             }
         }
+
         let warning = |(reason, nodes): (&String, Vec<_>)| {
             let values = values!(nodes = list(&nodes), reason = reason);
             found(Key::BACKUPS_NOT_SEEN, None, values)

@@ -108,6 +108,10 @@ pub(crate) fn move_functions(from: Option<&Path>) -> ScriptBuilder {
 
 /// Deletes the temporary copies that an interrupted restore or move has left, if there are any.
 pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
+    if facts.leftovers.is_empty() {
+        return None;
+    }
+
     let paths = Script::builder().args(&facts.leftovers);
     let probe = paths.clone().line(
         r#"for path; do [ ! -e "$path" ] || { echo "$path is left from an interrupted run"; exit 1; }; done"#,
@@ -116,8 +120,7 @@ pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
     let change = paths.line(r#"flock /run/quorate-database.lock rm -rf -- "$@""#);
     let change = change.build().with_timeout(Duration::from_mins(10));
     let title = "Delete what an interrupted run has left";
-    (!facts.leftovers.is_empty())
-        .then(|| Task::new(Step::Configure, task_name::LEFTOVERS, title, probe.build(), change))
+    Some(Task::new(Step::Configure, task_name::LEFTOVERS, title, probe.build(), change))
 }
 
 /// Moves the data aside, for `reset`.

@@ -2,9 +2,12 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
+use itertools::Itertools;
+
 use super::{client_address, kept};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
+    event::observation::KnownMember,
     logic::{
         script::{
             Script, ScriptBuilder,
@@ -115,7 +118,7 @@ fn managed_pattern(facts: &Facts, inputs: &NodeInputs) -> Cow<'static, str> {
     if extra_keys.is_empty() {
         return MANAGED_PATTERN.into();
     }
-    format!("({MANAGED_PATTERN}|{})", extra_keys.into_iter().collect::<Vec<_>>().join("|")).into()
+    format!("({MANAGED_PATTERN}|{})", extra_keys.into_iter().join("|")).into()
 }
 
 /// Whether a node's file differs from `[etcd.settings]`.
@@ -170,23 +173,26 @@ fn generated_settings(
         }
     }
     if inputs.etcd.client_ca.is_some() {
-        let clients = entries.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
-        clients.for_each(|(_, value)| CLIENT_CA.clone_into(value));
+        entries = with_overrides(entries, [("ETCD_TRUSTED_CA_FILE", CLIENT_CA.to_owned())]);
     }
+
     let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
     let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
-    let Some(members) = running.filter(|_| joins) else { return entries };
+    match running {
+        Some(members) if joins => with_overrides(entries, joining_settings(member, members)),
+        _ => entries,
+    }
+}
+
+/// The bootstrap settings with which `member` joins a running cluster of `members`.
+fn joining_settings(member: &Member, members: &[KnownMember]) -> [(&'static str, String); 2] {
     let peer_url = member.address.peer_url();
-    let peers = members.iter().flat_map(|known| {
-        let is_this_member = known.peer_urls.contains(&peer_url);
-        let label = if is_this_member { member.name.to_string() } else { known.id.to_string() };
-        known.peer_urls.iter().map(move |url| format!("{label}={url}"))
+    let mut peers = members.iter().flat_map(|entry| {
+        let is_this_member = entry.peer_urls.contains(&peer_url);
+        let label = if is_this_member { member.name.to_string() } else { entry.id.to_string() };
+        entry.peer_urls.iter().map(move |url| format!("{label}={url}"))
     });
-    let members = peers.collect::<Vec<_>>().join(",");
-    with_overrides(
-        entries,
-        [(INITIAL_CLUSTER, members), (INITIAL_CLUSTER_STATE, "existing".to_owned())],
-    )
+    [(INITIAL_CLUSTER, peers.join(",")), (INITIAL_CLUSTER_STATE, "existing".to_owned())]
 }
 
 /// Returns the settings that the node's file should contain.
@@ -206,10 +212,11 @@ fn with_overrides(
     overrides: impl IntoIterator<Item = (&'static str, String)>,
 ) -> Vec<Setting> {
     for (key, value) in overrides {
-        entries
-            .iter_mut()
-            .filter(|(known, _)| *known == key)
-            .for_each(|(_, v)| v.clone_from(&value));
+        for (name, current) in &mut entries {
+            if *name == key {
+                current.clone_from(&value);
+            }
+        }
     }
     entries
 }
@@ -218,8 +225,9 @@ fn with_overrides(
 pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeInputs) -> bool {
     let wanted = generated_settings(cluster, member, facts, inputs);
     let is_generated = |line: &String| {
-        line.split_once('=').is_some_and(|(key, _)| wanted.iter().any(|(known, _)| *known == key))
+        line.split_once('=').is_some_and(|(key, _)| wanted.iter().any(|(name, _)| *name == key))
     };
+
     // The settings for joining an existing cluster are rewritten each time.
     let first_start = facts.data.is_none() && inputs.existing.is_none();
     // quorate writes either of these paths, depending on `client_ca` in the cluster file. That key
@@ -227,8 +235,10 @@ pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeI
     let has_own_ca = value(facts, "ETCD_TRUSTED_CA_FILE")
         .is_some_and(|path| [crate::logic::script::layout::CA, CLIENT_CA].contains(&path));
     let is_compared = |key: &str| {
-        first_start || !(is_bootstrap_setting(key) || has_own_ca && key == "ETCD_TRUSTED_CA_FILE")
+        let is_own_ca = has_own_ca && key == "ETCD_TRUSTED_CA_FILE";
+        first_start || !(is_bootstrap_setting(key) || is_own_ca)
     };
+
     facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
             let actual = self::value(facts, key).map(|actual| normalize(key, actual));
@@ -281,13 +291,13 @@ pub(crate) fn has_joined(member: &Member, facts: &Facts) -> bool {
 /// Whether a node without data has to wait until the cluster adds it. No value of the bootstrap
 /// settings is right until then, and `new` would let it start an empty cluster.
 fn must_not_start(node: &NodeContext<'_>) -> bool {
-    let is_outside = node.inputs.existing.as_ref().map_or_else(
-        || lost_its_data(node),
-        |existing| {
+    let is_outside = match &node.inputs.existing {
+        Some(existing) => {
             existing.members.is_none()
                 || !matches!(existing.role(&node.member.name), Role::Joining(_))
-        },
-    );
+        }
+        None => lost_its_data(node),
+    };
     is_outside && node.facts.data.is_none() && node.inputs.assignment.is_none()
 }
 

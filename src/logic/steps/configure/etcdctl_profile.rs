@@ -52,8 +52,8 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .installed
         .or(node.facts.offered)
         .is_some_and(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
-    let [cert, key] = node.client_pair();
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
+
     let obstacles = &node.facts.obstacles;
     let path = if obstacles.restrictions.has_read_only_local && node.release().is_some() {
         // There is no wrapper.
@@ -64,6 +64,8 @@ pub fn profile(node: &NodeContext<'_>) -> String {
     } else {
         ""
     };
+
+    let [cert, key] = node.client_pair();
     fill(
         include_str!("etcdctl_profile/profile.sh.in"),
         &[
@@ -91,6 +93,7 @@ fn can_replace_wrapper() -> ScriptBuilder {
 pub fn task(node: &NodeContext<'_>) -> Task {
     let profile = profile(node);
     let wrapper = wrapper_script(node);
+
     let probe = Script::builder()
         .var("profile", PROFILE)
         .var("wrapper", WRAPPER)
@@ -100,6 +103,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         .include(profile_is_managed())
         .include(can_replace_wrapper())
         .include(include_str!("etcdctl_profile/probe.sh"));
+
     let change =
         write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| cat(&profile, temp))
             .include(can_replace_wrapper())
@@ -107,6 +111,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
             .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
                 cat(&wrapper, temp)
             }));
+
     let title = "Set up etcdctl";
     Task::new(Step::Configure, task_name::ETCDCTL, title, probe.build(), change.build())
         .with_caption(format!("nano {PROFILE}"))

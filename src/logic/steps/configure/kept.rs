@@ -7,6 +7,8 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
+use itertools::Itertools;
+
 use super::{
     client_address::{self, ADVERTISE, LISTEN},
     env_file,
@@ -40,6 +42,7 @@ pub(crate) fn of_member(member: &Member, facts: &Facts, inputs: &NodeInputs) -> 
         Some(existing) => existing.kept.clone(),
         None => KeptSettings::new(),
     };
+
     if let Some(urls) = kept.get_mut(LISTEN) {
         // quorate added the listen URL for the old `client_address`, so it removes that URL when
         // the address changes.
@@ -62,10 +65,13 @@ pub(crate) fn for_new_members(member: &Member, facts: &Facts) -> KeptSettings {
     let is_portable =
         |url: &Url<'_>| url.ip().is_some_and(|ip| ip.is_loopback() || ip.is_unspecified());
     if let Some(urls) = kept.remove(LISTEN) {
-        let urls =
-            urls.split(',').filter(|url| Url::parse(url).is_some_and(|url| is_portable(&url)));
-        let urls = urls.collect::<Vec<_>>().join(",");
-        kept.extend((!urls.is_empty()).then_some((LISTEN, urls)));
+        let urls = urls
+            .split(',')
+            .filter(|url| Url::parse(url).is_some_and(|url| is_portable(&url)))
+            .join(",");
+        if !urls.is_empty() {
+            kept.insert(LISTEN, urls);
+        }
     }
     kept
 }
@@ -76,12 +82,14 @@ fn of_node(address: Address, facts: &Facts) -> KeptSettings {
         Some(process) if facts.is_foreign() => return of_process(address, process),
         _ => {}
     }
+
     // The URLs follow the member to a new address.
     let host = |address: Address| match address.ip() {
         IpAddr::V4(ip) => format!("//{ip}:"),
         IpAddr::V6(ip) => format!("//[{ip}]:"),
     };
-    let (old, new) = (host(env_file::address(facts).unwrap_or(address)), host(address));
+    let old = host(env_file::address(facts).unwrap_or(address));
+    let new = host(address);
     let value = |key| env_file::value(facts, key).unwrap_or_default().replace(&old, &new);
     let listed = KEYS.into_iter().filter(|key| facts.kept_keys.contains(*key));
     listed.map(|key| (key, value(key))).filter(|(_, value)| is_safe(value)).collect()
@@ -91,19 +99,26 @@ fn of_process(address: Address, process: &Process) -> KeptSettings {
     let member_url = address.client_url();
     let local = ["localhost", "127.0.0.1"].map(|host| format!("https://{host}:{CLIENT_PORT}"));
     let urls_unless = |key, is_standard: &dyn Fn(&str) -> bool| {
-        let urls = process.urls(key).collect::<Vec<_>>().join(",");
+        let urls = process.urls(key).join(",");
         (!process.urls(key).all(is_standard) && is_safe(&urls)).then_some((key, urls))
     };
-    let kept = [
-        urls_unless(LISTEN, &|url| url == member_url || local.iter().any(|local| local == url)),
-        urls_unless(ADVERTISE, &|url| url == member_url),
-        // With `client-cert-auth`, the JSON gateway refuses a password from a client whose
-        // certificate has a common name. So it stays off if it is off.
-        (!process.is_on(CERT_AUTH)).then(|| (CERT_AUTH, false.to_string())),
-        // With a trusted CA, etcd demands a certificate from every client. So none is added.
-        process.setting(CLIENT_CA).is_none().then(|| (CLIENT_CA, String::new())),
-    ];
-    kept.into_iter().flatten().collect()
+
+    let mut kept = KeptSettings::new();
+    kept.extend(urls_unless(LISTEN, &|url| {
+        url == member_url || local.iter().any(|local| local == url)
+    }));
+    kept.extend(urls_unless(ADVERTISE, &|url| url == member_url));
+
+    // With `client-cert-auth`, the JSON gateway refuses a password from a client whose certificate
+    // has a common name. So it stays off if it is off.
+    if !process.is_on(CERT_AUTH) {
+        kept.insert(CERT_AUTH, false.to_string());
+    }
+    // With a trusted CA, etcd demands a certificate from every client. So none is added.
+    if process.setting(CLIENT_CA).is_none() {
+        kept.insert(CLIENT_CA, String::new());
+    }
+    kept
 }
 
 /// The kept settings of a member that moves to TLS. It keeps its listen addresses and ports, and
@@ -111,10 +126,11 @@ fn of_process(address: Address, process: &Process) -> KeptSettings {
 /// its new certificate.
 fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings {
     let is_certified = |url: &&str| {
-        let name = Url::parse(url).filter(|url| url.ip().is_none()).map(|url| url.host);
-        name.zip(facts.tls.as_ref()).is_some_and(|(name, tls)| tls.local_names.contains(name))
+        let (Some(url), Some(tls)) = (Url::parse(url), &facts.tls) else { return false };
+        url.ip().is_none() && tls.local_names.contains(url.host)
     };
-    let names = process.urls(ADVERTISE).filter(is_certified).collect::<Vec<_>>().join(",");
+    let names = process.urls(ADVERTISE).filter(is_certified).join(",");
+
     let mut secured = process.clone();
     secured.settings.insert(ADVERTISE.to_owned(), names);
     secured.settings.retain(|_, value| !value.is_empty());
@@ -124,9 +140,10 @@ fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings 
             .entry(key.to_owned())
             .and_modify(|urls| *urls = urls.replace("http:", "https:"));
     }
+
     let mut kept = of_process(address, &secured);
     let has_users = facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open);
-    kept.retain(|key, _| [LISTEN, ADVERTISE].contains(key) || *key == CERT_AUTH && has_users);
+    kept.retain(|key, _| [LISTEN, ADVERTISE].contains(key) || (*key == CERT_AUTH && has_users));
     kept
 }
 
@@ -137,7 +154,7 @@ fn with_own_listener(urls: &str, address: Address) -> String {
     let others = urls.split(',').filter(|url| !url.is_empty());
     let is_covered = others.clone().filter_map(Url::parse).any(|url| url.listens_on(socket));
     let added_url = (!is_covered).then(|| address.client_url());
-    added_url.as_deref().into_iter().chain(others).collect::<Vec<_>>().join(",")
+    added_url.as_deref().into_iter().chain(others).join(",")
 }
 
 /// Why a takeover cannot keep the process's client URLs, as a clause, and the URL.
@@ -187,6 +204,7 @@ mod tests {
             kept: for_new_members(member, &facts),
         };
         let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
+
         let values =
             |member, facts| of_member(member, facts, &inputs).into_values().collect::<Vec<_>>();
         let listen = format!("{member_url},http://127.0.0.1:2379,https://192.0.2.7:2379");

@@ -6,9 +6,11 @@ use std::{
     net::IpAddr,
 };
 
+use itertools::Itertools;
+
 use super::{FirewallPlan, NodeFirewall};
 use crate::{
-    cluster::{Cluster, MemberId, MemberName, firewall::Network},
+    cluster::{Cluster, Member, MemberId, MemberName, firewall::Network},
     event::words,
     logic::{
         findings::{Diagnosis, Key, found, values},
@@ -16,6 +18,7 @@ use crate::{
         side_ports,
         steps::{NodeContext, SurveyedNode},
         survey::{
+            Facts,
             firewall::{Conflict, Rule, describe, zone},
             interface::Interface,
         },
@@ -34,14 +37,21 @@ enum BlockKind {
     ZoneDespiteRule,
 }
 
+/// The rules whose sources one rule set blocks in the same way.
+#[derive(Default)]
+struct BlockedRules {
+    rules: Vec<Rule>,
+    stops_run: bool,
+}
+
 /// The findings that concern all firewalls.
 pub(in crate::logic::steps) fn of_cluster(cluster: &Cluster, surveys: &Surveys) -> Vec<Diagnosis> {
-    let plan = surveys.values().next().map(|node| &node.inputs.firewalls);
-    let no_port = plan.filter(|plan| plan.lacks_metrics_port).map(|_| {
+    let mut findings = Vec::from_iter(announcement(surveys));
+    if surveys.values().next().is_some_and(|node| node.inputs.firewalls.lacks_metrics_port) {
         let urls = side_ports::metrics_urls(cluster);
-        found(Key::NO_METRICS_PORT, None, values!(urls = urls))
-    });
-    announcement(surveys).into_iter().chain(no_port).collect()
+        findings.push(found(Key::NO_METRICS_PORT, None, values!(urls = urls)));
+    }
+    findings
 }
 
 /// Announces the firewalls' first rules, and warns if they admit no application.
@@ -56,6 +66,7 @@ fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
             nodes.entry(describe(&rule_sets)).or_default().push(name);
         }
     }
+
     let with_nodes = |(tool, names): (&String, &Vec<&MemberName>)| {
         if names.len() == surveys.len() {
             tool.clone()
@@ -67,6 +78,7 @@ fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
     if tools.is_empty() {
         return None;
     }
+
     let plan = &surveys.values().next()?.inputs.firewalls;
     let has_clients = plan.in_file.iter().any(|rule| rule.is_client());
     let key = if has_clients { Key::FIREWALL_RULES } else { Key::FIREWALL_RULES_WITHOUT_CLIENTS };
@@ -77,54 +89,81 @@ fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
 pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     let name = &node.member.name;
     let Some(managed) = node.inputs.firewalls.managed(name, node.facts) else {
-        let stopped = node.facts.firewall.iter().filter(|firewall| firewall.is_stopped);
-        let stopped = stopped.filter(|_| node.inputs.existing.is_some());
-        let findings = stopped.map(|firewall| {
-            let values = values!(tool = firewall.tool);
-            found(Key::FIREWALL_STOPPED, Some(name), values)
-        });
-        return findings.collect();
+        return check_stopped(node).into_iter().collect();
     };
+
     let missing: BTreeSet<_> = managed.missing().into_iter().map(|(_, rule)| rule).collect();
-    let mut groups: BTreeMap<_, (Vec<Rule>, bool)> = BTreeMap::new();
+    let mut groups: BTreeMap<_, BlockedRules> = BTreeMap::new();
     for (rule, conflict) in managed.conflicts(node.member.address) {
-        let is_new = missing.contains(&rule);
+        let (kind, rule_set) = classify(managed, rule, &conflict);
+        let source = match conflict {
+            Conflict::Zone { source, .. } => source,
+            Conflict::Denied { .. } | Conflict::Ipv6 => rule.source(),
+        };
+
+        let group = groups.entry((kind, rule_set)).or_default();
+        group.rules.push(with_source(rule, source));
         // Only a conflict with a rule that this run would add stops the run, so that `up` can still
         // repair a cluster.
-        let (kind, rule_set, source, stops) = match conflict {
-            Conflict::Zone { rule_set, source }
-                if managed.firewall.rule_sets_with(rule).any(|set| set == rule_set) =>
-            {
-                (BlockKind::ZoneDespiteRule, rule_set, source, false)
-            }
-            Conflict::Zone { rule_set, source } => (BlockKind::Zone, rule_set, source, is_new),
-            Conflict::Denied { rule_set } => {
-                (BlockKind::Denied, rule_set, rule.source(), is_new && rule.is_member())
-            }
-            Conflict::Ipv6 => (BlockKind::NoIpv6, "", rule.source(), false),
+        group.stops_run |= match kind {
+            BlockKind::Zone => missing.contains(&rule),
+            BlockKind::Denied => missing.contains(&rule) && rule.is_member(),
+            BlockKind::ZoneDespiteRule | BlockKind::NoIpv6 => false,
         };
-        let group = groups.entry((kind, rule_set)).or_default();
-        group.0.push(with_source(rule, source));
-        group.1 |= stops;
     }
-    let finding = |((kind, rule_set), (rules, stops)): ((BlockKind, &str), (Vec<Rule>, bool))| {
-        let key = match kind {
-            BlockKind::Denied => Key::FIREWALL_DENIES,
-            BlockKind::NoIpv6 => Key::FIREWALL_WITHOUT_IPV6,
-            BlockKind::Zone => Key::FIREWALL_ZONE_BLOCKS,
-            BlockKind::ZoneDespiteRule => Key::FIREWALL_ZONE_BLOCKS_ADMITTED,
-        };
-        let commands: Vec<_> = rules.iter().map(|rule| admit_first(rule_set, *rule)).collect();
-        let values = values!(
-            firewall = describe(&[rule_set].into()),
-            zone = zone(rule_set).unwrap_or_default(),
-            sources = sources_with_ports(&rules),
-            commands = commands.join(" && ")
-        );
-        let finding = found(key, Some(name), values);
-        if stops { finding } else { finding.look() }
+
+    groups
+        .iter()
+        .map(|((kind, rule_set), group)| blocked_finding(name, *kind, rule_set, group))
+        .collect()
+}
+
+/// Reports a stopped firewall on a node of an existing cluster.
+fn check_stopped(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let firewall = node.facts.firewall.as_ref()?;
+    if !firewall.is_stopped || node.inputs.existing.is_none() {
+        return None;
+    }
+    Some(found(Key::FIREWALL_STOPPED, Some(&node.member.name), values!(tool = firewall.tool)))
+}
+
+/// How `conflict` blocks the source of `rule`, and in which rule set.
+fn classify<'a>(
+    managed: NodeFirewall<'_>,
+    rule: Rule,
+    conflict: &Conflict<'a>,
+) -> (BlockKind, &'a str) {
+    match *conflict {
+        Conflict::Zone { rule_set, .. } => {
+            let has_rule = managed.firewall.rule_sets_with(rule).any(|set| set == rule_set);
+            (if has_rule { BlockKind::ZoneDespiteRule } else { BlockKind::Zone }, rule_set)
+        }
+        Conflict::Denied { rule_set } => (BlockKind::Denied, rule_set),
+        Conflict::Ipv6 => (BlockKind::NoIpv6, ""),
+    }
+}
+
+fn blocked_finding(
+    node: &MemberName,
+    kind: BlockKind,
+    rule_set: &str,
+    blocked: &BlockedRules,
+) -> Diagnosis {
+    let key = match kind {
+        BlockKind::Denied => Key::FIREWALL_DENIES,
+        BlockKind::NoIpv6 => Key::FIREWALL_WITHOUT_IPV6,
+        BlockKind::Zone => Key::FIREWALL_ZONE_BLOCKS,
+        BlockKind::ZoneDespiteRule => Key::FIREWALL_ZONE_BLOCKS_ADMITTED,
     };
-    groups.into_iter().map(finding).collect()
+    let commands = blocked.rules.iter().map(|rule| admit_first(rule_set, *rule)).join(" && ");
+    let values = values!(
+        firewall = describe(&[rule_set].into()),
+        zone = zone(rule_set).unwrap_or_default(),
+        sources = sources_with_ports(&blocked.rules),
+        commands = commands
+    );
+    let finding = found(key, Some(node), values);
+    if blocked.stops_run { finding } else { finding.look() }
 }
 
 fn with_source(rule: Rule, source: Network) -> Rule {
@@ -143,7 +182,7 @@ fn sources_with_ports<'a>(rules: impl IntoIterator<Item = &'a Rule>) -> String {
     }
     let group =
         |(port, sources): (&u16, &Vec<Network>)| format!("{} on port {port}", words::list(sources));
-    by_port.iter().map(group).collect::<Vec<_>>().join(", and ")
+    by_port.iter().map(group).join(", and ")
 }
 
 /// The commands that admit a source ahead of the administrator's rules, and change nothing else.
@@ -173,7 +212,11 @@ fn admit_first(rule_set: &str, rule: Rule) -> String {
 /// Reports the sources that can no longer connect once the old rules are gone, and the lines in the
 /// cluster file that would admit them.
 pub fn shut_out(plan: &FirewallPlan, leaves: impl Fn(MemberId) -> bool) -> Option<Diagnosis> {
-    let gone = Some(plan.shut_out(leaves)).filter(|gone| !gone.is_empty())?;
+    let gone = plan.shut_out(leaves);
+    if gone.is_empty() {
+        return None;
+    }
+
     let line = |key: &str, fits: fn(Rule) -> bool| {
         let rules = plan.in_file.union(&gone).filter(|rule| fits(**rule));
         let sources: BTreeSet<_> = rules.map(|rule| rule.source()).collect();
@@ -184,10 +227,13 @@ pub fn shut_out(plan: &FirewallPlan, leaves: impl Fn(MemberId) -> bool) -> Optio
     let is_metrics: fn(Rule) -> bool = |rule| matches!(rule, Rule::Metrics(..));
     let lines = line("clients", Rule::is_client).into_iter().chain(line("metrics", is_metrics));
     let mut lines = format!("{} under [firewall]", words::list(&lines.collect::<Vec<_>>()));
+
     // If the cluster file still admits the address, its rule is removed because the metrics port
     // has changed or is no longer set.
     let is_named = |rule: &Rule| {
-        plan.in_file.iter().any(|other| is_metrics(*other) && other.source().covers(rule.source()))
+        plan.in_file
+            .iter()
+            .any(|listed| is_metrics(*listed) && listed.source().covers(rule.source()))
     };
     let mut scrapers = gone.iter().filter(|rule| is_metrics(**rule));
     if let Some(rule) = scrapers.find(|rule| plan.lacks_metrics_port || is_named(rule)) {
@@ -195,6 +241,7 @@ pub fn shut_out(plan: &FirewallPlan, leaves: impl Fn(MemberId) -> bool) -> Optio
         let port = rule.port();
         lines = format!("{lines}, and port {port} in `{flag}`");
     }
+
     let values = values!(sources = sources_with_ports(&gone), lines = lines);
     Some(found(Key::FIREWALL_SHUTS_OUT, None, values))
 }
@@ -206,32 +253,44 @@ pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
         let finding = found(Key::FIREWALL_RULES_KEPT, Some(node), values!());
         return plan.awaits_verification().then_some(finding);
     }
+
     let mut addresses = Vec::<&IpAddr>::new();
     let mut steps = Vec::new();
     for member in &cluster.members {
         let facts = &surveys.get(&member.name)?.facts;
-        let device = facts.interfaces.get(&member.address.ip()).map(|interface| &interface.device);
-        // An address on another device is not old while the machine connects from it: a machine
-        // with several networks may do so permanently.
-        let is_old = |(address, interface): &(&IpAddr, &Interface)| {
-            plan.is_left_over(Rule::Member((**address).into()))
-                && (Some(&interface.device) == device
-                    || !facts.sources.values().any(|s| s == *address))
-        };
-        let old: Vec<_> = facts.interfaces.iter().filter(is_old).collect();
+        let old = old_addresses(plan, member, facts);
         if !old.is_empty() {
-            let removals: Vec<_> =
-                old.iter().map(|(at, interface)| remove_address(**at, interface)).collect();
             let name = &member.name;
-            let removals = removals.join(" && ");
+            let removals = old
+                .iter()
+                .map(|(address, interface)| remove_address(**address, interface))
+                .join(" && ");
             steps.push(format!(
                 "On {name}: `systemctl stop etcd && {removals}; systemctl start etcd`."
             ));
             addresses.extend(old.into_iter().map(|(address, _)| address));
         }
     }
+
     let values = values!(addresses = words::list(&addresses), steps = steps.join(" "));
     (!steps.is_empty()).then(|| found(Key::OLD_ADDRESSES, None, values))
+}
+
+/// The machine's addresses whose rules are kept only because it still has them.
+fn old_addresses<'a>(
+    plan: &FirewallPlan,
+    member: &Member,
+    facts: &'a Facts,
+) -> Vec<(&'a IpAddr, &'a Interface)> {
+    let device = facts.interfaces.get(&member.address.ip()).map(|interface| &interface.device);
+    let old = facts.interfaces.iter().filter(|(address, interface)| {
+        // An address on another device is not old while the machine connects from it: a machine
+        // with several networks may do so permanently.
+        let is_on_member_device = Some(&interface.device) == device;
+        let is_source = facts.sources.values().any(|source| source == *address);
+        plan.is_left_over(Rule::Member((**address).into())) && (is_on_member_device || !is_source)
+    });
+    old.collect()
 }
 
 fn remove_address(address: IpAddr, Interface { device, prefix_len, .. }: &Interface) -> String {

@@ -96,23 +96,22 @@ impl FirewallPlan {
             lacks_metrics_port: port.is_none() && policy.is_some_and(|p| !p.metrics.is_empty()),
             ..Self::default()
         };
+
         let follows_sources = rules.has(SafetyRule::AdmitSourceAddresses);
         let is_asked = policy.is_some()
-            || rules.has(SafetyRule::OpenFirewallsForMove) && has_move(cluster, surveys, listed);
+            || (rules.has(SafetyRule::OpenFirewallsForMove) && has_move(cluster, surveys, listed));
         for member in &cluster.members {
             let Some(node) = surveys.get(&member.name) else { continue };
             if !is_asked && !needs_rules(cluster, member, node, surveys) {
                 continue;
             }
             let mut needs = NodeNeeds::new(member, node, surveys);
-            needs.sources.retain(|_| follows_sources);
-            plan.managed.insert(member.name.clone(), needs);
-            plan.present.extend(node.facts.firewall.iter().flat_map(Firewall::rules));
-            let missing = plan.managed(&member.name, &node.facts).map(NodeFirewall::missing);
-            if missing.iter().flatten().any(|(_, rule)| rule.is_member()) {
-                plan.closed.insert(member.address.ip());
+            if !follows_sources {
+                needs.sources.clear();
             }
+            plan.add_node(member, &node.facts, needs);
         }
+
         if follows_sources {
             let interfaces = surveys.values().flat_map(|node| &node.facts.interfaces);
             let lasting = interfaces.filter(|(_, interface)| !interface.is_deprecated);
@@ -120,6 +119,17 @@ impl FirewallPlan {
             plan.unverified_node = plan.find_unverified_node(cluster, surveys);
         }
         plan
+    }
+
+    /// Makes quorate keep its rules in the firewall of `member`'s node.
+    fn add_node(&mut self, member: &Member, facts: &Facts, needs: NodeNeeds) {
+        self.managed.insert(member.name.clone(), needs);
+        self.present.extend(facts.firewall.iter().flat_map(Firewall::rules));
+
+        let missing = self.managed(&member.name, facts).map(NodeFirewall::missing);
+        if missing.iter().flatten().any(|(_, rule)| rule.is_member()) {
+            self.closed.insert(member.address.ip());
+        }
     }
 
     /// Finds a node that was not surveyed, has unknown interfaces, or cannot reach a peer. A
@@ -136,7 +146,8 @@ impl FirewallPlan {
 
     /// The node's firewall, if quorate keeps its rules there.
     pub fn managed<'a>(&'a self, node: &MemberName, facts: &'a Facts) -> Option<NodeFirewall<'a>> {
-        let (needs, firewall) = self.managed.get(node).zip(facts.firewall.as_ref())?;
+        let needs = self.managed.get(node)?;
+        let firewall = facts.firewall.as_ref()?;
         Some(NodeFirewall { plan: self, needs, firewall })
     }
 
@@ -173,9 +184,10 @@ impl FirewallPlan {
         let leaving = self.listed.iter().filter(|(id, rule)| leaves(*id) && !self.keeps(*rule));
         let leaving = leaving.map(|(_, rule)| Rule::Client(rule.source()));
         let is_admitted = |rule: &Rule| {
-            self.in_file.iter().any(|other| {
-                let has_port = other.port() == rule.port() || other.is_member() && rule.is_client();
-                has_port && other.source().covers(rule.source())
+            self.in_file.iter().any(|listed| {
+                let has_port =
+                    listed.port() == rule.port() || (listed.is_member() && rule.is_client());
+                has_port && listed.source().covers(rule.source())
             })
         };
         let others = self.present.iter().copied().filter(|rule| !rule.is_member());
@@ -236,7 +248,8 @@ impl<'a> NodeFirewall<'a> {
     pub fn stale(self, is_gone: impl Fn(MemberId) -> bool) -> LocatedRules<'a> {
         let wanted = self.wanted(is_gone);
         let is_stale = |(rule_set, rule): &(&str, Rule)| {
-            !self.firewall.is_in_use(rule_set) || !wanted.contains(rule) && !self.plan.keeps(*rule)
+            let is_needed = wanted.contains(rule) || self.plan.keeps(*rule);
+            !self.firewall.is_in_use(rule_set) || !is_needed
         };
         self.present().chain(self.missing()).filter(is_stale).collect()
     }
@@ -269,6 +282,7 @@ impl NodeNeeds {
         let client_address = node.inputs.client_address.map(Address::ip);
         let mut needs = Self { client_address, ..Self::default() };
         let Some(firewall) = &node.facts.firewall else { return needs };
+
         let address = member.address.ip();
         for SurveyedNode { facts, .. } in surveys.values() {
             let Some(rule) = facts.sources.get(&address).copied().map(member_rule) else {
@@ -276,7 +290,9 @@ impl NodeNeeds {
             };
             let passed =
                 !firewall.is_stopped && facts.peer_ports.get(&address) == Some(&PortState::Open);
-            needs.passed.extend(passed.then_some(rule));
+            if passed {
+                needs.passed.insert(rule);
+            }
             // A source that the administrator's own rules admit needs none of quorate's.
             if !passed || firewall.rule_sets_with(rule).next().is_some() {
                 needs.sources.insert(rule);
@@ -321,21 +337,28 @@ fn has_move(cluster: &Cluster, surveys: &Surveys, listed: &[KnownMember]) -> boo
 /// was opened by hand gets none, unless a peer's connection to it is blocked.
 fn needs_rules(cluster: &Cluster, member: &Member, node: &SurveyedNode, surveys: &Surveys) -> bool {
     let Some(firewall) = &node.facts.firewall else { return false };
-    let peers = surveys.iter().filter(|(name, _)| **name != member.name);
-    let is_new = node.inputs.existing.is_none()
-        || !node.facts.has_settings() && node.facts.owner().is_none();
-    let mut ports = peers.map(|(_, peer)| peer.facts.peer_ports.get(&member.address.ip()));
+    if firewall.has_rules() {
+        return true;
+    }
+
+    let address = member.address.ip();
+    let is_blank = !node.facts.has_settings() && node.facts.owner().is_none();
+    let is_new = node.inputs.existing.is_none() || is_blank;
+
     // A peer that still connects from its old address does not show that its new one is admitted.
-    let mut sources =
-        surveys.values().filter_map(|peer| peer.facts.sources.get(&member.address.ip()));
+    let mut sources = surveys.values().filter_map(|peer| peer.facts.sources.get(&address));
     let has_other_source =
-        sources.any(|source| cluster.members.iter().all(|other| other.address.ip() != *source));
-    let has_blocked_port = surveys.values().any(|peer| {
-        peer.facts.obstacles.readiness.blocked_ports.contains_key(&member.address.ip())
-    });
-    firewall.has_rules()
-        || is_new && (firewall.is_stopped || has_other_source || has_blocked_port)
-        // A missing test result counts as blocked only for a new node, because not every running
-        // member tests its connections.
-        || ports.any(|port| port.map_or(is_new, |state| is_blocked(*state)))
+        sources.any(|source| cluster.members.iter().all(|peer| peer.address.ip() != *source));
+    let has_blocked_port = surveys
+        .values()
+        .any(|peer| peer.facts.obstacles.readiness.blocked_ports.contains_key(&address));
+    if is_new && (firewall.is_stopped || has_other_source || has_blocked_port) {
+        return true;
+    }
+
+    // A missing test result counts as blocked only for a new node, because not every running member
+    // tests its connections.
+    let peers = surveys.iter().filter(|(name, _)| **name != member.name);
+    let mut ports = peers.map(|(_, peer)| peer.facts.peer_ports.get(&address));
+    ports.any(|port| port.map_or(is_new, |state| is_blocked(*state)))
 }

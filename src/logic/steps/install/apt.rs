@@ -169,8 +169,9 @@ pub fn parse_progress(line: &str) -> Option<(u8, String)> {
         "pmstatus" => 50.0,
         _ => return None,
     };
-    let mut parts = rest.splitn(3, ':');
-    let (_, percent, message) = (parts.next()?, parts.next()?, parts.next()?);
+
+    let (_, rest) = rest.split_once(':')?;
+    let (percent, message) = rest.split_once(':')?;
     let percent: f64 = percent.parse().ok().filter(|p| (0.0..=100.0).contains(p))?;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to 100")]
     let overall = (offset + percent / 2.0) as u8;

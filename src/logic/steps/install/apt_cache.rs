@@ -20,6 +20,10 @@ pub fn cleaning_helps(facts: &Facts) -> bool {
 
 /// Cleans apt's package cache if that frees enough space. Must run before any download.
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
+    if !cleaning_helps(node.facts) {
+        return None;
+    }
+
     let probe = data_dir::prelude(node.cluster)
         .var("min_free_kib", MIN_FREE_KIB)
         .include(include_str!("apt_cache.sh"));
@@ -32,5 +36,5 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
         // Allows for waiting on apt's lock.
         change.build().with_timeout(Duration::from_mins(6)),
     );
-    cleaning_helps(node.facts).then(|| task.with_command("apt-get clean").with_resurvey())
+    Some(task.with_command("apt-get clean").with_resurvey())
 }

@@ -91,26 +91,38 @@ pub fn parse_offer(
             let is_complete = has_package("etcd-server") && has_package("etcd-client");
             is_complete.then_some((PeerCopy::Packages { from, debs }, String::new()))
         }
-        MissingItem::File { path, sum } => {
-            let (head, content) = lines.split_first()?;
-            let fields: Vec<_> = head.split_whitespace().collect();
-            let ["file", owner, mode, bytes, digest, "-"] = fields.as_slice() else { return None };
-            let digest = Digest::read(digest).filter(|d| d.as_str().starts_with(sum))?;
-            let is_octal = mode.bytes().all(|b| matches!(b, b'0'..=b'7'));
-            let is_valid = is_safe_word(owner) && is_octal && is_apt_config(path);
-            let name = path.rsplit('/').next()?.to_owned();
-            let bytes = bytes.parse().ok().filter(|bytes| *bytes <= MAX_FILE_BYTES)?;
-            let content_file = LocalFile { path: PathBuf::from(path), name, bytes, digest };
-            let copy = PeerCopy::File {
-                from,
-                path: path.clone(),
-                owner: (*owner).to_owned(),
-                mode: (*mode).to_owned(),
-                content: content_file,
-            };
-            is_valid.then_some((copy, content.concat()))
-        }
+        MissingItem::File { path, sum } => parse_file_offer(from, path, sum, &lines),
     }
+}
+
+/// Parses `file OWNER MODE BYTES DIGEST -`, followed by the content. The digest must begin with
+/// `sum`.
+fn parse_file_offer(
+    from: MemberName,
+    path: &str,
+    sum: &str,
+    lines: &[&str],
+) -> Option<(PeerCopy, String)> {
+    let (head, content) = lines.split_first()?;
+    let fields: Vec<_> = head.split_whitespace().collect();
+    let ["file", owner, mode, bytes, digest, "-"] = fields.as_slice() else { return None };
+
+    let digest = Digest::read(digest).filter(|digest| digest.as_str().starts_with(sum))?;
+    let bytes = bytes.parse().ok().filter(|bytes| *bytes <= MAX_FILE_BYTES)?;
+    let is_octal = mode.bytes().all(|b| matches!(b, b'0'..=b'7'));
+    if !is_safe_word(owner) || !is_octal || !is_apt_config(path) {
+        return None;
+    }
+
+    let name = path.rsplit('/').next()?.to_owned();
+    let copy = PeerCopy::File {
+        from,
+        path: path.to_owned(),
+        owner: (*owner).to_owned(),
+        mode: (*mode).to_owned(),
+        content: LocalFile { path: PathBuf::from(path), name, bytes, digest },
+    };
+    Some((copy, content.concat()))
 }
 
 fn parse_deb(line: &str) -> Option<Deb> {

@@ -99,7 +99,8 @@ pub(in crate::logic::steps) fn missing_release(
             (installed.minor..=installed.minor + 1).contains(&wanted.minor)
         })
     };
-    let upgrade = inputs.etcd.version.filter(|_| inputs.request.operation.installs_new_version());
+    let upgrade =
+        if inputs.request.operation.installs_new_version() { inputs.etcd.version } else { None };
     let wanted = upgrade.filter(is_next).or_else(|| inputs.release(cluster, facts));
     wanted.filter(|version| facts.upstream != Some(*version))
 }
@@ -129,8 +130,9 @@ pub fn trial_download(
     inputs: &NodeInputs,
 ) -> Option<Script> {
     // A takeover copies the running programs. An earlier attempt has stopped by then.
-    let copied = facts.foreign_release().filter(|_| facts.attempt.is_none());
+    let copied = if facts.attempt.is_none() { facts.foreign_release() } else { None };
     let version = missing_release(cluster, facts, inputs).filter(|v| copied != Some(*v))?;
+
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
     let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
     let variables =
@@ -161,8 +163,8 @@ pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
 /// Unpacks a release without activating it. If someone else's etcd on the node already runs that
 /// version, its binaries are copied instead.
 pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
-    if let Some(process) =
-        node.facts.process.as_ref().filter(|_| node.facts.foreign_release() == Some(version))
+    if let Some(process) = &node.facts.process
+        && node.facts.foreign_release() == Some(version)
     {
         return vec![Task {
             change: scripts::copy_programs(process, version),
@@ -170,7 +172,9 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
             ..unpack(node, version, None)
         }];
     }
-    let url = url(&node.files.etcd, version).filter(|_| local_archive(node, version).is_none());
+
+    let has_archive = local_archive(node, version).is_some();
+    let url = if has_archive { None } else { url(&node.files.etcd, version) };
     let mut tasks = Vec::new();
     let is_https = url.as_ref().is_some_and(|url| url.starts_with("https:"));
     if is_https && node.facts.obstacles.can_install_packages() {
@@ -243,6 +247,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
     let probe = format!(
         "{{ [ -x {dir}/etcd ] && [ -x {dir}/etcdctl ]; }} || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
     );
+
     let change = if let Some(url) = url {
         Script::new(scripts::install_from_url(url, version))
     } else if let Some(file) = local_archive(node, version) {
@@ -252,6 +257,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
     } else {
         Script::new(format!("echo 'no archive of etcd {version} for this machine'; exit 1\n"))
     };
+
     Task::new(
         Step::Install,
         task_name::UNPACK,

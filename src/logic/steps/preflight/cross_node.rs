@@ -84,24 +84,23 @@ fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
     let Some(median) = median_ahead_ms(nodes.values().map(|node| &node.facts)) else {
         return Vec::new();
     };
-    let skew_ms = |facts: &Facts| facts.ahead_ms - median;
-    nodes
-        .iter()
-        .map(|(name, node)| (name, &node.facts))
-        .filter(|(_, facts)| skew_ms(facts).abs() > SKEW_WARNING_MS)
-        .map(|(name, facts)| {
-            let stop = skew_ms(facts).abs() > MAX_SKEW_MS;
-            let direction = if skew_ms(facts) > 0 { "ahead of" } else { "behind" };
-            let seconds =
-                format!("{}.{}", skew_ms(facts).abs() / 1000, skew_ms(facts).abs() % 1000 / 100);
-            let finding = findings::found(
-                Key::CLOCK_SKEW,
-                Some(name),
-                values!(seconds = seconds, direction = direction),
-            );
-            if stop { Diagnosis { severity: Severity::Stop, ..finding } } else { finding }
-        })
-        .collect()
+    nodes.iter().filter_map(|(name, node)| check_skew(name, node.facts.ahead_ms - median)).collect()
+}
+
+fn check_skew(name: &MemberName, ahead_ms: i64) -> Option<Diagnosis> {
+    let skew_ms = ahead_ms.abs();
+    if skew_ms <= SKEW_WARNING_MS {
+        return None;
+    }
+
+    let direction = if ahead_ms > 0 { "ahead of" } else { "behind" };
+    let seconds = format!("{}.{}", skew_ms / 1000, skew_ms % 1000 / 100);
+    let values = values!(seconds = seconds, direction = direction);
+    let mut finding = findings::found(Key::CLOCK_SKEW, Some(name), values);
+    if skew_ms > MAX_SKEW_MS {
+        finding.severity = Severity::Stop;
+    }
+    Some(finding)
 }
 
 /// Gives a machine its own SSH host keys. sshd reads them for each new connection.
@@ -112,56 +111,81 @@ fn check_duplicates(
     cluster: &Cluster,
     nodes: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Diagnosis> {
+    let machines: Vec<_> =
+        nodes.iter().map(|(name, node)| Machine { name, facts: &node.facts }).collect();
     let mut found = Vec::new();
-    let names: Vec<_> = nodes.iter().map(|(name, node)| (name, &node.facts)).collect();
-    let has_address_of = |f: &Facts, other: &MemberName| {
-        cluster.member(other).is_some_and(|m| f.addresses.contains(&m.address.ip()))
-    };
-    let are_distinct = |first: &Facts, second: &Facts| {
-        first.machine_id != second.machine_id || first.hostname != second.hostname
-    };
-    for (index, (a, first)) in names.iter().enumerate() {
-        let others =
-            names.iter().filter(|(b, f)| are_distinct(first, f) && has_address_of(first, b));
-        let others: Vec<_> = others.map(|(b, _)| b).collect();
-        if !others.is_empty() {
-            found.push(findings::found(
-                Key::ADDRESS_TAKEN,
-                Some(a),
-                values!(others = words::list(&others)),
-            ));
-        }
+    for (index, first) in machines.iter().enumerate() {
+        found.extend(check_taken_addresses(cluster, first, &machines));
+
         // Each clone is reported once, with the first machine that it resembles.
-        let earlier = || names.iter().take(index).map(|(_, facts)| facts);
-        let has_new_id = earlier().all(|facts| facts.machine_id != first.machine_id);
-        let has_new_keys = earlier().all(|facts| facts.host_keys.is_disjoint(&first.host_keys));
-        for (b, second) in names.iter().skip(index + 1) {
-            let shares_address = has_address_of(first, b) || has_address_of(second, a);
-            if shares_address && !are_distinct(first, second) {
-                found.push(findings::found(
-                    Key::SAME_MACHINE,
-                    None,
-                    values!(first = a, second = b),
-                ));
+        let earlier = || machines.iter().take(index);
+        let has_new_id = !earlier().any(|machine| machine.shares_id_with(first));
+        let has_new_keys = !earlier().any(|machine| machine.shares_host_key_with(first));
+
+        for second in machines.iter().skip(index + 1) {
+            let shares_address =
+                first.has_address_of(cluster, second) || second.has_address_of(cluster, first);
+            if shares_address && !first.is_distinct_from(second) {
+                let values = values!(first = first.name, second = second.name);
+                found.push(findings::found(Key::SAME_MACHINE, None, values));
                 continue;
             }
-            if has_new_id && !first.machine_id.is_empty() && first.machine_id == second.machine_id {
-                found.push(findings::found(
-                    Key::CLONED_MACHINE,
-                    None,
-                    values!(first = a, second = b),
-                ));
+            if has_new_id && first.shares_id_with(second) {
+                let values = values!(first = first.name, second = second.name);
+                found.push(findings::found(Key::CLONED_MACHINE, None, values));
             }
-            if has_new_keys && !first.host_keys.is_disjoint(&second.host_keys) {
-                found.push(findings::found(
-                    Key::CLONED_HOST_KEY,
-                    None,
-                    values!(first = a, second = b, command = NEW_HOST_KEYS),
-                ));
+            if has_new_keys && first.shares_host_key_with(second) {
+                let values =
+                    values!(first = first.name, second = second.name, command = NEW_HOST_KEYS);
+                found.push(findings::found(Key::CLONED_HOST_KEY, None, values));
             }
         }
     }
     found
+}
+
+/// Reports a machine that has the address of a member on another machine.
+fn check_taken_addresses(
+    cluster: &Cluster,
+    machine: &Machine<'_>,
+    all: &[Machine<'_>],
+) -> Option<Diagnosis> {
+    let owners: Vec<_> = all
+        .iter()
+        .filter(|peer| machine.is_distinct_from(peer) && machine.has_address_of(cluster, peer))
+        .map(|peer| peer.name)
+        .collect();
+    if owners.is_empty() {
+        return None;
+    }
+    let values = values!(others = words::list(&owners));
+    Some(findings::found(Key::ADDRESS_TAKEN, Some(machine.name), values))
+}
+
+/// The machine that answered a member's survey.
+struct Machine<'a> {
+    name: &'a MemberName,
+    facts: &'a Facts,
+}
+
+impl Machine<'_> {
+    fn has_address_of(&self, cluster: &Cluster, other: &Self) -> bool {
+        let member = cluster.member(other.name);
+        member.is_some_and(|member| self.facts.addresses.contains(&member.address.ip()))
+    }
+
+    fn is_distinct_from(&self, other: &Self) -> bool {
+        self.facts.machine_id != other.facts.machine_id
+            || self.facts.hostname != other.facts.hostname
+    }
+
+    fn shares_id_with(&self, other: &Self) -> bool {
+        !self.facts.machine_id.is_empty() && self.facts.machine_id == other.facts.machine_id
+    }
+
+    fn shares_host_key_with(&self, other: &Self) -> bool {
+        !self.facts.host_keys.is_disjoint(&other.facts.host_keys)
+    }
 }
 
 /// Different minor versions are meant only for the duration of an upgrade.
@@ -170,6 +194,7 @@ fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> 
     if nodes.values().any(|node| node.inputs.etcd.version.is_some()) {
         return Vec::new();
     }
+
     let mut by_minor: BTreeMap<(u16, u16), Vec<(&MemberName, EtcdVersion)>> = BTreeMap::new();
     for (name, SurveyedNode { facts, .. }) in nodes {
         if let Some(version) = facts.installed.or(facts.offered) {
@@ -179,6 +204,7 @@ fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> 
     if by_minor.len() < 2 {
         return Vec::new();
     }
+
     let groups: Vec<_> = by_minor
         .values()
         .map(|group| {
@@ -265,6 +291,7 @@ mod tests {
             })
         };
         let one = |says: &str, severity| vec![(says.to_owned(), severity)];
+
         assert_eq!(with_outlier(|f| f.ahead_ms = 1_000), []);
         assert_eq!(
             with_outlier(|f| f.ahead_ms = -2_450),
@@ -274,6 +301,7 @@ mod tests {
             with_outlier(|f| f.ahead_ms = 30_001),
             one("The clock of icc-etcd-3 is 30.0 s ahead of the others.", Severity::Stop)
         );
+
         assert_eq!(
             with_outlier(|f| f.machine_id = "icc-etcd-1".to_owned()),
             one(
@@ -281,6 +309,7 @@ mod tests {
                 Severity::Look
             )
         );
+
         let key = || "AAAAC3NzaC1lZDI1NTE5AAAA".to_owned();
         assert_eq!(with_outlier(|f| f.host_keys.extend(["AAAA".to_owned()])), []);
         assert_eq!(
@@ -294,6 +323,7 @@ mod tests {
             with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
             one("icc-etcd-3 has the address of icc-etcd-5.", Severity::Stop)
         );
+
         let become_fifth = |f: &mut Facts| {
             f.addresses.push("141.22.30.36".parse().unwrap());
             (f.machine_id, f.hostname) = ("icc-etcd-5".to_owned(), "icc-etcd-5".to_owned());
@@ -307,6 +337,7 @@ mod tests {
                 Severity::Stop
             )
         );
+
         assert_eq!(
             with_outlier(|f| f.installed = Some(EtcdVersion::new(3, 5, 16))),
             one(

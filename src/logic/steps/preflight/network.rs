@@ -90,19 +90,10 @@ pub fn check_source(
     if node.is_member() || !facts.addresses.contains(&member.address.ip()) {
         return None;
     }
-    let refused_source = |peer: &Member| {
-        let to = peer.address.ip();
-        let source = *facts.sources.get(&to)?;
-        let answers =
-            matches!(facts.peer_ports.get(&to), Some(PortState::Open | PortState::Refused))
-                || inputs.firewalls.opens(to);
-        let is_temporary = facts.interfaces.get(&source).is_some_and(|link| link.is_temporary);
-        let is_known = [to, member.address.ip()].contains(&source) || addresses.contains(&source);
-        (answers && !is_temporary && !is_known).then_some(source)
-    };
-    let source = cluster.members.iter().find_map(refused_source)?;
+    let source = cluster.members.iter().find_map(|peer| refused_source(node, peer, addresses))?;
 
-    let peers = cluster.members.iter().filter(|peer| refused_source(peer) == Some(source));
+    let peers =
+        cluster.members.iter().filter(|peer| refused_source(node, peer, addresses) == Some(source));
     let peers = list(&peers.map(|peer| &peer.name).collect::<Vec<_>>());
     let anomaly = format!("sends traffic for {peers} from {source}, not from {}", member.address);
     let finding =
@@ -110,6 +101,18 @@ pub fn check_source(
 
     let stops = is_first_setup(inputs) && !may_be_accepted(node, source, names);
     Some(if stops { finding } else { finding.look() })
+}
+
+/// The address from which the node connects to `peer`, if it is not among the `certified` ones.
+fn refused_source(node: &NodeContext<'_>, peer: &Member, certified: &[IpAddr]) -> Option<IpAddr> {
+    let NodeContext { member, facts, inputs, .. } = *node;
+    let to = peer.address.ip();
+    let source = *facts.sources.get(&to)?;
+    let answers = matches!(facts.peer_ports.get(&to), Some(PortState::Open | PortState::Refused))
+        || inputs.firewalls.opens(to);
+    let is_temporary = facts.interfaces.get(&source).is_some_and(|link| link.is_temporary);
+    let is_known = [to, member.address.ip()].contains(&source) || certified.contains(&source);
+    (answers && !is_temporary && !is_known).then_some(source)
 }
 
 /// etcd also accepts a source to which a name in the certificate resolves on the peer

@@ -24,16 +24,17 @@ pub fn has_conflicting_unit(node: &NodeContext<'_>) -> bool {
 }
 
 pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
-    let found = [
+    let mut found = vec![
         check_unrelated_files(node),
         check_read_only(node),
         check_unit(node),
         check_localhost(node),
     ];
     // Packages on hold (`apt-mark hold`) and `/usr/bin/etcd` do not affect an upstream release.
-    let package = node.release().is_none().then(|| [check_holds(node), check_executable(node)]);
-    let found = found.into_iter().chain(package.into_iter().flatten());
-    found.flatten().chain(check_overrides(node)).collect()
+    if node.release().is_none() {
+        found.extend([check_holds(node), check_executable(node)]);
+    }
+    found.into_iter().flatten().chain(check_overrides(node)).collect()
 }
 
 fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -67,18 +68,21 @@ pub(super) fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // An existing member with a custom unit is handled by the takeover.
     let is_taken_over = node.is_member() && node.facts.is_foreign();
     let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;
+    if !has_conflicting_unit(node) || !is_foreign || node.inputs.may_move_aside {
+        return None;
+    }
+
     let source = if node.release().is_some() { "quorate" } else { "the package" };
-    (has_conflicting_unit(node) && is_foreign && !node.inputs.may_move_aside).then(|| {
-        node_finding(node, Key::OTHER_UNIT, values!(source = source, path = LOCAL_UNIT_PATH))
-    })
+    Some(node_finding(node, Key::OTHER_UNIT, values!(source = source, path = LOCAL_UNIT_PATH)))
 }
 
 fn check_holds(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let held = node.facts.obstacles.held.join(" ");
-    (!held.is_empty() && node.facts.installed.is_none()).then(|| {
-        let packages = held.replace(' ', " and ");
-        node_finding(node, Key::PACKAGE_ON_HOLD, values!(packages = packages, args = held))
-    })
+    if held.is_empty() || node.facts.installed.is_some() {
+        return None;
+    }
+    let packages = held.replace(' ', " and ");
+    Some(node_finding(node, Key::PACKAGE_ON_HOLD, values!(packages = packages, args = held)))
 }
 
 fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {

@@ -61,7 +61,7 @@ fn conflicting_flag<'f>(node: &NodeContext<'_>, flags: &'f [String]) -> Option<&
     };
     flags
         .iter()
-        .find(|flag| *flag == "--config-file" || !allows_both && is_planned(&flag_name(flag)))
+        .find(|flag| *flag == "--config-file" || (!allows_both && is_planned(&flag_name(flag))))
 }
 
 /// The cluster works with these programs in place, so they alone do not stop a run.

@@ -50,7 +50,7 @@ fn check_data_parents(node: &NodeContext<'_>) -> Option<Diagnosis> {
 fn check_fapolicyd(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let dir = node.facts.obstacles.restrictions.untrusted_releases.as_ref()?;
     let may_be_blocked =
-        installs_release(node) || node.release().is_some() && !node.facts.is_unit_started();
+        installs_release(node) || (node.release().is_some() && !node.facts.is_unit_started());
     may_be_blocked.then(|| node_finding(node, Key::FAPOLICYD, values!(dir = dir)))
 }
 

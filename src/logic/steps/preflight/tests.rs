@@ -87,6 +87,7 @@ fn each_fault_produces_exactly_its_finding() {
             f.obstacles.overridden = vec![overridden("ETCD_NAME", "other")];
         }),
     ];
+
     for (id, severity, change) in faults {
         assert_eq!(findings_after(change), [((*id).to_owned(), *severity)], "{id}");
     }
@@ -229,9 +230,11 @@ fn a_members_own_settings_are_not_in_the_way() {
             change(f);
         })
     };
+
     assert_eq!(findings_for(Role::Member(member_id), &|_| ()), []);
     let in_the_way = [("file-in-the-way".to_owned(), Severity::Stop)];
     assert_eq!(findings_for(Role::NonMember, &|_| ()), in_the_way);
+
     // A changed data directory has its own finding, and is no reason to move settings aside.
     let move_data_dir = |f: &mut Facts| {
         f.elsewhere = Some(OtherDataDir {

@@ -50,9 +50,13 @@ fn endpoints(node: &NodeContext<'_>) -> String {
         // A listed client URL may be on a network that this node cannot reach, so also try the
         // client port at the member's peer address.
         let address = member.peer_urls.iter().find_map(|url| Address::in_url(url));
-        let address = address.filter(|_| !node.facts.is_foreign() && !member.name.is_empty());
-        member.client_urls.iter().cloned().chain(address.map(Address::client_url))
+        let mut urls = member.client_urls.clone();
+        if !node.facts.is_foreign() && !member.name.is_empty() {
+            urls.extend(address.map(Address::client_url));
+        }
+        urls
     });
+
     let mut urls: Vec<_> = configured.collect();
     // Before a takeover, certificates may be valid only for the members' host names.
     for url in known.filter(|url| Address::in_url(url).is_some() || node.facts.is_foreign()) {

@@ -60,7 +60,8 @@ impl<'a> Comparison<'a> {
 
     /// The members whose hash differs from one that a quorum shares.
     pub fn outvoted(&self) -> Vec<&'a MemberName> {
-        let (majority, names) = (self.majority(), self.hashes.iter().map(|(name, _)| *name));
+        let majority = self.majority();
+        let names = self.hashes.iter().map(|(name, _)| *name);
         names.filter(|name| !majority.is_empty() && !majority.contains(name)).collect()
     }
 
@@ -71,6 +72,7 @@ impl<'a> Comparison<'a> {
             self.hashes.iter().filter_map(|(name, _)| Some((*name, *self.positions.get(name)?)));
         let outvoted = self.outvoted();
         let (odd, quorum): (Vec<_>, Vec<_>) = positions.partition(|(n, _)| outvoted.contains(n));
+
         let (other, ours) = quorum.iter().max_by_key(|(_, at)| at.revision)?;
         let is_ahead = |at: &Position| {
             at.revision > ours.revision && quorum.iter().any(|(_, theirs)| at.is_ahead_of(*theirs))
@@ -83,15 +85,19 @@ impl<'a> Comparison<'a> {
     /// Returns `None` if all hashes are equal.
     pub fn finding(&self) -> Option<Diagnosis> {
         let (_, first) = self.hashes.first()?;
-        self.hashes.iter().find(|(_, hash)| hash != first)?;
+        if self.hashes.iter().all(|(_, hash)| hash == first) {
+            return None;
+        }
+
         let odd = self.outvoted();
         let key = if odd.is_empty() { Key::DATA_DIFFERS_NO_MAJORITY } else { Key::DATA_DIFFERS };
-        let node = odd.first().copied().filter(|_| odd.len() == 1);
+        let node = if let [only] = odd[..] { Some(only) } else { None };
         let finding = found(key, node, values!(nodes = list(&odd)));
         let nodes: Vec<_> = odd.into_iter().cloned().collect();
         let finding =
             if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };
         let finding = self.newer_data().unwrap_or(finding);
+
         let line = |(name, data): &(&MemberName, DataHash)| {
             format!("{name}: hash {} at revision {}", data.hash, data.revision)
         };

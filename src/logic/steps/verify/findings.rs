@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use strum::VariantArray;
+
 use super::{
     AUTH_ENABLED, NO_GATEWAY,
     measurement::{Measurements, inspected_members},
@@ -34,6 +36,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
         paths::is_isolated(state, name)
             && broken_paths.iter().any(|f| f.node.as_ref() == Some(name))
     };
+
     let mut found = Vec::new();
     for node in members() {
         let name = &node.plan.name;
@@ -45,11 +48,14 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
                 started.cluster_id,
             ));
             found.extend(membership::check_member_list(name, status, &planned_ids));
-            found.extend(check_read(name, status).filter(|_| !is_cut_off(name)));
+            if !is_cut_off(name) {
+                found.extend(check_read(name, status));
+            }
         } else if !is_explained(state, name) {
             found.push(findings::found(Key::NO_ANSWER_UNEXPLAINED, Some(name), values!()));
         }
     }
+
     let no_leader = check_leader(state, is_cut_off);
     found.extend(broken_paths);
     found.extend(alarms(state));
@@ -75,7 +81,7 @@ pub fn has_key_access(state: &RunState) -> bool {
 }
 
 /// Why a drill's clients cannot use the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, VariantArray)]
 #[error("A drill cannot read and write here: {}.", self.marker())]
 pub enum DrillAccessError {
     AuthEnabled,
@@ -84,8 +90,6 @@ pub enum DrillAccessError {
 }
 
 impl DrillAccessError {
-    const ALL: [Self; 3] = [Self::AuthEnabled, Self::NoGateway, Self::OldCa];
-
     /// The marker in [`MemberSeen::errors`].
     fn marker(self) -> &'static str {
         match self {
@@ -102,7 +106,7 @@ impl DrillAccessError {
 /// Returns the first reason why they cannot.
 pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
     let is_reported = |error: &DrillAccessError| any_member_reports(state, error.marker());
-    DrillAccessError::ALL.into_iter().find(is_reported).map_or(Ok(()), Err)
+    DrillAccessError::VARIANTS.iter().copied().find(is_reported).map_or(Ok(()), Err)
 }
 
 pub(super) fn any_member_reports(state: &RunState, marker: &str) -> bool {
@@ -145,11 +149,12 @@ fn parse_alarm<'a>(
     let Some((id, kind)) = error.trim().strip_prefix("memberID:").and_then(|e| e.split_once(' '))
     else {
         // "etcdserver: no leader" is not an alarm, and has its own finding.
-        let other = ![AUTH_ENABLED, NO_GATEWAY, OLD_CA].contains(&error)
-            && !Stall::ALL.map(Stall::marker).contains(&error)
+        let is_alarm = ![AUTH_ENABLED, NO_GATEWAY, OLD_CA].contains(&error)
+            && !Stall::VARIANTS.iter().any(|stall| stall.marker() == error)
             && !error.starts_with("etcdserver: ");
-        return other.then(|| (Some(reporter), error.to_owned()));
+        return is_alarm.then(|| (Some(reporter), error.to_owned()));
     };
+
     let id = MemberId(id.parse().ok()?);
     let ids = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?.id)));
     let name = ids.into_iter().find(|(_, member_id)| *member_id == id).map(|(name, _)| name);
@@ -165,7 +170,7 @@ fn alarm_finding(nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
         "CORRUPT" => Key::ALARM_CORRUPT,
         _ => Key::ALARM,
     };
-    let node = nodes.first().copied().filter(|_| nodes.len() == 1);
+    let node = if nodes.len() == 1 { nodes.first().copied() } else { None };
     findings::found(key, node, values!(members = members, alarm = kind))
 }
 
@@ -192,6 +197,7 @@ fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis
             (has_slow_disk(n) && !is_starved(&n.plan.name)).then_some((n.plan.name.as_str(), us))
         })
         .collect();
+
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
     let ms = worst / 2;

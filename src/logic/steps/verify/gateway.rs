@@ -20,6 +20,7 @@ pub fn finding<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> 
             && facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open)
     };
     let nodes: Vec<_> = nodes.filter(shares_user).collect();
+
     let users = || nodes.iter().flat_map(|facts| &facts.gateway_users);
     let with_roles = users().filter_map(|GatewayUser { name, roles }| {
         Some((name.as_str(), roles.as_ref().ok().filter(|roles| !roles.is_empty())?))
@@ -31,6 +32,7 @@ pub fn finding<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> 
         let finding = found(Key::GATEWAY_ROLE_UNKNOWN, None, values!(user = quote(name)));
         return Some(Diagnosis { evidence: vec![error.clone()], ..finding });
     }
+
     let key = if with_roles.contains_key("root") {
         Key::GATEWAY_ROLE_IS_ROOT
     } else if nodes.iter().all(|facts| facts.has_root_user()) {

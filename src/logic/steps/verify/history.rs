@@ -45,9 +45,11 @@ pub fn never_compacted<'a>(
         retention.is_some_and(|retention| retention.contains(|c| ('1'..='9').contains(&c)))
     });
     let is_compacted = revisions.iter().any(|revisions| revisions.is_compacted);
+    if revision < LONG_HISTORY || is_compacted || will_compact {
+        return None;
+    }
+
     let (flag, value) = AUTO_COMPACTION;
-    (revision >= LONG_HISTORY && !is_compacted && !will_compact).then(|| {
-        let line = format!("{flag} = \"{value}\"");
-        found(Key::NEVER_COMPACTED, None, values!(revision = revision, line = line))
-    })
+    let line = format!("{flag} = \"{value}\"");
+    Some(found(Key::NEVER_COMPACTED, None, values!(revision = revision, line = line)))
 }

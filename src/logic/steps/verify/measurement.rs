@@ -94,37 +94,55 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let is_complete = members.len() == state.nodes.len()
         && members.iter().all(|seen| seen.reads)
         && state.nodes.iter().flat_map(|node| &node.paths).all(|path| path.fault.is_none());
-    // Practice machines always boot together.
-    let restart = (is_complete && started.intent == Intent::Check && !started.practice)
-        .then(|| check_restart(&members, measurements, now_unix))
-        .flatten();
+    let is_check = started.intent == Intent::Check;
+
+    let mut findings = Vec::from_iter(stall::finding(&members));
     // A member that rejects quorate's certificate is not asked for a hash.
     let has_old_ca = super::findings::any_member_reports(state, OLD_CA);
-    let data = check_data(&members, measurements, is_complete && !has_old_ca);
-    let space = check_space(&members, measurements);
-    let learners = members
-        .iter()
-        .filter(|seen| started.intent == Intent::Check && seen.is_learner())
-        .map(|seen| found(Key::LEARNER, Some(&seen.node), values!()));
-    let loops = measurements.iter().filter_map(|(name, measured)| {
-        Some(found(Key::RESTART_LOOP, Some(name), values!(count = measured.recent_restarts?)))
-    });
-    let stall = stall::finding(&members);
+    findings.extend(check_data(&members, measurements, is_complete && !has_old_ca));
+    findings.extend(check_space(&members, measurements));
+    // Practice machines always boot together.
+    if is_complete && is_check && !started.practice {
+        findings.extend(check_restart(&members, measurements, now_unix));
+    }
+
+    findings.extend(check_overload(state, measurements, is_complete));
+    for (name, measured) in measurements {
+        if let Some(count) = measured.recent_restarts {
+            findings.push(found(Key::RESTART_LOOP, Some(name), values!(count = count)));
+        }
+    }
+
+    if is_check {
+        let learners = members.iter().filter(|seen| seen.is_learner());
+        findings.extend(learners.map(|seen| found(Key::LEARNER, Some(&seen.node), values!())));
+    }
+    findings
+}
+
+/// Reports a slow network and overloaded machines.
+fn check_overload(
+    state: &RunState,
+    measurements: &Measurements,
+    is_complete: bool,
+) -> Vec<Diagnosis> {
     let inspected = inspected_members(state, measurements);
+    let mut findings = Vec::new();
     // A connection that is broken now has its own finding.
-    let network = is_complete.then(|| strain::network_finding(&inspected)).flatten();
-    let found = [stall, data, space, restart, network].into_iter().flatten();
-    // A disk that is slow all the time has its own finding.
-    let is_known_as_slow = |found: &Diagnosis| {
-        let node = found.node.as_ref().and_then(|name| state.node(name));
-        found.is(Key::DISK_STALLS) && node.is_some_and(super::findings::has_slow_disk)
-    };
-    let machines = strain::machine_findings(&inspected).into_iter();
-    found
-        .chain(machines.filter(|found| !is_known_as_slow(found)))
-        .chain(loops)
-        .chain(learners)
-        .collect()
+    if is_complete {
+        findings.extend(strain::network_finding(&inspected));
+    }
+
+    for finding in strain::machine_findings(&inspected) {
+        // A disk that is slow all the time has its own finding.
+        let node = finding.node.as_ref().and_then(|name| state.node(name));
+        let is_known_as_slow =
+            finding.is(Key::DISK_STALLS) && node.is_some_and(super::findings::has_slow_disk);
+        if !is_known_as_slow {
+            findings.push(finding);
+        }
+    }
+    findings
 }
 
 pub(super) fn inspected_members<'a>(
@@ -169,14 +187,16 @@ fn check_data(
     is_complete: bool,
 ) -> Option<Diagnosis> {
     let comparison = compare_data(members, measurements)?;
-    comparison.finding().or_else(|| {
-        let missing = members.iter().filter(|seen| {
-            !comparison.includes(&seen.node) && seen.version.has(Feature::HashOnPeerPort)
-        });
-        let missing: Vec<_> = missing.map(|seen| &seen.node).collect();
-        (is_complete && members.len() > 1 && !missing.is_empty())
-            .then(|| found(Key::DATA_NOT_COMPARED, None, values!(nodes = list(&missing))))
-    })
+    if let Some(finding) = comparison.finding() {
+        return Some(finding);
+    }
+
+    let missing = members.iter().filter(|seen| {
+        !comparison.includes(&seen.node) && seen.version.has(Feature::HashOnPeerPort)
+    });
+    let missing: Vec<_> = missing.map(|seen| &seen.node).collect();
+    (is_complete && members.len() > 1 && !missing.is_empty())
+        .then(|| found(Key::DATA_NOT_COMPARED, None, values!(nodes = list(&missing))))
 }
 
 fn check_space(members: &[&MemberSeen], measurements: &Measurements) -> Option<Diagnosis> {
@@ -210,16 +230,16 @@ fn check_restart(
 ) -> Option<Diagnosis> {
     let starts = members.iter().map(|seen| measurements.get(&seen.node)?.started_ms);
     let starts: Vec<_> = starts.collect::<Option<_>>()?;
-    let (first, last) = (starts.iter().min()?, starts.iter().max()?);
+    let first = starts.iter().min()?;
+    let last = starts.iter().max()?;
     let ago_ms = now_unix * 1000 - first;
     let is_restart = members.len() > 1 && members.iter().all(|seen| seen.term > FIRST_TERM);
-    (is_restart && last - first <= SAME_START_MS && ago_ms < RECENT_MS).then(|| {
-        let everyone = capitalize(&all(members.len(), "member"));
-        let seconds = (last - first) / 1000 + 1;
-        found(
-            Key::STARTED_TOGETHER,
-            None,
-            values!(members = everyone, seconds = seconds, age = age(ago_ms / 1000)),
-        )
-    })
+    if !is_restart || last - first > SAME_START_MS || ago_ms >= RECENT_MS {
+        return None;
+    }
+
+    let everyone = capitalize(&all(members.len(), "member"));
+    let seconds = (last - first) / 1000 + 1;
+    let values = values!(members = everyone, seconds = seconds, age = age(ago_ms / 1000));
+    Some(found(Key::STARTED_TOGETHER, None, values))
 }

@@ -57,18 +57,12 @@ impl fmt::Display for PathFault {
 pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
     let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
-    let fault = |path: &PathSeen| {
-        let measured =
-            measurements.get(&path.from).and_then(|source| source.path_faults.get(&path.to));
-        // A node that lost its connection in the middle of its check has sent no measurement.
-        let message = path.fault.clone()?;
-        Some(measured.cloned().unwrap_or(PathFault::Other(message)))
-    };
     let mut ungrouped: Vec<_> = paths
         .iter()
         .filter(|path| up(&path.to))
-        .filter_map(|path| Some((*path, fault(path)?)))
+        .filter_map(|path| Some((*path, fault_of(path, measurements)?)))
         .collect();
+
     let mut found = Vec::new();
     for node in &state.nodes {
         let name = &node.plan.name;
@@ -80,14 +74,23 @@ pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<
             (None, Some(fault)) => (Key::PATH_OUTBOUND, fault),
             (None, None) => continue,
         };
+
         let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
         let is_explained = |other: &PathFault| other == fault || Some(other) == outbound.as_ref();
         ungrouped.retain(|(path, other)| !(concerns(path) && is_explained(other)));
         let finding = findings::found(key, Some(name), values!(target = name, fault = fault));
         found.push(fault.explain(finding, name));
     }
+
     found.extend(ungrouped.into_iter().map(|(path, fault)| single_path_finding(path, &fault)));
     found
+}
+
+fn fault_of(path: &PathSeen, measurements: &Measurements) -> Option<PathFault> {
+    let message = path.fault.clone()?;
+    let measured = measurements.get(&path.from).and_then(|source| source.path_faults.get(&path.to));
+    // A node that lost its connection in the middle of its check has sent no measurement.
+    Some(measured.cloned().unwrap_or(PathFault::Other(message)))
 }
 
 /// Whether every tested connection to and from the member `name` has failed.
@@ -112,8 +115,8 @@ fn common_fault(
         broken.iter().filter(|(path, _)| end(path) == name).map(|(_, fault)| fault).collect();
     let attempts = paths.iter().filter(|path| end(path) == name).count();
     let kinds: BTreeSet<_> = faults.iter().collect();
-    (faults.len() > 1 && faults.len() == attempts && kinds.len() == 1)
-        .then(|| faults.first().map(|fault| (*fault).clone()))?
+    let is_common = faults.len() > 1 && faults.len() == attempts && kinds.len() == 1;
+    if is_common { faults.first().copied().cloned() } else { None }
 }
 
 fn single_path_finding(path: &PathSeen, fault: &PathFault) -> Diagnosis {

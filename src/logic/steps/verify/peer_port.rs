@@ -20,6 +20,7 @@ pub fn open<'a>(
     let members = members.filter_map(|facts| Some((facts.process.as_ref()?, facts.installed?)));
     let members: Vec<_> = members.collect();
     let oldest = members.iter().map(|(_, version)| *version).min()?;
+
     // Suggest nothing if either flag is set, because etcd refuses to start with both.
     let is_set = |flag: &&str| {
         etcd.settings.contains_key(*flag)
@@ -28,6 +29,7 @@ pub fn open<'a>(
     if etcd.client_ca.is_some() || [PEER_NAME_FLAG, PEER_CN_FLAG].iter().any(is_set) {
         return None;
     }
+
     let key = if oldest.lacks(Feature::PeerAllowedHostname) {
         Key::PEER_PORT_OPEN_OLD_ETCD
     } else if have_name() {

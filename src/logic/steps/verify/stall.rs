@@ -4,6 +4,8 @@
 //! the alarms does, without changing any data: it is logged, synced, committed and applied like a
 //! write. `etcdctl endpoint health` makes the same request.
 
+use strum::VariantArray;
+
 use crate::{
     event::{observation::MemberSeen, words::list},
     logic::findings::{Diagnosis, Key, found, values},
@@ -24,7 +26,7 @@ impl Position {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 pub enum Stall {
     /// The member started with an empty log over an old database. etcd skips every entry up to the
     /// index that the database has recorded, and answers none of them.
@@ -33,16 +35,14 @@ pub enum Stall {
 }
 
 impl Stall {
-    pub const ALL: [Self; 2] = [Self::LogBehindDatabase, Self::Unexplained];
-
     /// Finds the cause of two requests that timed out, from the member's position before each.
     pub fn explain(first: Option<Position>, second: Option<Position>) -> Self {
+        let (Some(first), Some(second)) = (first, second) else { return Self::Unexplained };
+
         // Each revision takes an entry, so a log that is shorter did not produce this database.
-        let has_skipped = first.zip(second).is_some_and(|(first, second)| {
-            second.index > first.index
-                && second.revision == first.revision
-                && second.revision > second.index
-        });
+        let has_skipped = second.index > first.index
+            && second.revision == first.revision
+            && second.revision > second.index;
         if has_skipped { Self::LogBehindDatabase } else { Self::Unexplained }
     }
 
@@ -56,7 +56,7 @@ impl Stall {
 
     pub fn of(member: &MemberSeen) -> Option<Self> {
         let is_reported = |stall: &Self| member.errors.iter().any(|error| error == stall.marker());
-        Self::ALL.into_iter().find(is_reported)
+        Self::VARIANTS.iter().copied().find(is_reported)
     }
 }
 

@@ -57,19 +57,6 @@ pub struct OverloadMetrics {
 
 impl OverloadMetrics {
     pub fn parse(metrics: &str) -> Self {
-        const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
-        // Extract these lines once, because they are scanned again for each peer's histogram.
-        let round_trips: String =
-            metrics.split_inclusive('\n').filter(|line| line.starts_with(ROUND_TRIPS)).collect();
-        let counts = round_trips.lines().filter_map(|line| line.strip_prefix(ROUND_TRIPS));
-        let peers =
-            counts.filter_map(|line| Some(line.strip_prefix("_count{To=\"")?.split_once('"')?.0));
-        let is_slow = |peer: &&str| {
-            let times = Histogram::parse(&round_trips, ROUND_TRIPS, &format!("To=\"{peer}\","));
-            times.total() >= MIN_ROUND_TRIPS
-                && times.above(SLOW_ROUND_TRIP_SECS) * 2.0 > times.total()
-        };
-        let slow_peers: Vec<_> = peers.filter(is_slow).filter_map(|id| id.parse().ok()).collect();
         let count = |name| gauge(metrics, name);
         let incidents = [
             count("etcd_server_heartbeat_send_failures_total"),
@@ -80,8 +67,26 @@ impl OverloadMetrics {
         Self {
             incidents: incidents.into_iter().flatten().fold(0, u64::saturating_add),
             started_unix: count("process_start_time_seconds"),
-            slow_peers,
+            slow_peers: Self::parse_slow_peers(metrics),
         }
+    }
+
+    /// The peers to which most round trips are slow.
+    fn parse_slow_peers(metrics: &str) -> Vec<MemberId> {
+        const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
+        // Extract these lines once, because they are scanned again for each peer's histogram.
+        let round_trips: String =
+            metrics.split_inclusive('\n').filter(|line| line.starts_with(ROUND_TRIPS)).collect();
+        let counts = round_trips.lines().filter_map(|line| line.strip_prefix(ROUND_TRIPS));
+        let peers =
+            counts.filter_map(|line| Some(line.strip_prefix("_count{To=\"")?.split_once('"')?.0));
+
+        let is_slow = |peer: &&str| {
+            let times = Histogram::parse(&round_trips, ROUND_TRIPS, &format!("To=\"{peer}\","));
+            times.total() >= MIN_ROUND_TRIPS
+                && times.above(SLOW_ROUND_TRIP_SECS) * 2.0 > times.total()
+        };
+        peers.filter(is_slow).filter_map(|id| id.parse().ok()).collect()
     }
 
     /// Whether the metrics justify an SSH login to read the node's recent log. The counters never
@@ -189,13 +194,12 @@ impl InspectedMember<'_> {
             age.saturating_add(PEER_TIMEOUT_SECS) < peer.node.uptime_secs
                 && destinations.iter().any(|destination| line.contains(destination))
         });
-        let is_far =
-            self.metrics.zip(peer.id).is_some_and(|(metrics, id)| metrics.slow_peers.contains(&id));
-        timeout.map(|(_, line)| quote(self.name, line)).or_else(|| {
-            is_far.then(|| {
-                format!("{}: most round trips to {} take over 200 ms", self.name, peer.name)
-            })
-        })
+        if let Some((_, line)) = timeout {
+            return Some(quote(self.name, line));
+        }
+
+        let is_far = self.metrics?.slow_peers.contains(&peer.id?);
+        is_far.then(|| format!("{}: most round trips to {} take over 200 ms", self.name, peer.name))
     }
 
     fn machine_finding(&self, all: &[Self]) -> Option<Diagnosis> {
@@ -205,8 +209,9 @@ impl InspectedMember<'_> {
         let sign = stall.clone().or_else(peer_evidence);
         let starved = node.cpu.filter(|cpu| {
             cpu.avg10 / 100 >= SEVERELY_STARVED_PERCENT
-                || sign.is_some() && cpu.highest_percent() >= STARVED_PERCENT
+                || (sign.is_some() && cpu.highest_percent() >= STARVED_PERCENT)
         });
+
         let finding = if let Some(cpu) = starved {
             found(Key::STARVED_CPU, Some(name), values!(percent = cpu.highest_percent()))
         } else if !node.slow_syncs.is_empty() && node.has_waited_for_disk() {
@@ -215,7 +220,10 @@ impl InspectedMember<'_> {
             // One heartbeat can be late on any machine.
             let is_repeated =
                 !node.slow_syncs.is_empty() || node.late_heartbeats.len() >= all.len();
-            is_repeated.then(|| found(Key::SLOW_MACHINE, Some(name), values!()))?
+            if !is_repeated {
+                return None;
+            }
+            found(Key::SLOW_MACHINE, Some(name), values!())
         };
         Some(Diagnosis { evidence: sign.into_iter().collect(), ..finding })
     }
@@ -245,6 +253,7 @@ pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
             }
         }
     }
+
     let is_in = |name: &&MemberName, pair: &[&MemberName; 2]| pair.contains(name);
     let common = pairs.first()?.iter().copied().find(|n| pairs.iter().all(|pair| is_in(n, pair)));
     let involved = calm.iter().map(|m| m.name).filter(|n| pairs.iter().any(|pair| is_in(n, pair)));
@@ -254,6 +263,7 @@ pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
         Some(common) => format!("{common} and {}", list(&others)),
         None => list(&others),
     };
+
     evidence.truncate(3);
     let [source, target] = *pairs.first()?;
     let address = calm.iter().find(|member| member.name == target)?.ip;

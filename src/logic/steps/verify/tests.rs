@@ -131,6 +131,7 @@ fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
             .unwrap();
         plans.push(MemberPlan { name: known.name.parse().unwrap(), address, id: known.id });
     }
+
     let started = RunStarted {
         format: 1,
         quorate: "0".to_owned(),
@@ -146,6 +147,7 @@ fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
     };
     let mut state = RunState::default();
     state.apply(0, &RunEvent::RunStarted(started));
+
     for (index, plan) in plans.iter().enumerate() {
         let mut seen =
             MemberSeen { node: plan.name.clone(), id: plan.id, reads: true, ..sample.clone() };
@@ -271,7 +273,7 @@ fn a_learner_needs_no_quorum_to_be_up() {
         if index == 1 {
             seen.reads = false;
             let id = seen.id;
-            seen.knows.iter_mut().filter(|known| known.id == id).for_each(|k| k.learner = true);
+            seen.knows.iter_mut().filter(|entry| entry.id == id).for_each(|k| k.learner = true);
         }
     };
     assert_eq!(findings_of(&state(learner)), []);

@@ -1,5 +1,7 @@
 //! The samples were recorded on a Debian 12 machine, before and after it became a member.
 
+use itertools::Itertools;
+
 use super::*;
 
 const FRESH: &str = include_str!("../samples/survey-fresh.txt");
@@ -47,7 +49,7 @@ fn an_interrupted_install_does_not_count_as_installed() {
 fn rejects_truncated_and_unexpected_output() {
     let whole: Vec<_> = RUNNING.lines().collect();
     for end in 1..whole.len() {
-        let cut = whole.iter().take(end).copied().collect::<Vec<_>>().join("\n");
+        let cut = whole.iter().take(end).join("\n");
         assert!(matches!(Facts::parse(&cut, 0), Err(ParseFactsError::Truncated(_))), "{cut}");
     }
     for foreign in ["", "This account is not available.", "\u{1b}[2Jsurvey 1"] {

@@ -32,15 +32,6 @@ fn user_task(name: &str, title: &str, probe: impl Into<String>, command: String)
 
 /// The manual version of [`super::stage`].
 pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> Vec<Task> {
-    let file = Script::builder()
-        .include(shell::for_member(node, FAILURE))
-        .var("file", SNAPSHOT_FILE)
-        .var("checksum", &snapshot.file.digest);
-    let is_uploaded = file.clone().line(
-        r#"[ "$(checksum_in "$file" 2>/dev/null)" = "$checksum" ] || { echo 'quorate is copying it'; exit 1; }"#,
-    );
-    let upload = file.line(r#"require_upload "$file" "$checksum""#).build();
-    let upload = upload.with_upload(snapshot.file.clone(), SNAPSHOT_FILE);
     let members = node.cluster.members.iter().map(|member| (member.name.clone(), member.address));
     let id = Identity::of(&record.token, members).members.get(&node.member.name).copied();
     let staged = staged_variables(node, record);
@@ -48,12 +39,14 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
         .clone()
         .var("ids_hex", id.map_or("none".to_owned(), |id| wal::ids_hex(id, record.cluster)))
         .include(include_str!("probe_restored.sh"));
+
     let is_owned = staged.clone().include(include_str!("probe_owner.sh"));
     let chown = format!("chown -R etcd:etcd {}", quote(&staged_dir(node.cluster)));
     let mark = staged.clone().line(r#"mkdir "$staged/$token""#).build();
+
     let title = "Restore the snapshot beside the current data";
     vec![
-        task(task_name::SNAPSHOT, "Copy the snapshot", is_uploaded, upload),
+        copy_snapshot(node, snapshot),
         user_task(task_name::RESTORE, title, is_restored, restore_command(node, record, snapshot)),
         user_task(task_name::RESTORE_OWNER, "Give the restored data to etcd", is_owned, chown),
         task(
@@ -65,6 +58,19 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
     ]
 }
 
+fn copy_snapshot(node: &NodeContext<'_>, snapshot: &Snapshot) -> Task {
+    let file = Script::builder()
+        .include(shell::for_member(node, FAILURE))
+        .var("file", SNAPSHOT_FILE)
+        .var("checksum", &snapshot.file.digest);
+    let is_uploaded = file.clone().line(
+        r#"[ "$(checksum_in "$file" 2>/dev/null)" = "$checksum" ] || { echo 'quorate is copying it'; exit 1; }"#,
+    );
+    let upload = file.line(r#"require_upload "$file" "$checksum""#).build();
+    let upload = upload.with_upload(snapshot.file.clone(), SNAPSHOT_FILE);
+    task(task_name::SNAPSHOT, "Copy the snapshot", is_uploaded, upload)
+}
+
 fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> String {
     let version = node.release().or(node.facts.installed);
     let has_etcdutl = version.is_some_and(|version| version.has(Feature::Etcdutl));
@@ -72,9 +78,11 @@ fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Sn
     // A release may be unpacked, but not in use yet.
     let tool =
         node.release().map_or(tool.to_owned(), |release| layout::program_path(Some(release), tool));
+
     let may_default_to_v2 =
         version.is_none_or(|version| version.lacks(Feature::EtcdctlDefaultsToV3));
     let api = if may_default_to_v2 { "ETCDCTL_API=3 " } else { "" };
+
     let bump = if version.is_some_and(EtcdVersion::can_bump_revision) {
         let revisions = record.revision.saturating_sub(snapshot.content.revision);
         format!(" --bump-revision {revisions} --mark-compacted")
@@ -97,6 +105,7 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Ta
     let data = quoted_data_dir(node.cluster);
     let staged = staged_dir(node.cluster);
     let staged = quote(&staged);
+
     let is_aside = Script::builder()
         .line(format!("[ -e {data}/member ] || exit 0"))
         .subshell(&exchange.probe.text, ">/dev/null && exit 0")
@@ -106,10 +115,12 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Ta
         .line(format!("data={data} staged={staged}"))
         .include(include_str!("probe_in_place.sh"));
     let exchange = Task { probe: is_in_place.build(), ..exchange };
+
     let write_record = record.write_function().line("set -e").line("record_restore").build();
     let remove_staged = Script::new(format!("rm -r {staged}\n"));
     let stop = "systemctl stop etcd".to_owned();
     let move_aside = data_dir::move_aside_command(node.cluster);
+
     vec![
         user_task(task_name::STOPPED, "Stop etcd", include_str!("probe_stopped.sh"), stop),
         user_task(task_name::OLD_DATA, "Move the old data aside", is_aside, move_aside),

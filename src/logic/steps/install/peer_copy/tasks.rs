@@ -27,9 +27,11 @@ pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
     let mut change = Script::builder().include(include_str!("send_packages.sh"));
     for Deb { package, version, content } in debs {
         let spec = format!("{package}={version}");
-        let (spec, name) = (quote(&spec), quote(&content.name));
+        let spec = quote(&spec);
+        let name = quote(&content.name);
         change = change.line(format!("give {spec} {name} {}", content.digest));
     }
+
     // The temporary folder must be gone.
     let probe = "! ls -d /var/tmp/quorate-lend.* >/dev/null 2>&1 || \
                  { echo 'a folder of it is left in /var/tmp'; exit 1; }\n";

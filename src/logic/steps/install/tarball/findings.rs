@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::{architecture, archive_name, missing_release};
 use crate::{
-    cluster::{Cluster, MemberName, etcd::Source, releases::Feature},
+    cluster::{Cluster, EtcdVersion, MemberName, etcd::Source, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
-        steps::{NodeFiles, SurveyedNode},
-        survey::restrictions::ClosedFolder,
+        steps::{NodeFiles, NodeInputs, SurveyedNode},
+        survey::{Facts, restrictions::ClosedFolder},
     },
 };
 
@@ -46,20 +46,11 @@ fn check_archive(
             values!(version = version, arch = arch),
         ));
     }
-    let restrictions = &facts.obstacles.restrictions;
-    if let Some(path) = &restrictions.read_only_release {
-        return Some(found(Key::RELEASE_FOLDER_READ_ONLY, Some(name), values!(path = path)));
+
+    if let Some(finding) = check_release_folder(name, facts) {
+        return Some(finding);
     }
-    if let Some(path) = &restrictions.noexec_release {
-        return Some(found(Key::RELEASE_FOLDER_NOEXEC, Some(name), values!(path = path)));
-    }
-    if let Some(ClosedFolder { path, mode }) = &restrictions.closed_release {
-        return Some(found(
-            Key::RELEASE_FOLDER_CLOSED,
-            Some(name),
-            values!(path = path, mode = mode),
-        ));
-    }
+
     match &files.etcd.source {
         _ if facts.foreign_release() == Some(version) => None,
         Source::Folder(folder) if !files.archives.contains_key(arch) => {
@@ -68,23 +59,43 @@ fn check_archive(
             Some(found(Key::ARCHIVE_MISSING, Some(name), values))
         }
         Source::Folder(_) => None,
-        Source::Upstream | Source::Mirror(_) => {
-            let error = facts.download_error.as_deref()?;
-            let mut finding = journal(name, &[error]).into_iter().next()?;
-            match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
-                Some(Ok(_)) => {
-                    let relayed =
-                        found(Key::RELEASE_RELAYED, Some(name), values!(version = version));
-                    return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
-                }
-                Some(Err(local_error)) => {
-                    finding.evidence.push(format!("on this computer: {local_error}"));
-                }
-                None => {}
-            }
-            Some(finding)
-        }
+        Source::Upstream | Source::Mirror(_) => check_download(name, facts, inputs, version),
     }
+}
+
+/// Reports a folder in which the release cannot be unpacked or run.
+fn check_release_folder(name: &MemberName, facts: &Facts) -> Option<Diagnosis> {
+    let restrictions = &facts.obstacles.restrictions;
+    if let Some(path) = &restrictions.read_only_release {
+        return Some(found(Key::RELEASE_FOLDER_READ_ONLY, Some(name), values!(path = path)));
+    }
+    if let Some(path) = &restrictions.noexec_release {
+        return Some(found(Key::RELEASE_FOLDER_NOEXEC, Some(name), values!(path = path)));
+    }
+    let ClosedFolder { path, mode } = restrictions.closed_release.as_ref()?;
+    Some(found(Key::RELEASE_FOLDER_CLOSED, Some(name), values!(path = path, mode = mode)))
+}
+
+/// Reports a failed trial download, and whether this computer can relay the archive instead.
+fn check_download(
+    name: &MemberName,
+    facts: &Facts,
+    inputs: &NodeInputs,
+    version: EtcdVersion,
+) -> Option<Diagnosis> {
+    let error = facts.download_error.as_deref()?;
+    let mut finding = journal(name, &[error]).into_iter().next()?;
+    match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
+        Some(Ok(_)) => {
+            let relayed = found(Key::RELEASE_RELAYED, Some(name), values!(version = version));
+            return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
+        }
+        Some(Err(local_error)) => {
+            finding.evidence.push(format!("on this computer: {local_error}"));
+        }
+        None => {}
+    }
+    Some(finding)
 }
 
 /// Notes that members keep their upstream release when the cluster file has no version.

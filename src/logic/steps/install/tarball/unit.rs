@@ -72,6 +72,7 @@ pub(super) fn task(node: &NodeContext<'_>) -> Task {
         "[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}",
         drop_in::PATH
     ));
+
     // Back up an existing unit, unless it is only a mask.
     let create = |temp: &str| {
         cat(&content, temp).include(format!(
@@ -83,6 +84,7 @@ pub(super) fn task(node: &NodeContext<'_>) -> Task {
         .include(drop_in::remove_function(node.cluster, node.member))
         .line(r#"[ ! -e "$drop_in" ] || remove_drop_in"#)
         .line("systemctl daemon-reload");
+
     let title = "Create etcd's service";
     Task::new(Step::Install, task_name::UNIT, title, probe.build(), change.build())
         .with_caption("systemctl edit --force --full etcd")

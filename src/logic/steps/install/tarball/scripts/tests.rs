@@ -79,6 +79,7 @@ fn a_release_is_installed_atomically() {
     let foreign = fake_archive("sh: etcd: Exec format error");
     let name = name();
     let sum = |bytes: &[u8]| format!("{}  {name}\n", Digest::of(bytes));
+
     for (archive, sums, error) in [
         (Some(&good), sum(&good), None),
         (Some(&good), format!("{}  other.tar.gz\n{}", Digest::of(b""), sum(&good)), None),
@@ -94,6 +95,7 @@ fn a_release_is_installed_atomically() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("etcd");
         let url = url(&serve(files), VERSION);
+
         // The trial reports the same errors as the installation, and leaves no files behind.
         let (trial_passed, trial_output) = run(&trial(&url, VERSION, true), &root);
         assert_eq!(
@@ -102,6 +104,7 @@ fn a_release_is_installed_atomically() {
             "{sums}: {trial_output}"
         );
         assert!(trial_output.contains(error.unwrap_or_default()), "{sums}: {trial_output}");
+
         let (installed, output) = run(&install_from_url(&url, VERSION), &root);
         assert_eq!(installed, error.is_none(), "{sums}: {output}");
         assert!(output.contains(error.unwrap_or_default()), "{sums}: {output}");
