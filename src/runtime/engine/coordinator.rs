@@ -2,6 +2,7 @@
 
 mod change_report;
 mod commands;
+mod debug_log;
 mod diagnosis;
 mod drill;
 mod output;
@@ -21,7 +22,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use self::{output::OutputBatcher, stop::StopRequest};
+use self::{
+    debug_log::{Outcome, PlannerLog},
+    output::OutputBatcher,
+    stop::StopRequest,
+};
 use super::{
     config::RunConfig,
     connector::Connector,
@@ -89,6 +94,7 @@ pub(super) struct Coordinator {
     stopping: Cancel,
     /// Only while `up` changes an existing cluster.
     reconciler: Option<Reconciler>,
+    planner_log: PlannerLog,
     /// The changes in the review, and any that were added later, with their descriptions.
     reviewed: Vec<(Change, PlannedChange)>,
     /// The pause that was last reported.
@@ -125,6 +131,7 @@ impl Coordinator {
             changing: BTreeSet::new(),
             stopping: Cancel::default(),
             reconciler: None,
+            planner_log: PlannerLog::default(),
             reviewed: Vec::new(),
             pause: None,
             overview: None,
@@ -144,6 +151,7 @@ impl Coordinator {
         inbox: &SyncSender<Message>,
         messages: &Receiver<Message>,
     ) {
+        debug_log::log_request(&self.config);
         self.emit(self.start_entry());
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
@@ -423,6 +431,7 @@ impl Coordinator {
             return;
         }
         let Some(overview) = self.assess_or_survey_again() else { return };
+        self.log_decision(&overview, Outcome::Planned(overview.plan.clone()));
 
         let has_blocker = self.report_preflight(&overview);
         let is_up = self.config.intent == Intent::Up;
@@ -586,6 +595,10 @@ impl Coordinator {
         }
     }
 
+    fn log_decision(&mut self, overview: &Overview, outcome: Outcome) {
+        self.planner_log.record(&self.config, &overview.assessment, outcome);
+    }
+
     fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {
         for entry in entries {
             self.emit(entry);
@@ -603,6 +616,7 @@ impl Coordinator {
 
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let record = Record::new(ms, entry);
+        debug_log::log_event(&record.event);
         self.state.apply(&record);
         // Without a listener, the run still comes to a safe end.
         let _ = self.events.send(record);

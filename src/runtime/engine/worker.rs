@@ -491,6 +491,7 @@ impl Worker {
             Ok([change, probe]) => self.explain_failure(task, change, probe, started_at.elapsed()),
             Ok(_) => return Ok(connection_lost("an answer is missing".to_owned())),
             Err(error @ HostError::TimedOut { .. }) => {
+                tracing::info!(%node, task = %id, "task: timed out");
                 // A failed start is explained once all nodes can be compared.
                 if id.step != Step::Start {
                     let values = values!(task = task.title);
@@ -499,6 +500,7 @@ impl Worker {
                 TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() }
             }
             Err(HostError::UploadFailed(reason)) => {
+                tracing::info!(%node, task = %id, "task: upload failed");
                 TaskOutcome::Failed { error: reason.clone(), tail: Vec::new() }
             }
             Err(HostError::Cancelled) => TaskOutcome::Stopped,
@@ -563,6 +565,14 @@ impl Worker {
         probe: &ScriptOutput,
         took: Duration,
     ) -> TaskOutcome {
+        tracing::info!(
+            node = %self.member.name,
+            task = %task.id,
+            exit_code = change.status,
+            probe_exit_code = probe.status,
+            "task: failed"
+        );
+
         let mut output = output_lines(change);
         steps::install::apt::drop_outlasted_locks(&task.change, took, &mut output);
         let error = if change.status == 0 {
@@ -696,6 +706,7 @@ impl Worker {
         let outcome = if answer.status == 0 {
             TaskOutcome::Changed
         } else {
+            tracing::info!(%node, task = %id, exit_code = answer.status, "task: undo failed");
             let error = format!("undoing it failed with status {}", answer.status);
             TaskOutcome::Failed { error, tail: output_lines(answer) }
         };

@@ -2,7 +2,7 @@
 
 use std::{io, path::Path, time::Duration};
 
-use super::{Coordinator, change_report};
+use super::{Coordinator, change_report, debug_log::Outcome};
 use crate::{
     event::{Ended, Intent, Observation, RunEvent, observation::MemberSeen},
     logic::{
@@ -50,11 +50,14 @@ impl Coordinator {
     /// Schedules another survey if the planner cannot rely on this one. Returns whether it did.
     fn survey_again_if_incomplete(&mut self, overview: &Overview) -> bool {
         if self.run.unreachable_at_survey != self.run.unreachable() {
+            self.log_decision(overview, Outcome::SurveyAgain("the reachable nodes have changed"));
             self.run.observe();
             return true;
         }
 
         if self.in_grace_period() && self.survey_unsettled_members() {
+            let reason = "members are starting or electing a leader";
+            self.log_decision(overview, Outcome::SurveyAgain(reason));
             self.run.survey_delay = POLL_INTERVAL;
             return true;
         }
@@ -85,6 +88,7 @@ impl Coordinator {
         if needs_hashes && revision.is_some() && run.hash_revision != revision {
             run.hash_revision = revision;
             run.observe();
+            self.log_decision(overview, Outcome::SurveyAgain("the members' data must be hashed"));
             return true;
         }
 
@@ -200,6 +204,7 @@ impl Coordinator {
                 self.apply_decision(decision, overview, in_grace_period && !is_expected);
             }
             Err(next) => {
+                self.log_decision(&overview, Outcome::Paused(next.clone()));
                 self.pause_before(&next, serial);
                 self.report_changes(&overview, Some(&next));
                 self.overview = Some(overview);
@@ -216,6 +221,7 @@ impl Coordinator {
 
         match decision {
             Decision::Run(round) => {
+                self.log_decision(&overview, Outcome::Run(round.clone()));
                 let Overview { surveys, assessment, .. } = &overview;
                 if let Some(assignments) =
                     reconcile::assignments(&self.config.cluster, assessment, surveys, &round)
@@ -226,12 +232,20 @@ impl Coordinator {
                 self.stop_changes(&overview, Reason::NoQuorum);
             }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
-            Decision::Stop(_) if may_wait => {
+            Decision::Stop(reason) if may_wait => {
+                self.log_decision(&overview, Outcome::Waiting(reason));
                 self.run.survey_delay = POLL_INTERVAL;
                 self.run.observe();
             }
             Decision::Stop(reason) if !reason.is_symptom() => self.stop_changes(&overview, reason),
-            Decision::Stop(_) | Decision::Done => self.run.begin_steps(Phase::Verifying),
+            Decision::Stop(reason) => {
+                self.log_decision(&overview, Outcome::Blocked(reason));
+                self.run.begin_steps(Phase::Verifying);
+            }
+            Decision::Done => {
+                self.log_decision(&overview, Outcome::Done);
+                self.run.begin_steps(Phase::Verifying);
+            }
         }
         self.overview = Some(overview);
     }
@@ -283,6 +297,7 @@ impl Coordinator {
     }
 
     pub(super) fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
+        self.log_decision(overview, Outcome::Refused(reason));
         self.emit(overview.explain(&self.config, reason));
         self.run.stopping = true;
     }

@@ -1,6 +1,6 @@
 //! Lets the planner end an earlier attempt, and then hands the run over to the setup's steps.
 
-use super::Coordinator;
+use super::{Coordinator, debug_log::Outcome};
 use crate::{
     event::{RunEvent, Step},
     logic::{
@@ -51,7 +51,12 @@ impl Coordinator {
         };
         let Overview { surveys, assessment, .. } = &overview;
 
-        match reconciler.decide(assessment.situation()) {
+        let decision = reconciler.decide(assessment.situation());
+        if let Decision::Run(round) = &decision {
+            self.log_decision(&overview, Outcome::Run(round.clone()));
+        }
+
+        match decision {
             Decision::Run(round) if round.change.kind == ChangeKind::SetUp => self.begin_setup(),
             Decision::Run(round) => {
                 let cluster = &self.config.cluster;

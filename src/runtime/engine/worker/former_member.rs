@@ -53,6 +53,7 @@ impl Worker {
         let answers = host.run(&calls, &mut |_, _, _| {}).map_err(|error| error.to_string())?;
 
         let Some(failed) = answers.iter().find(|answer| answer.status != 0) else { return Ok(()) };
+        tracing::info!(node = %former.name, task = %task.id, exit_code = failed.status, "task: failed");
         Err(output_lines(failed).pop().unwrap_or_else(|| format!("status {}", failed.status)))
     }
 }

@@ -95,6 +95,7 @@ impl Worker {
 
         let (answer, files) = self.download_packages(&task, debs, &recipient, &ended)?;
         if let Some(error) = download_error(answer.status, &files, debs) {
+            tracing::info!(%node, task = %task.id, exit_code = answer.status, "task: failed");
             let tail = output_lines(&ScriptOutput { stdout: String::new(), ..answer });
             let detail = tail.last().map(|line| format!(" ({line})")).unwrap_or_default();
             let failure = Some(format!("{error}{detail}"));
@@ -107,6 +108,7 @@ impl Worker {
 
         let probe = self.run(&[&task.probe], &mut |_, _, _| {})?;
         if let Some(probe) = probe.first().filter(|probe| probe.status != 0) {
+            tracing::info!(%node, task = %task.id, probe_exit_code = probe.status, "task: failed");
             let error = "the command succeeded, but the check still fails".to_owned();
             let tail = output_lines(probe);
             self.emit(ended(TaskOutcome::Failed { error: error.clone(), tail }));

@@ -86,7 +86,10 @@ impl Worker {
                 output.finish();
                 TaskOutcome::Changed
             }
-            Err(error) => self.fail_snapshot_transfer(error.as_ref()),
+            Err(error) => {
+                tracing::info!(node = %name, task = %task.id, "task: download failed");
+                self.fail_snapshot_transfer(error.as_ref())
+            }
         }
     }
 
