@@ -3,6 +3,7 @@
 
 use std::{fmt, str::FromStr};
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
@@ -67,15 +68,14 @@ pub fn without_accents(name: &str) -> String {
 fn token_text(readable: &str, hashed: &str) -> String {
     let digest = Digest::of(hashed.as_bytes());
     let words = readable.split(|c: char| !c.is_ascii_alphanumeric());
-    let words = words.filter(|word| !word.is_empty()).chain(digest.as_str().get(..8));
-    words.collect::<Vec<_>>().join("-")
+    words.filter(|word| !word.is_empty()).chain(digest.as_str().get(..8)).join("-")
 }
 
 impl FromStr for Student {
     type Err = InvalidName;
 
     fn from_str(text: &str) -> Result<Self, InvalidName> {
-        let name = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let name = text.split_whitespace().join(" ");
         let is_allowed =
             |c: char| !c.is_control() && (!c.is_ascii_punctuation() || ".,'-".contains(c));
         let is_valid = name.starts_with(char::is_alphanumeric) && name.chars().all(is_allowed);

@@ -78,7 +78,8 @@ pub fn key(prefix: &str, n: u64) -> String {
 
 /// Builds the request that writes the `n`th key.
 pub fn write(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
-    let (key, value) = (encode(&key(prefix, n)), encode(&n.to_string()));
+    let key = encode(&key(prefix, n));
+    let value = encode(&n.to_string());
     (format!("{}/kv/put", version.gateway()), format!(r#"{{"key":"{key}","value":"{value}"}}"#))
 }
 
@@ -91,14 +92,16 @@ pub fn read(version: EtcdVersion, prefix: &str, n: u64, serializable: bool) -> A
 
 /// Reads a page of writes from the `n`th on, through a quorum.
 pub fn page(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
-    let (from, end) = (encode(&key(prefix, n)), encode(&key(prefix, n + PAGE_SIZE)));
+    let from = encode(&key(prefix, n));
+    let end = encode(&key(prefix, n + PAGE_SIZE));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
     (format!("{}/kv/range", version.gateway()), body)
 }
 
 /// Deletes all writes with the prefix.
 pub fn delete_all(version: EtcdVersion, prefix: &str) -> ApiRequest {
-    let (from, end) = (encode(prefix), encode(&format!("{prefix}:")));
+    let from = encode(prefix);
+    let end = encode(&format!("{prefix}:"));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
     (format!("{}/kv/deleterange", version.gateway()), body)
 }

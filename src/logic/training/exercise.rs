@@ -152,7 +152,10 @@ mod tests {
     fn every_step_has_a_solution_and_every_tutorial_explains_its_steps() {
         for exercise in &Course::built_in().exercises {
             assert!(!exercise.steps.is_empty(), "{}", exercise.name);
-            for step in exercise.steps.iter().filter(|_| !exercise.is_exam()) {
+            if exercise.is_exam() {
+                continue;
+            }
+            for step in &exercise.steps {
                 let is_explained = !step.text.is_empty() && !step.hint.is_empty();
                 assert!(step.command.is_some() || exercise.repair().is_some(), "{step:?}");
                 assert!(exercise.is_fault() || is_explained, "{step:?}");

@@ -3,6 +3,8 @@
 //! The first line of the output describes what is missing or wrong. Lines with one of the tags
 //! below are for the checklist; `manual/tags.sh` prints them.
 
+use itertools::Itertools;
+
 /// On a line of its own: the user did the task, and did it wrong.
 const MISTAKE: &str = "[mistake]";
 /// Precedes a command to show instead of the task's usual one, which would no longer work.
@@ -59,7 +61,7 @@ impl<'a> Feedback<'a> {
     /// Where the file sets `key`.
     pub fn line_number(self, key: &str) -> Option<usize> {
         let mut places = self.0.iter().filter_map(|line| line.strip_prefix(LINE)?.split_once(' '));
-        places.rfind(|(known, _)| *known == key)?.1.parse().ok()
+        places.rfind(|(name, _)| *name == key)?.1.parse().ok()
     }
 
     /// One reason for each mistake. Empty if the task is merely not done yet.
@@ -83,7 +85,8 @@ impl<'a> Feedback<'a> {
                 found = line.strip_prefix(ACTUAL).and_then(|rest| rest.trim().split_once('='));
                 continue;
             };
-            let (actual, expected) = (found.take(), expected.split_once('='));
+            let actual = found.take();
+            let expected = expected.split_once('=');
             wrong.extend(actual.or(expected).map(|(key, _)| WrongSetting {
                 key,
                 actual: actual.map(|(_, value)| value),
@@ -120,10 +123,11 @@ impl<'a> Feedback<'a> {
 /// Leaves out the items that both lists have, and of two URLs, the scheme and port that they share.
 fn describe_difference(actual: &str, expected: &str) -> String {
     let only_in = |list: &str, other: &str| {
-        let items = list.split(',').filter(|item| other.split(',').all(|known| known != *item));
-        items.collect::<Vec<_>>().join(",")
+        list.split(',').filter(|item| !other.split(',').contains(item)).join(",")
     };
-    let (extra, lacking) = (only_in(actual, expected), only_in(expected, actual));
+    let extra = only_in(actual, expected);
+    let lacking = only_in(expected, actual);
+
     match (extra.as_str(), lacking.as_str()) {
         ("", "") => format!("{actual} should be {expected}"),
         ("", _) => format!("{lacking} is missing"),
@@ -131,21 +135,29 @@ fn describe_difference(actual: &str, expected: &str) -> String {
         (extra, lacking) if extra.contains(',') || lacking.contains(',') => {
             format!("{extra} should be {lacking}")
         }
-        mut pair => {
-            if let Some((a, b)) = pair.0.split_once("://").zip(pair.1.split_once("://"))
-                && a.0 == b.0
-            {
-                pair = (a.1, b.1);
-            }
-            if let Some((a, b)) = pair.0.rsplit_once(':').zip(pair.1.rsplit_once(':'))
-                && a.1 == b.1
-                && !a.0.is_empty()
-            {
-                pair = (a.0, b.0);
-            }
-            format!("{} should be {}", pair.0, pair.1)
-        }
+        (extra, lacking) => describe_url_difference(extra, lacking),
     }
+}
+
+fn describe_url_difference(mut actual: &str, mut expected: &str) -> String {
+    if let Some((scheme, actual_rest)) = actual.split_once("://")
+        && let Some((expected_scheme, expected_rest)) = expected.split_once("://")
+        && scheme == expected_scheme
+    {
+        actual = actual_rest;
+        expected = expected_rest;
+    }
+
+    if let Some((actual_host, port)) = actual.rsplit_once(':')
+        && let Some((expected_host, expected_port)) = expected.rsplit_once(':')
+        && port == expected_port
+        && !actual_host.is_empty()
+    {
+        actual = actual_host;
+        expected = expected_host;
+    }
+
+    format!("{actual} should be {expected}")
 }
 
 #[cfg(test)]

@@ -92,7 +92,15 @@ pub fn backups() -> Lesson<'static> {
 
 /// Why a change to an existing cluster is needed, and what it does.
 pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
-    let title = match kind {
+    let title = section_title(kind);
+    let mut sections = include_str!("../../../assets/lessons/changes.md").split("\n## ");
+    let body = sections.find_map(|section| section.strip_prefix(title)?.strip_prefix('\n'));
+    blocks(body.unwrap_or_default())
+}
+
+/// The heading in `changes.md` for this kind of change.
+fn section_title(kind: ChangeKind) -> &'static str {
+    match kind {
         ChangeKind::Remove => "Remove",
         ChangeKind::JoinAsLearner => "Add a learner",
         ChangeKind::JoinAsVoter | ChangeKind::FinishJoin => "Join",
@@ -120,10 +128,7 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
         ChangeKind::ClearCorruptAlarm => "Clear CORRUPT",
         ChangeKind::Disarm => "Disarm",
         ChangeKind::OpenFirewall | ChangeKind::CloseFirewall => "Firewall",
-    };
-    let mut sections = include_str!("../../../assets/lessons/changes.md").split("\n## ");
-    let body = sections.find_map(|section| section.strip_prefix(title)?.strip_prefix('\n'));
-    blocks(body.unwrap_or_default())
+    }
 }
 
 /// The full lesson that covers this kind of change, if there is one.
@@ -162,6 +167,7 @@ fn parse(text: &str) -> Lesson<'_> {
     let mut lesson = Lesson::default();
     let mut sections = text.split("\n## ");
     lesson.title = sections.next().and_then(|head| head.strip_prefix("# ")).unwrap_or("").trim();
+
     for section in sections {
         let (name, body) = section.split_once('\n').unwrap_or((section, ""));
         match name {

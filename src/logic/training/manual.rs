@@ -87,18 +87,10 @@ fn split(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) -> Vec<Task> {
     let snapshot = node.inputs.request.operation.snapshot();
     let is_plain_script =
         task.command.is_none() && task.change.upload.is_none() && task.change.inline_file.is_none();
+
     match (task.id.step, task.id.name.as_str(), record.zip(snapshot)) {
         (Step::Configure, task_name::SETTINGS, _) => starter::settings(task, node, user),
-        (Step::Configure, task_name::ETCDCTL, _) => {
-            // Exercises and later runs rely on quorate's profile.
-            let mut task = etcdctl_profile::task(node);
-            task.change = Script::builder()
-                .include(profile_is_managed())
-                .include(format!("profile_is_managed || {}", move_aside::rename(PROFILE)))
-                .include(&task.change.text)
-                .build();
-            vec![task]
-        }
+        (Step::Configure, task_name::ETCDCTL, _) => vec![replace_profile(node)],
         (Step::Configure, task_name::RESTORE, Some((record, snapshot))) => {
             restore::manual::stage(node, record, snapshot)
         }
@@ -114,4 +106,15 @@ fn split(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) -> Vec<Task> {
         }
         _ => vec![task],
     }
+}
+
+/// Moves the user's own etcdctl profile aside, because exercises and later runs rely on quorate's.
+fn replace_profile(node: &NodeContext<'_>) -> Task {
+    let mut task = etcdctl_profile::task(node);
+    task.change = Script::builder()
+        .include(profile_is_managed())
+        .include(format!("profile_is_managed || {}", move_aside::rename(PROFILE)))
+        .include(&task.change.text)
+        .build();
+    task
 }

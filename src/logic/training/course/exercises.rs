@@ -15,24 +15,29 @@ pub(super) fn name_of(folder: &str) -> &str {
 
 pub(super) fn read(files: &'static CourseFiles) -> Result<Vec<Exercise>, CourseError> {
     let folders = files.exercise_folders();
-    let read_one = |folder: &&'static str| {
-        let name = name_of(folder);
-        let location = Location::whole(&format!("{EXERCISES}/{folder}"));
-        // The name becomes part of a task ID, so it follows the same rules as a member name.
-        if let Err(error) = name.parse::<MemberName>() {
-            return Err(location.error(format!("the folder's name {error}")));
-        }
-        let first = folders.iter().find(|other| name_of(other) == name);
-        if let Some(first) = first.filter(|first| *first != folder) {
-            return Err(location.error(format!("{first} has the name {name} too; rename one")));
-        }
-        let script = |file| files.text(&in_exercise(folder, file));
-        let mut exercise: Exercise =
-            TomlFile::parse(files, &in_exercise(folder, EXERCISE))?.read()?;
-        exercise.name = name;
-        exercise.setup = script(SETUP);
-        exercise.cleanup = script(CLEANUP);
-        Ok(exercise)
-    };
-    folders.iter().map(read_one).collect()
+    folders.iter().map(|folder| read_one(files, folder, &folders)).collect()
+}
+
+fn read_one(
+    files: &'static CourseFiles,
+    folder: &'static str,
+    all_folders: &[&str],
+) -> Result<Exercise, CourseError> {
+    let name = name_of(folder);
+    let location = Location::whole(&format!("{EXERCISES}/{folder}"));
+    // The name becomes part of a task ID, so it follows the same rules as a member name.
+    if let Err(error) = name.parse::<MemberName>() {
+        return Err(location.error(format!("the folder's name {error}")));
+    }
+    if let Some(first) = all_folders.iter().find(|candidate| name_of(candidate) == name)
+        && *first != folder
+    {
+        return Err(location.error(format!("{first} has the name {name} too; rename one")));
+    }
+
+    let mut exercise: Exercise = TomlFile::parse(files, &in_exercise(folder, EXERCISE))?.read()?;
+    exercise.name = name;
+    exercise.setup = files.text(&in_exercise(folder, SETUP));
+    exercise.cleanup = files.text(&in_exercise(folder, CLEANUP));
+    Ok(exercise)
 }

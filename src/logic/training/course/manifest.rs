@@ -1,5 +1,6 @@
 //! Reads `course.toml`: the title, the names of the machines, and what is required.
 
+use itertools::Itertools;
 use serde::Deserialize;
 
 use super::{
@@ -90,14 +91,9 @@ fn requirements(
     required: &RequiredTable,
     course: &Course,
 ) -> Result<Requirements, CourseError> {
-    let steps = || Step::BOOTSTRAP.into_iter().filter(|step| step.has_hands());
-    let mut by_hand = parse_list(file, "required.by_hand", &required.by_hand, |id| {
-        steps().find(|step| step.id() == id).ok_or_else(|| {
-            let ids: Vec<_> = steps().map(Step::id).collect();
-            format!("{id:?} is not a step to do by hand; choose from {}", ids.join(", "))
-        })
-    })?;
+    let mut by_hand = parse_list(file, "required.by_hand", &required.by_hand, parse_manual_step)?;
     by_hand.sort();
+
     let exercises = parse_list(file, "required.exercises", &required.exercises, |name| {
         let exercise = course.exercise_in_folder(name).ok_or_else(|| {
             format!("no exercise is named {name:?}; the course has {}", course.exercise_names())
@@ -106,6 +102,7 @@ fn requirements(
         let title = exercise.public_title().to_owned();
         Ok(RequiredExercise { name, title })
     })?;
+
     let RequiredTable { predictions, questions, .. } = *required;
     if predictions > course.predictions.len() {
         let offered = course.predictions.len();
@@ -117,4 +114,12 @@ fn requirements(
         return Err(file.error("required.questions", problem));
     }
     Ok(Requirements { by_hand, predictions, exercises, questions })
+}
+
+fn parse_manual_step(id: &str) -> Result<Step, String> {
+    let steps = || Step::BOOTSTRAP.into_iter().filter(|step| step.has_hands());
+    steps().find(|step| step.id() == id).ok_or_else(|| {
+        let ids = steps().map(Step::id).join(", ");
+        format!("{id:?} is not a step to do by hand; choose from {ids}")
+    })
 }

@@ -1,5 +1,7 @@
 //! Reads `questions.md`: the report's questions, as a list under the heading of each step.
 
+use itertools::Itertools;
+
 use super::{CourseError, CourseFiles, Location, files::QUESTIONS};
 use crate::{event::Step, logic::record::syllabus::ReportQuestion};
 
@@ -8,9 +10,11 @@ pub(super) fn read(files: &CourseFiles) -> Result<Vec<ReportQuestion>, CourseErr
     let mut questions: Vec<ReportQuestion> = Vec::new();
     let mut step = None;
     let mut is_in_question = false;
+
     for (number, line) in (1..).zip(files.text(QUESTIONS).lines()) {
         let error = |problem: String| Location::line(QUESTIONS, number).error(problem);
-        let words = line.split_whitespace().collect::<Vec<_>>().join(" ");
+        let words = line.split_whitespace().join(" ");
+
         if let Some(heading) = line.strip_prefix("##") {
             step = Some(parse_step(heading.trim_matches(['#', ' ', '\t'])).map_err(error)?);
             is_in_question = false;

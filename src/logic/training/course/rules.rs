@@ -1,5 +1,7 @@
 //! What the exercises and predictions of a course must have, beyond their files' syntax.
 
+use itertools::Itertools;
+
 use super::{
     Course, CourseError,
     files::{EXERCISE, MANIFEST, PREDICTIONS, SETUP},
@@ -31,6 +33,7 @@ pub(super) fn check(course: &Course) -> Result<(), CourseError> {
         check_kind(&file, exercise, course)?;
         check_steps(&file, exercise)?;
     }
+
     let file = TomlFile::parse(course.files, PREDICTIONS)?;
     texts::check(&file, texts::Kind::Predictions, course)?;
     for (index, question) in course.predictions.iter().enumerate() {
@@ -56,6 +59,7 @@ fn check_kind(
         let problem = "a fault or an exam takes members down; remove `harmless`";
         return Err(file.error("harmless", problem));
     }
+
     let node_count = exercise.node_count();
     if exercise.is_fault() && node_count != usize::MAX && !(1..=machines).contains(&node_count) {
         return Err(file.error("fault.members", format!("choose from 1 to {machines} members")));
@@ -92,38 +96,55 @@ fn check_steps(file: &TomlFile<'_>, exercise: &Exercise) -> Result<(), CourseErr
 }
 
 /// The key that is wrong, and why.
-fn prediction_problem(
-    question: &Question,
-    earlier: &[Question],
-) -> Option<(&'static str, &'static str)> {
+type Problem = (&'static str, &'static str);
+
+fn prediction_problem(question: &Question, earlier: &[Question]) -> Option<Problem> {
+    timing_problem(question, earlier)
+        .or_else(|| answers_problem(question))
+        .or_else(|| source_problem(question))
+}
+
+/// Why the question would never be asked.
+fn timing_problem(question: &Question, earlier: &[Question]) -> Option<Problem> {
     let is_drill = question.before == Step::Drill;
-    let hides = |other: &Question| {
-        other.before == question.before && other.down.is_none_or(|down| Some(down) == question.down)
-    };
-    let has_duplicate = (1..).zip(&question.answers).any(|(next, answer)| {
-        question.answers.get(next..).is_some_and(|later| later.contains(answer))
+    let is_setup_step =
+        question.before != Step::Preflight && Step::BOOTSTRAP.contains(&question.before);
+    if !is_drill && !is_setup_step {
+        return Some((
+            "before",
+            "nothing is asked there; choose from certificates, install, configure, start, verify, drill",
+        ));
+    }
+
+    if !is_drill && question.down.is_some() {
+        return Some(("down", "only a question of the drill has `down`; remove it"));
+    }
+    if question.down == Some(0) {
+        return Some(("down", "a stop takes at least one member down; write 1 or more"));
+    }
+
+    let is_hidden = earlier.iter().any(|first| {
+        first.before == question.before && first.down.is_none_or(|down| Some(down) == question.down)
     });
+    is_hidden.then_some((
+        "before",
+        "an earlier question is always asked in place of this one; remove one",
+    ))
+}
+
+fn answers_problem(question: &Question) -> Option<Problem> {
+    if !(2..=3).contains(&question.answers.len()) {
+        Some(("answers", "list two or three answers"))
+    } else if !question.answers.iter().all_unique() {
+        Some(("answers", "an answer is in the list twice; remove one"))
+    } else {
+        None
+    }
+}
+
+fn source_problem(question: &Question) -> Option<Problem> {
+    let is_drill = question.before == Step::Drill;
     Some(match &question.source {
-        _ if !is_drill
-            && (question.before == Step::Preflight
-                || !Step::BOOTSTRAP.contains(&question.before)) =>
-        {
-            (
-                "before",
-                "nothing is asked there; choose from certificates, install, configure, start, verify, drill",
-            )
-        }
-        _ if !is_drill && question.down.is_some() => {
-            ("down", "only a question of the drill has `down`; remove it")
-        }
-        _ if question.down == Some(0) => {
-            ("down", "a stop takes at least one member down; write 1 or more")
-        }
-        _ if earlier.iter().any(hides) => {
-            ("before", "an earlier question is always asked in place of this one; remove one")
-        }
-        _ if !(2..=3).contains(&question.answers.len()) => ("answers", "list two or three answers"),
-        _ if has_duplicate => ("answers", "an answer is in the list twice; remove one"),
         Source::Script(_) | Source::Watch(Watch::TestValue) if is_drill => {
             ("source", "a question of the drill needs source.watch = \"writes\"")
         }

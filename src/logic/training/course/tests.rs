@@ -153,6 +153,7 @@ fn a_mistake_in_an_exercise_names_its_line() {
             ("${address}", "{address}", 10, "use a variable"),
         ],
     );
+
     assert_mistakes(
         FAULT,
         &[
@@ -162,6 +163,7 @@ fn a_mistake_in_an_exercise_names_its_line() {
             ("command = 'start'\n", "", 8, "or a `repair` to [fault]"),
         ],
     );
+
     assert_mistakes(SETUP, &[("etcd", "\u{1b}[2Jetcd", 2, "found a control character")]);
     let error = parse_with(SETUP, FILES[3].1, "").unwrap_err().to_string();
     assert_eq!(error, format!("{FAULT}, line 4: a fault needs a setup.sh that causes it"));

@@ -1,5 +1,6 @@
 //! Checks each string of a course: its characters, its placeholders, and its size on the screen.
 
+use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 use super::{Course, CourseError, CourseFiles, Location, source::TomlFile};
@@ -34,8 +35,9 @@ enum SizeLimit {
 pub(super) fn check_characters(files: &CourseFiles) -> Result<(), CourseError> {
     for (path, text) in files.iter() {
         for (number, line) in (1..).zip(text.split('\n')) {
-            let problem = hidden_character(line);
-            problem.map_or(Ok(()), |problem| Err(Location::line(path, number).error(problem)))?;
+            if let Some(problem) = hidden_character(line) {
+                return Err(Location::line(path, number).error(problem));
+            }
         }
     }
     Ok(())
@@ -55,6 +57,7 @@ pub(super) fn check(file: &TomlFile<'_>, kind: Kind, course: &Course) -> Result<
             ("etcdutl", "etcdutl"),
         ],
     };
+
     for (key, text) in file.strings() {
         let name = key.rsplit('.').find(|part| part.parse::<usize>().is_err()).unwrap_or(&key);
         // Check again after parsing: a TOML escape can produce a character that is not in the file.
@@ -62,7 +65,9 @@ pub(super) fn check(file: &TomlFile<'_>, kind: Kind, course: &Course) -> Result<
             .or_else(|| text.trim().is_empty().then(|| format!("`{name}` is empty; fill it in")))
             .or_else(|| placeholder_problem(kind, name, text, placeholders))
             .or_else(|| size_problem(name, limit(kind, &key, name), text, placeholders));
-        problem.map_or(Ok(()), |problem| Err(file.error(&key, problem)))?;
+        if let Some(problem) = problem {
+            return Err(file.error(&key, problem));
+        }
     }
     Ok(())
 }
@@ -119,21 +124,23 @@ fn placeholder_problem(
     kind: Kind,
     name: &str,
     text: &str,
-    known: &[(&str, &str)],
+    placeholders: &[(&str, &str)],
 ) -> Option<String> {
     let is_filled = match kind {
         Kind::Predictions => name == "text",
         _ => matches!(name, "text" | "hint" | "command"),
     };
     let is_script = is_script(name);
+    let names = || placeholders.iter().map(|(placeholder, _)| *placeholder);
+
     words_in_braces(text).find_map(|(before, word)| {
-        let is_known = known.iter().any(|(placeholder, _)| *placeholder == word);
-        let is_typo = known
-            .iter()
-            .any(|(placeholder, _)| strsim::damerau_levenshtein(placeholder, word) == 1);
+        let is_known = names().any(|placeholder| placeholder == word);
+        let is_typo =
+            names().any(|placeholder| strsim::damerau_levenshtein(placeholder, word) == 1);
         // These braces are syntax, not placeholders: `${…}` in the shell, `%{…}` in curl, and
         // `'{…}` in awk or jq.
-        let is_code = matches!(before, Some('$' | '%')) || before == Some('\'') && !is_typo;
+        let is_code = matches!(before, Some('$' | '%')) || (before == Some('\'') && !is_typo);
+
         match (is_known, is_filled) {
             (true, true) if before == Some('$') => Some(format!(
                 "${{{word}}} would become a dollar sign and a value; write {{{word}}}"
@@ -148,9 +155,8 @@ fn placeholder_problem(
             (false, _) if is_script || is_code => None,
             (false, false) => Some(format!("`{name}` has no placeholders; remove {{{word}}}")),
             (false, true) => {
-                let known: Vec<_> =
-                    known.iter().map(|(placeholder, _)| format!("{{{placeholder}}}")).collect();
-                Some(format!("{{{word}}} is not a placeholder; choose from {}", known.join(", ")))
+                let choices = names().map(|placeholder| format!("{{{placeholder}}}")).join(", ");
+                Some(format!("{{{word}}} is not a placeholder; choose from {choices}"))
             }
         }
     })
@@ -160,11 +166,13 @@ fn size_problem(
     name: &str,
     limit: SizeLimit,
     text: &str,
-    known: &[(&str, &str)],
+    placeholders: &[(&str, &str)],
 ) -> Option<String> {
-    let fill =
-        |text: String, (word, value): &(&str, &str)| text.replace(&format!("{{{word}}}"), value);
-    let text = known.iter().fold(text.to_owned(), fill);
+    let mut text = text.to_owned();
+    for (word, value) in placeholders {
+        text = text.replace(&format!("{{{word}}}"), value);
+    }
+
     match limit {
         SizeLimit::Script => None,
         // In a shell, a line break would run a command, and a tab would complete it.
@@ -179,8 +187,8 @@ fn size_problem(
         }),
         SizeLimit::Rows(most) => {
             let label = if name == "hint" { "Hint:" } else { "" };
-            let words = label.split_whitespace().chain(text.split_whitespace()).collect::<Vec<_>>();
-            let rows = textwrap::wrap(&words.join(" ").replace('`', ""), COLUMNS).len();
+            let words = label.split_whitespace().chain(text.split_whitespace()).join(" ");
+            let rows = textwrap::wrap(&words.replace('`', ""), COLUMNS).len();
             (rows > most).then(|| {
                 format!("`{name}` takes {rows} rows at 80×24; shorten it to {most} rows of {COLUMNS} characters")
             })

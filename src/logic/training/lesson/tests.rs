@@ -1,5 +1,7 @@
 use std::path::PathBuf;
 
+use itertools::Itertools;
+
 use super::*;
 use crate::{
     cluster::{Release, file::tests::lab},
@@ -94,6 +96,7 @@ fn quoted_commands_appear_in_the_real_scripts() {
     let facts = Facts::assumed(Release::Bookworm);
     let all_files = [(member.name.clone(), files.clone())].into();
     let surveys = [(member.name.clone(), facts.clone().into())].into();
+
     for (step, lesson) in all() {
         let passages = match step {
             Step::Preflight => survey::script(&cluster, member).text,
@@ -115,6 +118,7 @@ fn quoted_commands_appear_in_the_real_scripts() {
                 tasks.iter().map(|t| format!("{}{}", t.probe.text, t.change.text)).collect()
             }
         };
+
         for line in code(&lesson.commands) {
             let parts: Vec<_> = line.split('…').map(str::trim).collect();
             let found = passages.lines().any(|text| {
@@ -171,8 +175,7 @@ fn lessons_avoid_filler_words_and_long_sentences() {
 #[test]
 fn lessons_use_all_ten_glossary_terms() {
     assert_eq!(glossary().len(), 10);
-    let text: String =
-        all().flat_map(|(_, lesson)| prose(&lesson)).collect::<Vec<_>>().join(" ").to_lowercase();
+    let text: String = all().flat_map(|(_, lesson)| prose(&lesson)).join(" ").to_lowercase();
     for (word, definition) in glossary() {
         assert!(definition.ends_with('.'), "{word}");
         assert!(text.contains(&word.to_lowercase()), "{word}");

@@ -68,16 +68,10 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) 
     let is_new = content.contains(r#"ETCD_INITIAL_CLUSTER_STATE="new""#);
     let state = if is_new { "new" } else { "existing" };
 
-    let with_blank = |line: &str| match line.split_once('=') {
-        Some((key @ "ETCD_NAME", _)) => format!("{key}=\"__NAME__\"\n"),
-        Some((key @ "ETCD_INITIAL_CLUSTER_STATE", _)) => format!("{key}=\"__STATE__\"\n"),
-        Some((key, _)) if key.ends_with("_URLS") => line.replace(&address, "__IP__") + "\n",
-        _ => format!("{line}\n"),
-    };
-    let starter: String = content.lines().map(with_blank).collect();
+    let starter = with_blanks(&content, &address);
     // Each join gets a new ID, and so a new starter file.
     let listed = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
-    let version = listed.fold(starter.clone(), |text, known| text + &known.id.to_string());
+    let version = listed.fold(starter.clone(), |text, entry| text + &entry.id.to_string());
     let variables = variables(SETTINGS, &version, user);
 
     let prelude = unless_done(&task)
@@ -106,14 +100,25 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) 
     ]
 }
 
+/// Replaces the member's name, its `address` and the cluster state with the blanks in [`LEGEND`].
+fn with_blanks(content: &str, address: &str) -> String {
+    let with_blank = |line: &str| match line.split_once('=') {
+        Some((key @ "ETCD_NAME", _)) => format!("{key}=\"__NAME__\"\n"),
+        Some((key @ "ETCD_INITIAL_CLUSTER_STATE", _)) => format!("{key}=\"__STATE__\"\n"),
+        Some((key, _)) if key.ends_with("_URLS") => line.replace(address, "__IP__") + "\n",
+        _ => format!("{line}\n"),
+    };
+    content.lines().map(with_blank).collect()
+}
+
 /// Replaces member IDs in `text` with names. For a join, quorate lists the other members by ID, but
 /// the user sees their names in the output of `member add`.
 fn with_names(text: String, node: &NodeContext<'_>) -> String {
     let listed = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
-    listed.fold(text, |text, known| {
+    listed.fold(text, |text, entry| {
         let mut members = node.cluster.members.iter();
-        match members.find(|member| known.peer_urls.contains(&member.address.peer_url())) {
-            Some(member) => text.replace(&format!("{}=", known.id), &format!("{}=", member.name)),
+        match members.find(|member| entry.peer_urls.contains(&member.address.peer_url())) {
+            Some(member) => text.replace(&format!("{}=", entry.id), &format!("{}=", member.name)),
             None => text,
         }
     })
