@@ -190,12 +190,14 @@ pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Runni
     lab_dir.save_settings(&settings)?;
     lab::provision(&lab_dir, &settings, &machines, options, releases::fetch)?;
     let config = machine_config(&lab_dir, &machines)?;
+
     network::up(&lab_dir, settings.subnet)?;
     let down: Vec<_> = machines.iter().filter(|m| !m.is_running()).collect();
     on_each(&down, |m| {
         m.kill()?;
         m.start(&config)
     })?;
+
     write_known_hosts(&lab_dir, &machines)?;
     on_each(&machines.iter().collect::<Vec<_>>(), Machine::wait_for_ssh)?;
     Ok(RunningLab {
@@ -306,6 +308,7 @@ pub fn delete_with_progress(
         return Err(Error::NeedsRoot);
     }
     let Some(lab_dir) = LabDir::acquire(&options.dir, false)? else { return Ok(false) };
+
     begin(0, "stopping the machines");
     process::kill_all(|| process::all(lab_dir.dir()))?;
     // The settings file may be missing, so clean up all seven possible machines.
@@ -313,6 +316,7 @@ pub fn delete_with_progress(
     all.machines = if all.names.is_empty() { 7 } else { all.names.len() };
     let machines = machines(&lab_dir, &all)?;
     on_each(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
+
     begin(30, "removing their network");
     network::down(&lab_dir)?;
     begin(40, "deleting their disks and the image");
@@ -342,7 +346,10 @@ fn machines(lab_dir: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error
     let tag = lab_dir.tag();
     let machine = |(number, host): (usize, u8)| {
         let given = settings.names.get(number - 1).cloned();
-        let name: MemberName = given.map_or_else(|| format!("icc-etcd-{number}").parse(), Ok)?;
+        let name: MemberName = match given {
+            Some(name) => name,
+            None => format!("icc-etcd-{number}").parse()?,
+        };
         Ok(Machine {
             address: network::host(settings.subnet, host),
             dir: lab_dir.machine(&name),

@@ -21,6 +21,7 @@ pub(crate) fn from_gif(gif: &[u8], on_progress: impl FnMut(u64)) -> io::Result<V
     let dir = tempfile::tempdir()?;
     let errors = dir.path().join("errors");
     fs::write(dir.path().join("in.gif"), gif)?;
+
     let mut ffmpeg = Command::new("ffmpeg")
         .args(ARGUMENTS.split(' '))
         .current_dir(&dir)
@@ -28,11 +29,13 @@ pub(crate) fn from_gif(gif: &[u8], on_progress: impl FnMut(u64)) -> io::Result<V
         .stdout(Stdio::piped())
         .stderr(File::create(&errors)?)
         .spawn()?;
+
     if let Some(progress) = ffmpeg.stdout.take() {
         let lines = BufReader::new(progress).lines().map_while(io::Result::ok);
         let times = lines.filter_map(|line| line.strip_prefix("out_time_us=")?.parse::<u64>().ok());
         times.map(|us| us / 1000).for_each(on_progress);
     }
+
     let status = ffmpeg.wait()?;
     if !status.success() {
         let errors = fs::read(errors)?;

@@ -1,6 +1,10 @@
 //! Finds and verifies the backups on this computer and on the nodes.
 
-use std::{cmp::Reverse, fs, path::Path};
+use std::{
+    cmp::Reverse,
+    fs,
+    path::{Path, PathBuf},
+};
 
 use super::{
     error::BackupError,
@@ -38,6 +42,7 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
         let files = node.run(&save::list(&nodes.cluster, &nodes.etcd, member, scope))?;
         Ok((&member.name, files, node.run(&schedule::read_state())?))
     });
+
     for result in results {
         match result {
             Ok((name, files, timer)) => {
@@ -46,6 +51,7 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
                 if nodes.etcd.backup.is_some() {
                     status.schedules.push(NodeSchedule::new(name, timer.as_ref(), backups.first()));
                 }
+
                 let warning = match timer {
                     Some(timer) => timer.warning(name, now),
                     None => nodes.etcd.backup.as_ref().map(|_| TimerState::missing(name)),
@@ -59,6 +65,7 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
             Err(error) => tracing::warn!(%error, "failed to list backups"),
         }
     }
+
     status.backups.sort_by_key(|backup| Reverse(backup.taken_unix));
     status
 }
@@ -69,40 +76,74 @@ fn local(
     dir: &Path,
     scope: Scope,
 ) -> BackupStatus {
-    let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
-    let snapshots = paths.filter(|path| path.extension().is_some_and(|end| end == "db"));
-    let mut files: Vec<_> = snapshots
-        .filter_map(|path| Some((Metadata::read(&path)?, fs::metadata(&path).ok()?, path)))
-        .filter(|(metadata, ..)| metadata.cluster == *cluster)
-        .collect();
-    files.sort_by_key(|(metadata, _, path)| Reverse((metadata.taken_unix, path.clone())));
     let mut backups = Vec::new();
-    for (metadata, stat, path) in files {
-        let has_checksum =
-            || snapshot_file::open(&path).is_ok_and(|found| found.file.digest == metadata.sha256);
-        let damaged = stat.len() != metadata.bytes
-            || metadata.verified_ctime_ns != Some(changed_ns(&stat)) && !has_checksum();
+    for file in local_files(cluster, dir) {
+        let entry = file.verify(current);
+        let is_usable = !entry.doubtful;
+        backups.push(entry);
+        if scope == Scope::Latest && is_usable {
+            break;
+        }
+    }
+
+    let warnings = backups.first().and_then(BackupEntry::damage_warning).into_iter().collect();
+    BackupStatus { backups, warnings, ..BackupStatus::default() }
+}
+
+/// The cluster's snapshots in `dir`, newest first.
+fn local_files(cluster: &ClusterName, dir: &Path) -> Vec<LocalBackup> {
+    let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut files: Vec<_> = paths
+        .filter(|path| path.extension().is_some_and(|end| end == "db"))
+        .filter_map(LocalBackup::read)
+        .filter(|file| file.metadata.cluster == *cluster)
+        .collect();
+    files.sort_by_key(|file| Reverse((file.metadata.taken_unix, file.path.clone())));
+    files
+}
+
+/// A snapshot on this computer that has a metadata file.
+struct LocalBackup {
+    path: PathBuf,
+    metadata: Metadata,
+    stat: fs::Metadata,
+}
+
+impl LocalBackup {
+    fn read(path: PathBuf) -> Option<Self> {
+        Some(Self { metadata: Metadata::read(&path)?, stat: fs::metadata(&path).ok()?, path })
+    }
+
+    fn verify(&self, current: Option<ClusterId>) -> BackupEntry {
+        let Self { path, metadata, stat } = self;
+        let damaged = self.is_damaged();
         let doubtful = damaged
             || metadata.quorum == Some(false)
             || metadata.content.alarms.contains(&Alarm::Corrupt);
-        backups.push(BackupEntry {
+        let earlier_cluster =
+            matches!((metadata.cluster_id, current), (Some(saved), Some(now)) if saved != now);
+        BackupEntry {
             node: None,
             path: sanitize::line(path.as_os_str().as_encoded_bytes()),
             taken_unix: metadata.taken_unix,
             bytes: stat.len(),
             doubtful,
             damaged,
-            earlier_cluster: metadata
-                .cluster_id
-                .zip(current)
-                .is_some_and(|(saved, now)| saved != now),
-        });
-        if scope == Scope::Latest && !doubtful {
-            break;
+            earlier_cluster,
         }
     }
-    let warnings = backups.first().and_then(BackupEntry::damage_warning).into_iter().collect();
-    BackupStatus { backups, warnings, ..BackupStatus::default() }
+
+    /// Reads the whole file only if it has changed since it was verified.
+    fn is_damaged(&self) -> bool {
+        if self.stat.len() != self.metadata.bytes {
+            return true;
+        }
+        if self.metadata.verified_ctime_ns == Some(changed_ns(&self.stat)) {
+            return false;
+        }
+        !snapshot_file::open(&self.path)
+            .is_ok_and(|found| found.file.digest == self.metadata.sha256)
+    }
 }
 
 #[cfg(test)]

@@ -29,10 +29,10 @@ pub struct Rehearsal {
 impl Rehearsal {
     pub fn summary(&self) -> String {
         let Self { node, revision, keys, lacks_v2_keys, .. } = self;
-        let result = keys.and_then(|keys| usize::try_from(keys).ok()).map_or_else(
-            || "started. Authentication is on, so the keys were read offline".to_owned(),
-            |keys| format!("served {} at revision {revision}", count(keys, "key")),
-        );
+        let result = match keys.and_then(|keys| usize::try_from(keys).ok()) {
+            Some(keys) => format!("served {} at revision {revision}", count(keys, "key")),
+            None => "started. Authentication is on, so the keys were read offline".to_owned(),
+        };
         let limit = if *lacks_v2_keys { ", without the keys of the v2 API" } else { "" };
         format!("The backup restores{limit}: a scratch etcd on {node} {result}.")
     }
@@ -65,11 +65,13 @@ pub fn rehearse(
     let suitable = surveyed.into_iter().filter(|login| version(&login.facts) >= Some(needed));
     let SurveyedLogin { member, mut node, facts } =
         suitable.min_by_key(|login| leads(&login.facts)).ok_or(BackupError::NoEtcd(needed))?;
+
     let nonce = jiff::Timestamp::now().subsec_nanosecond().unsigned_abs();
     let [prepare, script] = restore::rehearsal(&nodes.cluster, &facts, snapshot, nonce);
     node.run(&prepare)?;
     node.upload_for(&script, progress)?;
     let output = node.run(&script)?;
+
     let number = |label| output.lines().find_map(|line| line.strip_prefix(label)?.parse().ok());
     let keys = number("keys ");
     let expected = snapshot.content.revision;

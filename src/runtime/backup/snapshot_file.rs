@@ -53,12 +53,14 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
                 .to_owned(),
         ));
     }
+
     let file = input_file::open(path, FileKind::SNAPSHOT).map_err(BackupError::io(path))?;
     let database = database(&file, stat.len()).map_err(invalid)?;
     let mut verifier = Verifier::default();
     io::copy(&mut BufReader::with_capacity(1 << 18, &file), &mut verifier)
         .map_err(BackupError::io(path))?;
     let (digest, content) = inspect(&file, stat.len(), verifier).map_err(invalid)?;
+
     let metadata = Metadata::read(path).filter(|metadata| metadata.sha256 == digest);
     Ok(Snapshot {
         file: LocalFile {
@@ -94,20 +96,8 @@ pub(super) fn inspect(
 
 /// The checks that need no pass over the whole file.
 fn database(file: &File, bytes: u64) -> Result<Database<'_>, String> {
-    let Some(database) = Database::open(file) else {
-        if Database::has_magic(file) {
-            return Err(
-                "is damaged: its database has no valid meta page; use another backup".to_owned()
-            );
-        }
-        let mut head = [0; 16];
-        let _ = file.read_at(&mut head, 0);
-        let advice = OTHER_FORMATS
-            .iter()
-            .find(|(magic, _)| head.starts_with(magic))
-            .map(|(_, advice)| *advice);
-        return Err(advice.unwrap_or("is not an etcd snapshot; use a file from `quorate backup` or `etcdctl snapshot save`").to_owned());
-    };
+    let database = Database::open(file).ok_or_else(|| describe_unreadable(file).to_owned())?;
+
     let checksum = if is_database_copy(bytes) { 0 } else { CHECKSUM_BYTES as u64 };
     let expected = database.bytes.saturating_add(checksum);
     if bytes < expected {
@@ -116,6 +106,22 @@ fn database(file: &File, bytes: u64) -> Result<Database<'_>, String> {
         ));
     }
     Ok(database)
+}
+
+/// Why `file` does not open as a database, and what to do.
+fn describe_unreadable(file: &File) -> &'static str {
+    if Database::has_magic(file) {
+        return "is damaged: its database has no valid meta page; use another backup";
+    }
+
+    let mut head = [0; 16];
+    let _ = file.read_at(&mut head, 0);
+    match OTHER_FORMATS.iter().find(|(magic, _)| head.starts_with(magic)) {
+        Some((_, advice)) => advice,
+        None => {
+            "is not an etcd snapshot; use a file from `quorate backup` or `etcdctl snapshot save`"
+        }
+    }
 }
 
 /// An entry of the bucket `members`.
@@ -130,12 +136,25 @@ struct StoredMember {
 
 /// The buckets are defined in etcd's `server/storage/schema/bucket.go`.
 fn content(database: &Database<'_>) -> Option<SnapshotContent> {
+    let version = database.get("cluster", "clusterVersion");
+    Some(SnapshotContent {
+        revision: revision(database)?,
+        version: version.and_then(|bytes| String::from_utf8(bytes).ok()?.parse().ok()),
+        members: members(database)?,
+        alarms: alarms(database)?.collect(),
+    })
+}
+
+fn revision(database: &Database<'_>) -> Option<u64> {
     let last_key = database.last_entries(database.bucket("key")?, 1)?.pop().map(|entry| entry.key);
     // Compaction removes the last key if that was a deletion.
     let revisions = last_key.into_iter().chain(database.get("meta", "finishedCompactRev"));
     let revision =
         revisions.filter_map(|key| Some(u64::from_be_bytes(*key.first_chunk()?))).fold(1, u64::max);
-    let version = database.get("cluster", "clusterVersion");
+    Some(revision)
+}
+
+fn members(database: &Database<'_>) -> Option<Vec<SnapshotMember>> {
     let clean = |text: &String| sanitize::line(text.as_bytes());
     let mut members = Vec::new();
     for entry in database.entries(database.bucket("members")?)? {
@@ -148,6 +167,10 @@ fn content(database: &Database<'_>) -> Option<SnapshotContent> {
         });
     }
     members.sort_by(|a, b| a.name.cmp(&b.name));
+    Some(members)
+}
+
+fn alarms(database: &Database<'_>) -> Option<impl Iterator<Item = Alarm>> {
     // Each key is a protobuf message that ends with the alarm's type.
     let alarms = database.entries(database.bucket("alarm")?)?.into_iter().filter_map(|entry| {
         match entry.key.last() {
@@ -156,12 +179,7 @@ fn content(database: &Database<'_>) -> Option<SnapshotContent> {
             _ => None,
         }
     });
-    Some(SnapshotContent {
-        revision,
-        version: version.and_then(|bytes| String::from_utf8(bytes).ok()?.parse().ok()),
-        members,
-        alarms: alarms.collect(),
-    })
+    Some(alarms)
 }
 
 #[cfg(test)]

@@ -45,6 +45,7 @@ impl PartialFile {
         let io_error = BackupError::io(dir);
         DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(&io_error)?;
         remove_abandoned(dir);
+
         // Some network file systems report no size.
         let disk = rustix::fs::statvfs(dir).ok().filter(|disk| disk.f_blocks > 0);
         if let Some(free) = disk
@@ -53,6 +54,7 @@ impl PartialFile {
         {
             return Err(BackupError::NoSpace { dir: dir.to_owned(), free, needed });
         }
+
         gitignore::append(dir, "etcd snapshots, which contain every secret", ["*.db"])
             .map_err(&io_error)?;
         let file = tempfile::Builder::new()
@@ -89,17 +91,14 @@ impl PartialFile {
             snapshot_file::inspect(file.as_file(), self.bytes, self.verifier)
                 .map_err(|problem| BackupError::Invalid { path: "the snapshot".into(), problem })?;
         let mut metadata = describe(digest, content)?;
+
         let time = jiff::Timestamp::from_second(metadata.taken_unix)
             .map_err(|e| io_error(io::Error::other(e)))?;
         let stem = format!("{}_{}", metadata.cluster, utc_time(time, TimeStyle::BackupName));
-        let mut path = self.dir.join(format!("{stem}.db"));
-        let mut number = 1;
-        while path.symlink_metadata().is_ok() {
-            number += 1;
-            path.set_file_name(format!("{stem}_{number}.db"));
-        }
+        let path = unused_path(&self.dir, &stem);
         crate::base::atomic_file::sync(file.as_file()).map_err(&io_error)?;
         atomic_file::persist_new(file, &path).map_err(&io_error)?;
+
         metadata.verified_ctime_ns = fs::metadata(&path).ok().as_ref().map(changed_ns);
         let json = serde_json::to_string_pretty(&metadata).map_err(|e| io_error(e.into()))? + "\n";
         atomic_file::write_with_mode(&path.with_extension("json"), json.as_bytes(), 0o600)
@@ -117,4 +116,15 @@ fn remove_abandoned(dir: &Path) {
             let _ = fs::remove_file(entry.path());
         }
     }
+}
+
+/// `STEM.db` in `dir`, with a number if that name is taken.
+fn unused_path(dir: &Path, stem: &str) -> PathBuf {
+    let mut path = dir.join(format!("{stem}.db"));
+    let mut number = 1;
+    while path.symlink_metadata().is_ok() {
+        number += 1;
+        path.set_file_name(format!("{stem}_{number}.db"));
+    }
+    path
 }

@@ -73,6 +73,7 @@ impl Backup {
             }
             None => None,
         };
+
         let alarms = self.metadata.content.alarms.iter().map(|alarm| match alarm {
             Alarm::NoSpace => "The database is full (NOSPACE). The backup is complete.",
             Alarm::Corrupt => "The alarm CORRUPT is set, so this backup may have wrong values.",
@@ -203,7 +204,7 @@ pub(super) fn cluster_id(nodes: &Nodes, surveyed: &[SurveyedLogin<'_>]) -> Optio
     let existing = ExistingCluster::detect(&nodes.cluster, &surveys.collect(), nodes.locked);
     let ids: BTreeSet<_> =
         surveyed.iter().filter_map(|login| Some(login.facts.owner()?.1)).collect();
-    let only = ids.first().filter(|_| ids.len() == 1 && nodes.locked.is_none());
+    let only = if ids.len() == 1 && nodes.locked.is_none() { ids.first() } else { None };
     existing.map(|existing| existing.id).or(only.copied())
 }
 
@@ -241,6 +242,7 @@ fn keep(
     let facts = source.map(|(facts, _)| facts);
     let bytes = file.bytes;
     let is_copy = is_database_copy(file.bytes);
+
     let (path, metadata) = file.keep(|sha256, content| {
         if is_copy && facts.is_some() {
             return Err(BackupError::node(node, &"the snapshot has no checksum"));

@@ -64,8 +64,10 @@ impl InstalledPair {
     /// Whether the key also belongs to this `certificate`, which may be a later one.
     pub fn has_key_of(&self, certificate: &[u8]) -> bool {
         let public_key = |chain: &[u8]| pem::certificates(chain).ok()?.first()?.public_key().ok();
-        let keys = public_key(certificate).zip(public_key(&self.certificate));
-        keys.is_some_and(|(wanted, installed)| wanted.public_eq(&installed))
+        match (public_key(certificate), public_key(&self.certificate)) {
+            (Some(wanted), Some(installed)) => wanted.public_eq(&installed),
+            _ => false,
+        }
     }
 
     /// Copies the key into memory, which needs the user's consent.
@@ -102,13 +104,7 @@ pub fn inventory(connector: &dyn Connector, members: &[Member]) -> Inventory {
 
 fn pairs_on(host: &mut dyn Host, member: &Member) -> Result<Vec<InstalledPair>, HostError> {
     let process = observe::survey_alone(host).ok().and_then(|facts| facts.process);
-    let mut places = Vec::from(OWN_PATHS.map(|(role, paths)| (role, paths.map(str::to_owned))));
-    if let Some(process) = process.filter(Process::is_foreign) {
-        places.extend(SETTINGS.iter().filter_map(|(role, [certificate, key])| {
-            let paths = [process.setting(certificate)?, process.setting(key)?];
-            Some((*role, paths.map(|path| process.path(path))))
-        }));
-    }
+    let places = pair_paths(process);
 
     let mut pairs = Vec::new();
     let texts = run(host, places.iter().map(|(_, [path, _])| read_pem(path, "CERTIFICATE")))?;
@@ -129,6 +125,18 @@ fn pairs_on(host: &mut dyn Host, member: &Member) -> Result<Vec<InstalledPair>, 
     }
 
     if pairs.is_empty() { in_usual_folders(host, member) } else { Ok(pairs) }
+}
+
+/// The paths of each certificate and its key that the node may have.
+fn pair_paths(process: Option<Process>) -> Vec<(Role, [String; 2])> {
+    let mut places = Vec::from(OWN_PATHS.map(|(role, paths)| (role, paths.map(str::to_owned))));
+    if let Some(process) = process.filter(Process::is_foreign) {
+        places.extend(SETTINGS.iter().filter_map(|(role, [certificate, key])| {
+            let paths = [process.setting(certificate)?, process.setting(key)?];
+            Some((*role, paths.map(|path| process.path(path))))
+        }));
+    }
+    places
 }
 
 /// An imported member that is down has no process to name its files.

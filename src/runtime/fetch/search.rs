@@ -51,8 +51,10 @@ pub struct SearchResult {
 
 /// Finds the certificates, and checks them as of `now_unix`.
 pub fn search(connector: &dyn Connector, request: &SearchRequest, now_unix: i64) -> SearchResult {
-    let folders =
-        request.folder.as_deref().map_or_else(|| USUAL_FOLDERS.to_vec(), |folder| vec![folder]);
+    let folders = match request.folder.as_deref() {
+        Some(folder) => vec![folder],
+        None => USUAL_FOLDERS.to_vec(),
+    };
     let members = request.members.iter().filter(|member| request.nodes.contains(&member.name));
     let answers = in_parallel(members, |member| search_node(connector, member, &folders));
     let nodes: Vec<Vec<NodeFolder>> = answers.into_iter().flatten().flatten().collect();

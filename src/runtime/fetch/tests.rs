@@ -198,8 +198,10 @@ fn presence(offer: &Offer) -> Vec<Presence> {
 #[test]
 fn a_search_reads_no_key_and_a_fetch_only_the_members_key() {
     let ca = authority();
-    let (files, admin) = (issue(&ca, "kubernetes", &ALL, NOW), issue(&ca, "admin", &[], NOW));
-    let (certificate, key) = (files[1].1.as_slice(), files[2].1.as_slice());
+    let files = issue(&ca, "kubernetes", &ALL, NOW);
+    let admin = issue(&ca, "admin", &[], NOW);
+    let certificate = files[1].1.as_slice();
+    let key = files[2].1.as_slice();
     let ca_key = ca.key_pem().unwrap().reveal().to_vec();
     let both = [certificate, key].concat();
     let others = [

@@ -60,7 +60,7 @@ pub(super) struct ChapterBuilder {
     seen_findings: HashSet<String>,
     /// The current run has announced its verdict.
     judged: bool,
-    /// That of the current run.
+    /// The current run's intent.
     intent: Option<Intent>,
     /// The current run has found etcd running, or has planned changes to a cluster.
     has_found_cluster: bool,
@@ -102,17 +102,19 @@ impl ChapterBuilder {
         self.judged |= matches!(event, RunEvent::Judged { .. });
         self.judged &= !matches!(event, RunEvent::Retried { .. });
 
+        self.add_chapter_for(ms, event);
+    }
+
+    fn add_chapter_for(&mut self, ms: u64, event: &RunEvent) {
         match event {
             // Connecting to the nodes counts as part of the first step.
             RunEvent::RunStarted(started) => {
-                let first = started.steps.first().copied().unwrap_or(Step::Preflight);
-                if self.is_in(&RESULT_KEYS) {
-                    self.after_result.get_or_insert(Chapter::new(ms, first.title(), first.id()));
-                }
-                self.start_step(ms, first);
+                self.start_run(ms, started.steps.first().copied().unwrap_or(Step::Preflight));
             }
             // A change repeats its steps for each member, so only a setup has a last tick.
-            RunEvent::StepEnded { step, .. } if !self.has_found_cluster => self.ticks.push((ms, *step)),
+            RunEvent::StepEnded { step, .. } if !self.has_found_cluster => {
+                self.ticks.push((ms, *step));
+            }
             RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
@@ -132,28 +134,40 @@ impl ChapterBuilder {
             }
             RunEvent::Marked { text } => self.push(ms, text, text),
             RunEvent::Found { finding }
-                if self.seen_findings.len() < MAX_FINDING_CHAPTERS && self.seen_findings.insert(finding.id.clone()) =>
+                if self.seen_findings.len() < MAX_FINDING_CHAPTERS
+                    && self.seen_findings.insert(finding.id.clone()) =>
             {
                 self.push(ms, &finding.says, &finding.id);
             }
+            // An end that follows a drill belongs to the drill's chapter.
             RunEvent::Judged { ended } | RunEvent::RunEnded { ended }
-                // An end that follows a drill belongs to the drill's chapter.
                 if !self.is_in(&RESULT_KEYS) =>
             {
-                // The plan has run, but none of its steps has begun a chapter.
-                if let Some(approved_ms) = self.approved_ms {
-                    self.push(approved_ms, "Changes", "changes");
-                }
-
-                let title = match ended {
-                    Ended::Well | Ended::WithFindings => "Result",
-                    Ended::Incomplete | Ended::Refused => "What went wrong",
-                    Ended::Stopped => "Stopped",
-                };
-                self.push(ms, title, "end");
+                self.add_result(ms, *ended);
             }
             _ => {}
         }
+    }
+
+    fn start_run(&mut self, ms: u64, first_step: Step) {
+        if self.is_in(&RESULT_KEYS) {
+            self.after_result.get_or_insert(Chapter::new(ms, first_step.title(), first_step.id()));
+        }
+        self.start_step(ms, first_step);
+    }
+
+    fn add_result(&mut self, ms: u64, ended: Ended) {
+        // The plan has run, but none of its steps has begun a chapter.
+        if let Some(approved_ms) = self.approved_ms {
+            self.push(approved_ms, "Changes", "changes");
+        }
+
+        let title = match ended {
+            Ended::Well | Ended::WithFindings => "Result",
+            Ended::Incomplete | Ended::Refused => "What went wrong",
+            Ended::Stopped => "Stopped",
+        };
+        self.push(ms, title, "end");
     }
 
     /// Every run passes through the steps, but only a new setup or change gets their chapters again.
@@ -223,6 +237,8 @@ impl ChapterBuilder {
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
 
     #[test]
@@ -275,7 +291,7 @@ mod tests {
             for line in logs.iter().flat_map(|log| log.lines()) {
                 chapters.apply(0, &serde_json::from_str(line).unwrap());
             }
-            chapters.all.into_iter().map(|chapter| chapter.key).collect::<Vec<_>>().join(" ")
+            chapters.all.into_iter().map(|chapter| chapter.key).join(" ")
         };
         let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
         let reset =

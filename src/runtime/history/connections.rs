@@ -35,9 +35,9 @@ pub fn path(cluster_file: &Path) -> PathBuf {
 /// # Errors
 /// If the file exists, but cannot be read. The message names it.
 pub fn read(cluster_file: &Path) -> io::Result<Vec<Connection>> {
-    let known = load(cluster_file)?.clients.into_iter().filter_map(|entry| parse(&entry));
-    Ok(known
-        .map(|known| Connection { folder: absolute(&known.folder, cluster_file), ..known })
+    let stored = load(cluster_file)?.clients.into_iter().filter_map(|entry| parse(&entry));
+    Ok(stored
+        .map(|entry| Connection { folder: absolute(&entry.folder, cluster_file), ..entry })
         .collect())
 }
 
@@ -51,9 +51,9 @@ pub fn remember(cluster_file: &Path, connection: &Connection) -> io::Result<()> 
     let entry = toml::Value::try_from(Connection { folder, ..connection.clone() });
     let entry = entry.map_err(|error| describe(cluster_file, &error))?;
     let mut file = load(cluster_file)?;
-    match file.clients.iter_mut().find(|known| is_of(known, &connection.client)) {
-        Some(known) if *known == entry => return Ok(()),
-        Some(known) => *known = entry,
+    match file.clients.iter_mut().find(|stored| is_of(stored, &connection.client)) {
+        Some(stored) if *stored == entry => return Ok(()),
+        Some(stored) => *stored = entry,
         None => file.clients.push(entry),
     }
     store(cluster_file, &file)
@@ -63,7 +63,7 @@ pub fn remember(cluster_file: &Path, connection: &Connection) -> io::Result<()> 
 /// See [`remember`].
 pub fn forget(cluster_file: &Path, client: &Client) -> io::Result<()> {
     let mut file = load(cluster_file)?;
-    file.clients.retain(|known| !is_of(known, client));
+    file.clients.retain(|entry| !is_of(entry, client));
     store(cluster_file, &file)
 }
 
@@ -75,7 +75,7 @@ fn parse(entry: &toml::Value) -> Option<Connection> {
 }
 
 fn is_of(entry: &toml::Value, client: &Client) -> bool {
-    parse(entry).is_some_and(|known| known.client == *client)
+    parse(entry).is_some_and(|connection| connection.client == *client)
 }
 
 fn cluster_dir(cluster_file: &Path) -> &Path {

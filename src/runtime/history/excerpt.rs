@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::{
     chapters::{Chapter, STILL_MS, index_at, spans},
-    narration::Narration,
+    narration::{Narration, Poster},
 };
 use crate::{base::units::elapsed, event::Step};
 
@@ -68,6 +68,7 @@ impl Excerpt {
         if let Some(cut) = cuts.find(|cut| logged.iter().all(|chapter| chapter.key != cut.at)) {
             return Err(ExcerptError::UnknownCut(cut.at.clone()));
         }
+
         let narrated = self.narration.annotate(logged);
         let moments = Moments { logged, shown: &narrated, end_ms };
         let start = self.from.as_ref().map_or(Ok(0..0), |from| moments.find(from, 0))?.start;
@@ -75,6 +76,7 @@ impl Excerpt {
         if end <= start {
             return Err(ExcerptError::Reversed);
         }
+
         let mut chapters = trim(&narrated, start..end);
         if chapters.is_empty() {
             return Err(ExcerptError::Empty);
@@ -83,15 +85,7 @@ impl Excerpt {
             && let Some(poster) = self.narration.poster.as_ref()
         {
             let ms = moments.find(&poster.at, 0)?.start;
-            let poster = Chapter {
-                ms,
-                title: poster.title.clone(),
-                key: POSTER_KEY.to_owned(),
-                caption: Some(poster.says.clone()).filter(|says| !says.is_empty()),
-                cut_ms: Some(ms + 1),
-                hold_ms: STILL_MS,
-            };
-            chapters.insert(0, poster);
+            chapters.insert(0, poster_chapter(poster, ms));
         }
         Ok(chapters)
     }
@@ -116,6 +110,17 @@ fn trim(chapters: &[Chapter], Range { start, end }: Range<u64>) -> Vec<Chapter> 
             ..chapter.clone()
         });
     trimmed.collect()
+}
+
+fn poster_chapter(poster: &Poster, ms: u64) -> Chapter {
+    Chapter {
+        ms,
+        title: poster.title.clone(),
+        key: POSTER_KEY.to_owned(),
+        caption: Some(poster.says.clone()).filter(|says| !says.is_empty()),
+        cut_ms: Some(ms + 1),
+        hold_ms: STILL_MS,
+    }
 }
 
 /// Looks up the moments of one log.
@@ -155,6 +160,7 @@ impl Moments<'_> {
             self.named(name).into_iter().nth(number.parse::<usize>().ok()?.checked_sub(1)?)
         };
         let chapter = named.iter().find(is_preferred).or(named.first()).cloned().or_else(numbered);
+
         let time = parse_time(moment);
         let moment = moment.to_owned();
         match (chapter, time) {
@@ -181,6 +187,7 @@ impl Moments<'_> {
         let keyed: Vec<_> = spans(self.logged).filter(|(chapter, _)| chapter.key == name).collect();
         let matches = [keyed, titled(self.shown), titled(self.logged)];
         let matches = matches.into_iter().find(|matches| !matches.is_empty()).unwrap_or_default();
+
         // A narrated chapter includes the skipped ones after it.
         let with_skipped = |(chapter, span): (&Chapter, _)| {
             let is_same = |shown: &Chapter| (shown.ms, &shown.key) == (chapter.ms, &chapter.key);
@@ -203,6 +210,8 @@ fn parse_time(text: &str) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
 
     /// Describes the excerpt of the chapters a, b, c, a, b, which take one second each.
@@ -220,7 +229,7 @@ mod tests {
         let describe = |(chapter, span): (&Chapter, Range<u64>)| {
             format!("{} {}-{}", chapter.title, span.start, span.end.min(5000))
         };
-        Ok(spans(&chapters).map(describe).collect::<Vec<_>>().join(", "))
+        Ok(spans(&chapters).map(describe).join(", "))
     }
 
     #[test]

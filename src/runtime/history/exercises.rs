@@ -153,7 +153,8 @@ pub fn in_replay(run: &RunView) -> Option<ExerciseRecord> {
     for (_, event) in &run.exercise_events {
         let before = records.len();
         apply(&mut records, event, Timestamp::default());
-        is_set_up = is_set_up && records.len() == before || event.action == ExerciseAction::SetUp;
+        let is_same_exercise = records.len() == before;
+        is_set_up = event.action == ExerciseAction::SetUp || (is_set_up && is_same_exercise);
     }
     records.pop().filter(|record| is_set_up && record.end.is_none())
 }
@@ -173,7 +174,7 @@ fn apply(records: &mut Vec<ExerciseRecord>, event: &ExerciseEvent, time: Timesta
             ));
         }
         (ExerciseAction::SetupFailed, Some(record)) => {
-            record.nodes.retain(|known| known != node);
+            record.nodes.retain(|name| name != node);
             records.retain(|record| !record.nodes.is_empty());
         }
         (_, Some(record)) => record.apply(action, time),

@@ -36,14 +36,16 @@ pub fn log(query: &str) -> Result<PathBuf, FindError> {
 
 fn find_in(runs: &Path, query: &str) -> Result<PathBuf, FindError> {
     let path = PathBuf::from(query);
-    if query != "last" && (path.exists() && !path.is_dir() || query.contains('/')) {
+    if query != "last" && ((path.exists() && !path.is_dir()) || query.contains('/')) {
         return if path.exists() { Ok(path) } else { Err(FindError::NoFile(path)) };
     }
+
     let stamp: String = query.chars().filter(|c| !matches!(c, '-' | ':')).collect();
     let is_date = stamp.len() >= 8 && stamp.bytes().take(8).all(|b| b.is_ascii_digit());
     if query != "last" && !is_date {
         return Err(FindError::NoFile(path));
     }
+
     let logs = list_logs(runs)?;
     let Some((newest, last)) = logs.last() else { return Err(FindError::NoLogs(runs.to_owned())) };
     if query == "last" {
@@ -61,6 +63,7 @@ fn list_logs(runs: &Path) -> io::Result<Vec<(String, PathBuf)>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         other => other?,
     };
+
     let mut logs = Vec::new();
     for cluster in clusters {
         let cluster = cluster?.path();
@@ -77,6 +80,7 @@ fn list_logs(runs: &Path) -> io::Result<Vec<(String, PathBuf)>> {
             }
         }
     }
+
     logs.sort_by_cached_key(|(stem, path)| {
         // Break ties within one second by modification time.
         (
@@ -96,6 +100,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let runs = dir.path().join("runs");
         assert!(matches!(find_in(&runs, "last"), Err(FindError::NoLogs(_))));
+
         for file in [
             "a/20261121T120300Z.ndjson",
             "a/20261122T120300Z.ndjson",
@@ -108,6 +113,7 @@ mod tests {
             fs::write(runs.join(file), "{}\n").unwrap();
         }
         fs::write(runs.join("b/20261124T000000Z.ndjson"), "").unwrap();
+
         for (query, want) in [
             ("last", "a/20261123T090000Z.ndjson"),
             ("2026-11-22", "b/20261122T130000Z-2.ndjson"),
@@ -116,6 +122,7 @@ mod tests {
         ] {
             assert_eq!(find_in(&runs, query).unwrap(), runs.join(want), "{query}");
         }
+
         let file = runs.join("a/20261121T120300Z.ndjson");
         assert_eq!(find_in(&runs, file.to_str().unwrap()).unwrap(), file);
         assert!(matches!(find_in(&runs, "2025-01-01"), Err(FindError::NoMatch(..))));

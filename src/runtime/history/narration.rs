@@ -115,7 +115,8 @@ impl Narration {
     pub fn with_defaults(mut self) -> Self {
         for (key, says, hold_ms) in DEFAULTS {
             if self.chapter.iter().all(|entry| entry.at != key) {
-                let (at, says) = (key.to_owned(), says.to_owned());
+                let at = key.to_owned();
+                let says = says.to_owned();
                 self.chapter.push(ChapterCaption {
                     at,
                     title: None,
@@ -146,11 +147,12 @@ impl Narration {
             let nth = occurrences.entry(&chapter.key).and_modify(|nth| *nth += 1).or_insert(1);
             let entries = self.chapter.iter().filter(|entry| entry.at == chapter.key);
             let previous = narrated.last_mut().filter(|previous| previous.cut_ms.is_none());
+
             match (entries.take(*nth).last(), previous) {
                 (None, _) => narrated.push(chapter.clone()),
                 (Some(entry), Some(previous)) if entry.cut => previous.cut_ms = Some(chapter.ms),
                 (Some(entry), Some(previous)) if entry.skip => previous.hold_ms += entry.hold_ms,
-                (Some(entry), None) if entry.cut || entry.skip && index > 0 => {}
+                (Some(entry), None) if entry.cut || (entry.skip && index > 0) => {}
                 (Some(entry), None) if entry.skip => {
                     let title = LEAD_IN.to_owned();
                     narrated.push(Chapter { title, hold_ms: entry.hold_ms, ..chapter.clone() });

@@ -96,11 +96,12 @@ impl RunLog {
     /// # Errors
     /// If writing to the file fails.
     pub fn write(&mut self, event: &Record) -> io::Result<()> {
-        if self.bytes >= SOFT_LIMIT_BYTES && !is_essential(&event.event)
-            || self.bytes >= HARD_LIMIT_BYTES && !is_final(event)
+        if (self.bytes >= SOFT_LIMIT_BYTES && !is_essential(&event.event))
+            || (self.bytes >= HARD_LIMIT_BYTES && !is_final(event))
         {
             return Ok(());
         }
+
         let event = self.restamp(event.clone());
         let line = serde_json::to_vec(&event)?;
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
@@ -110,6 +111,7 @@ impl RunLog {
             self.last_ms += 1;
             self.offset_ms += 1;
         }
+
         if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
             let mark =
                 Record::new(event.ms, RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() });

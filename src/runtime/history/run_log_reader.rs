@@ -162,6 +162,7 @@ impl RunLogReader {
         } else if scan.unknown_events > 0 {
             notes.push(format!("Skipped {} events from a newer version.", scan.unknown_events));
         }
+
         match scan.bad_lines {
             Some((1, line)) => notes.push(format!("Skipped line {line}: it cannot be read.")),
             Some((count, line)) => notes
@@ -230,6 +231,7 @@ impl RunLogReader {
             state.apply(&record);
             defer_output(&mut state.state, &mut output_offsets, offset);
         }
+
         for (index, after) in output_offsets.iter().enumerate() {
             let before = snapshot.and_then(|s| s.outputs.get(index)).cloned().unwrap_or_default();
             let before = self
@@ -246,14 +248,31 @@ impl RunLogReader {
 
     /// Rebuilds the tail of a node's log from output offsets `before` and `after` a snapshot.
     fn node_log(&self, node: &MemberPlan, before: &[u64], after: &[u64]) -> VecDeque<String> {
+        let events =
+            self.last_output_events(after.iter().rev().chain(before.iter().rev()).copied());
+
+        // Replay the events into a one-node state, which builds the same log as the real run.
+        let mut started = self.started.clone();
+        started.members = vec![node.clone()];
+        let mut scratch = RunState::default();
+        scratch.apply(0, &RunEvent::RunStarted(started));
+        for event in events.iter().rev() {
+            scratch.apply(0, event);
+        }
+        scratch.nodes.pop().map(|n| n.log).unwrap_or_default()
+    }
+
+    /// Reads the events at `offsets`, which are newest first, until they fill a node's log.
+    fn last_output_events(&self, offsets: impl Iterator<Item = u64>) -> Vec<RunEvent> {
         let mut lines = Lines::new(self.source.clone(), 0, SEEK_CHUNK_BYTES);
         let mut events = Vec::new();
         let mut line_count = 0;
-        for offset in after.iter().rev().chain(before.iter().rev()) {
+        for offset in offsets {
             if line_count >= NodeState::LOG_LINES {
                 break;
             }
-            lines.seek(*offset);
+
+            lines.seek(offset);
             let line = match lines.next() {
                 Ok(Some(line)) => line,
                 Ok(None) => lines.tail(),
@@ -265,15 +284,7 @@ impl RunLogReader {
             }
             events.push(record.event);
         }
-        // Replay the events into a one-node state, which builds the same log as the real run.
-        let mut started = self.started.clone();
-        started.members = vec![node.clone()];
-        let mut scratch = RunState::default();
-        scratch.apply(0, &RunEvent::RunStarted(started));
-        for event in events.iter().rev() {
-            scratch.apply(0, event);
-        }
-        scratch.nodes.pop().map(|n| n.log).unwrap_or_default()
+        events
     }
 
     /// Returns the latest snapshot at or before `ms`.
@@ -355,6 +366,7 @@ impl Events {
                 (offset, parsed)
             };
             let Some(mut record) = parsed else { continue };
+
             let is_start = matches!(record.event, RunEvent::RunStarted(_));
             if is_start && self.seen_start && record.ms <= self.ms {
                 self.finished = true;
@@ -363,6 +375,7 @@ impl Events {
             if !is_start && !self.seen_start {
                 continue;
             }
+
             self.seen_start = true;
             record.ms = record.ms.max(self.ms);
             self.ms = record.ms;

@@ -123,6 +123,7 @@ mod tests {
             Gap { ms: 20_000, duration_ms: 2500 },
         ];
         let timeline = Timeline::new(&gaps, 30_000, Some(2000));
+
         assert_eq!(timeline.duration_ms(), 30_000 - 8000 - 500);
         for (run, shown) in [
             (0, 0),
@@ -145,6 +146,7 @@ mod tests {
         for shown in (0..=21_500).step_by(7) {
             assert_eq!(timeline.to_playback_ms(timeline.to_run_ms(shown)), shown);
         }
+
         let uncut = Timeline::new(&gaps, 30_000, None);
         assert_eq!(
             (uncut.duration_ms(), uncut.to_run_ms(7000), uncut.to_playback_ms(7000)),

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     cluster::{
-        Address, Cluster, ClusterName, Etcd, Login, MemberName, TlsPaths,
+        Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, MemberName, TlsPaths, Token,
         file::{self, flag_name},
     },
     event::observation::KnownMember,
@@ -50,62 +50,89 @@ pub(super) fn describe(
     mut nodes: Vec<Node>,
 ) -> Result<Discovery, ImportError> {
     nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
-    let jump = nodes.iter().find_map(|node| node.jump.clone());
-    // An `ssh_host` keeps the members that were reached directly independent of the jump host.
-    for Node { member, .. } in nodes.iter_mut().filter(|n| n.jump.is_none() && n.survey.is_ok()) {
-        if member.jump_host(jump.as_deref()).is_some() {
-            member.ssh_host = Some(member.host());
-        }
-    }
+    let jump = choose_jump_host(&mut nodes);
+
     let surveyed: Vec<_> =
         nodes.iter().filter_map(|node| Some((node, node.survey.as_ref().ok()?))).collect();
-    let all_facts = || surveyed.iter().map(|(_, survey)| &survey.facts);
+    let all_facts: Vec<_> = surveyed.iter().map(|(_, survey)| &survey.facts).collect();
     let Some((_, first)) = surveyed.first() else {
         return Err(ImportError::Unsupported("its own member list does not name it".to_owned()));
     };
-    let token = setting(&first.facts, "ETCD_INITIAL_CLUSTER_TOKEN").and_then(|t| t.parse().ok());
-    let token = token.map_or_else(|| DEFAULT_TOKEN.parse(), Ok);
+
     let cluster = Cluster {
         name,
-        token: token.map_err(|why| ImportError::Unsupported(format!("the token {why}")))?,
+        token: token(&first.facts)?,
         login,
         tls: tls_paths("kubernetes.pem", "kubernetes-key.pem"),
         data_dir: file::DATA_DIR.into(),
         members: nodes.iter().map(|node| node.member.clone()).collect(),
     };
-    let is_packaged = |facts: &Facts| {
-        facts.installed.is_some() && facts.process.iter().all(|p| p.executable == "/usr/bin/etcd")
-    };
-    let newest = all_facts().filter_map(|facts| facts.running.as_ref()?.version).max();
+
     let mut found = Discovery {
         cluster,
-        etcd: Etcd { version: newest.filter(|_| !all_facts().all(is_packaged)), ..Etcd::default() },
-        obstacle: surveyed.iter().find_map(|(node, survey)| {
-            let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
-            Some(format!("{}: {why}", node.member.name))
-        }),
-        needs_tls_move: all_facts().any(Facts::needs_tls_move),
-        needs_takeover: all_facts().any(Facts::is_foreign),
+        etcd: Etcd { version: version_to_pin(&all_facts), ..Etcd::default() },
+        obstacle: takeover_obstacle(&surveyed),
+        needs_tls_move: all_facts.iter().any(|facts| facts.needs_tls_move()),
+        needs_takeover: all_facts.iter().any(|facts| facts.is_foreign()),
         notes: member_notes(&running, &nodes),
         running,
         jump,
         extra_names: Vec::new(),
         client_addresses: by_member(&surveyed, client_address::to_import),
         client_listeners: by_member(&surveyed, client_address::foreign_listener),
-        applied: all_facts()
+        applied: all_facts
+            .iter()
             .filter_map(|facts| facts.applied.clone())
             .max_by_key(|file| file.serial),
         certificates: BTreeMap::new(),
         keys: Vec::new(),
     };
     found.validate().map_err(ImportError::Unsupported)?;
-    found.set_data_dir(&all_facts().map(data_dir).collect());
-    found.add_settings(&all_facts().collect::<Vec<_>>());
+
+    found.set_data_dir(&all_facts.iter().copied().map(data_dir).collect());
+    found.add_settings(&all_facts);
     // Without it, the first `up` would remove the timers that quorate has installed.
-    let schedule = all_facts().find_map(|facts| facts.backup_schedule.as_ref());
+    let schedule = all_facts.iter().find_map(|facts| facts.backup_schedule.as_ref());
     found.etcd.backup = schedule.map(crate::logic::steps::backup::schedule::policy_of);
     found.add_certificates(&nodes, &surveyed)?;
     Ok(found)
+}
+
+/// Returns the jump host that any member needs. An `ssh_host` keeps the members that were reached
+/// directly independent of it.
+fn choose_jump_host(nodes: &mut [Node]) -> Option<String> {
+    let jump = nodes.iter().find_map(|node| node.jump.clone());
+    for Node { member, .. } in nodes.iter_mut().filter(|n| n.jump.is_none() && n.survey.is_ok()) {
+        if member.jump_host(jump.as_deref()).is_some() {
+            member.ssh_host = Some(member.host());
+        }
+    }
+    jump
+}
+
+fn token(facts: &Facts) -> Result<Token, ImportError> {
+    if let Some(Ok(token)) = setting(facts, "ETCD_INITIAL_CLUSTER_TOKEN").map(str::parse) {
+        return Ok(token);
+    }
+    DEFAULT_TOKEN.parse().map_err(|why| ImportError::Unsupported(format!("the token {why}")))
+}
+
+/// The newest running version, unless all members run the package's etcd.
+fn version_to_pin(all_facts: &[&Facts]) -> Option<EtcdVersion> {
+    let are_packaged = all_facts.iter().all(|facts| {
+        facts.installed.is_some() && facts.process.iter().all(|p| p.executable == "/usr/bin/etcd")
+    });
+    if are_packaged {
+        return None;
+    }
+    all_facts.iter().filter_map(|facts| facts.running.as_ref()?.version).max()
+}
+
+fn takeover_obstacle(surveyed: &[(&Node, &NodeSurvey)]) -> Option<String> {
+    surveyed.iter().find_map(|(node, survey)| {
+        let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
+        Some(format!("{}: {why}", node.member.name))
+    })
 }
 
 fn by_member<T>(
@@ -122,6 +149,14 @@ fn setting<'a>(facts: &'a Facts, variable: &str) -> Option<&'a str> {
     facts.process.as_ref()?.setting(variable)
 }
 
+/// Whether the variable is a flag of etcd that `[etcd.settings]` can have.
+fn is_importable(variable: &str) -> bool {
+    !settings::is_managed(variable)
+        && !variable.ends_with("_AUTO_TLS")
+        && !CLIENT_PAIR.contains(&variable)
+        && !NOT_FLAGS.iter().any(|word| variable.contains(word))
+}
+
 fn tls_paths(cert: &str, key: &str) -> TlsPaths {
     TlsPaths { ca: "ca.pem".into(), cert: cert.into(), key: key.into() }
 }
@@ -136,6 +171,7 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
     let mut notes: Vec<_> = unstarted
         .map(|listed| format!("Member {} has never started, so it is not in the file.", listed.id))
         .collect();
+
     for Node { listed, member, jump, survey } in members {
         let name = &member.name;
         if listed.name != name.as_str() {
@@ -144,15 +180,18 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
                 listed.name
             ));
         }
-        notes.extend(jump.iter().map(|host| {
-            format!("{name} is reached through {host}, because SSH to it fails from this computer.")
-        }));
-        notes.extend(match survey {
-            Ok(survey) => {
-                survey.problem.as_ref().map(|why| format!("{name} does not serve: {why}."))
+        if let Some(host) = jump {
+            notes.push(format!(
+                "{name} is reached through {host}, because SSH to it fails from this computer."
+            ));
+        }
+        match survey {
+            Ok(NodeSurvey { problem: None, .. }) => {}
+            Ok(NodeSurvey { problem: Some(why), .. }) => {
+                notes.push(format!("{name} does not serve: {why}."));
             }
-            Err(why) => Some(format!("{name} was not checked: {why}.")),
-        });
+            Err(why) => notes.push(format!("{name} was not checked: {why}.")),
+        }
     }
     notes
 }
@@ -191,21 +230,19 @@ impl Discovery {
         let processes = all_facts.iter().filter_map(|facts| facts.process.as_ref());
         let rejected = all_facts.iter().flat_map(|facts| facts.inspection.rejected.keys());
         let rejected: BTreeSet<_> = rejected.cloned().collect();
-        let (mut left_out, mut ignored) = (BTreeSet::new(), BTreeSet::new());
+
+        let mut left_out = BTreeSet::new();
+        let mut ignored = BTreeSet::new();
         for (variable, value) in processes.flat_map(|process| &process.settings) {
             let flag = flag_name(variable);
-            if settings::is_managed(variable)
-                || variable.ends_with("_AUTO_TLS")
-                || CLIENT_PAIR.contains(&variable.as_str())
-                || NOT_FLAGS.iter().any(|word| variable.contains(word))
-                || self.etcd.settings.contains_key(&flag)
-            {
+            if !is_importable(variable) || self.etcd.settings.contains_key(&flag) {
                 continue;
             }
             if rejected.contains(&flag) {
                 ignored.insert(flag);
                 continue;
             }
+
             let is_shared = all_facts.iter().all(|facts| setting(facts, variable) == Some(value));
             let is_word = flag.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
             self.etcd.settings.insert(flag.clone(), value.clone());
@@ -215,12 +252,15 @@ impl Discovery {
                 left_out.insert(flag);
             }
         }
+
         for (flags, note) in [
             (left_out, "These settings stay on the nodes, outside the file"),
             (ignored, "This etcd does not know these settings, so they are not in the file"),
         ] {
             let flags = Vec::from_iter(flags).join(", ");
-            self.notes.extend((!flags.is_empty()).then(|| format!("{note}: {flags}.")));
+            if !flags.is_empty() {
+                self.notes.push(format!("{note}: {flags}."));
+            }
         }
     }
 
@@ -233,44 +273,62 @@ impl Discovery {
     ) -> Result<(), ImportError> {
         let Some(&(first_node, first)) = surveyed.first() else { return Ok(()) };
         let pem = |setting| first.certificates.get(setting);
-        let (peer_ca, client_ca) = (pem(PEER_CA), pem(CLIENT_CA));
-        let has_two_cas = peer_ca.zip(client_ca).is_some_and(|(peers, clients)| peers != clients);
+        let peer_ca = pem(PEER_CA);
+        let client_ca = pem(CLIENT_CA);
+        let has_two_cas = peer_ca.is_some() && client_ca.is_some() && peer_ca != client_ca;
         let has_client_pair = has_two_cas && pem(CLIENT_PAIR[0]).is_some();
         let has_peer_pair = peer_ca.and(pem(PEER_PAIR[0])).is_some();
+
         let (ca, mut pair) = if has_peer_pair && (!has_two_cas || has_client_pair) {
             (peer_ca, PEER_PAIR)
         } else {
             (client_ca.or(peer_ca), SERVER_PAIR)
         };
-        let Some(ca) = ca.filter(|_| pem(SERVER_PAIR[0]).is_some()) else {
+        let (Some(ca), Some(_)) = (ca, pem(SERVER_PAIR[0])) else {
             self.obstacle = Some("its clients do not connect with TLS and a CA".to_owned());
             return Ok(());
         };
+
         if pair == SERVER_PAIR {
             self.obstacle.get_or_insert_with(|| "its peers and clients share no CA".to_owned());
         } else {
             let choice = server_certificate::keep_names(surveyed, nodes.len());
-            (pair, self.extra_names) = (choice.pair, choice.extra_names);
+            pair = choice.pair;
+            self.extra_names = choice.extra_names;
             self.notes.extend(choice.notes);
         }
+
         self.certificates.insert("ca.pem".to_owned(), ca.clone());
-        let distinct: BTreeSet<_> =
-            surveyed.iter().map(|(_, s)| s.certificates.get(pair[0])).collect();
-        let is_shared = distinct.len() == 1 && (surveyed.len() > 1 || nodes.len() == 1);
-        if !is_shared {
-            self.cluster.tls = tls_paths("{member}.crt", "{member}.key");
-        }
-        for node in nodes.iter().filter(|node| !is_shared || node.member == first_node.member) {
-            let tls = &self.cluster.tls;
-            let name = &node.member.name;
-            self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)])?;
-        }
+        self.add_member_pairs(nodes, surveyed, pair)?;
         if has_client_pair && let Some(client_ca) = client_ca {
             self.etcd.client_ca = Some("client-ca.pem".into());
             self.certificates.insert("client-ca.pem".to_owned(), client_ca.clone());
             self.add_pair(first_node, CLIENT_PAIR, Client::Operator.pair(&self.cluster))?;
         }
         self.add_root_user(surveyed);
+        Ok(())
+    }
+
+    /// Adds one pair if all members share it, or else each member's own.
+    fn add_member_pairs(
+        &mut self,
+        nodes: &[Node],
+        surveyed: &[(&Node, &NodeSurvey)],
+        pair: PairSettings,
+    ) -> Result<(), ImportError> {
+        let Some((first_node, _)) = surveyed.first() else { return Ok(()) };
+        let distinct: BTreeSet<_> =
+            surveyed.iter().map(|(_, s)| s.certificates.get(pair[0])).collect();
+        let is_shared = distinct.len() == 1 && (surveyed.len() > 1 || nodes.len() == 1);
+        if !is_shared {
+            self.cluster.tls = tls_paths("{member}.crt", "{member}.key");
+        }
+
+        for node in nodes.iter().filter(|node| !is_shared || node.member == first_node.member) {
+            let tls = &self.cluster.tls;
+            let name = &node.member.name;
+            self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)])?;
+        }
         Ok(())
     }
 
@@ -302,8 +360,10 @@ impl Discovery {
         let process = survey.facts.process.as_ref();
         let key =
             process.and_then(|process| process.setting(key).map(|key| (process.path(key), key)));
-        let (pem, (source, path)) = (survey.certificates.get(cert).zip(key))
-            .ok_or_else(|| missing(format!("it does not set {}", flag_name(cert))))?;
+        let (Some(pem), Some((source, path))) = (survey.certificates.get(cert), key) else {
+            return Err(missing(format!("it does not set {}", flag_name(cert))));
+        };
+
         let files = files.map(|file| file.display().to_string());
         self.certificates.insert(files[0].clone(), pem.clone());
         self.keys.push(RemoteKey { member: member.clone(), path: path.to_owned(), source, files });

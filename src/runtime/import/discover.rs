@@ -18,8 +18,11 @@ use crate::{
         script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
             self, Facts,
+            facts::RunningEtcd,
             inspect::{self, Inspection},
-            local_etcd, settings,
+            local_etcd,
+            process::Process,
+            settings,
         },
     },
     pki::pem,
@@ -34,6 +37,9 @@ use crate::{
 
 /// A hostile member list must not start thousands of logins.
 const MAX_MEMBERS: usize = 15;
+
+/// PEM files, by the setting that names each.
+type Certificates = BTreeMap<&'static str, Vec<u8>>;
 
 /// The machine to start from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +64,22 @@ impl Entry {
         };
         Err(ImportError::Login(format!("the host {why}")))
     }
+
+    /// A stand-in for the machine's member, for the first login.
+    fn as_member(&self) -> Result<Member, ImportError> {
+        let name = label(&self.host).parse().or_else(|_| "host".parse());
+        Ok(Member {
+            name: name.map_err(|error| unsupported(&error))?,
+            // Only the member list has the address, and a login by `ssh_host` needs none.
+            address: "127.0.0.1".parse().map_err(|error| unsupported(&error))?,
+            login: self.login.clone(),
+            ssh_host: Some(self.host.clone()),
+        })
+    }
+
+    fn error(&self, reason: String) -> ImportError {
+        ImportError::Host { host: self.host.clone(), reason }
+    }
 }
 
 /// Finds the cluster of the etcd on `entry`, and names it after `folder_name`. Reads no key.
@@ -69,63 +91,95 @@ pub fn discover(
     entry: &Entry,
     folder_name: &str,
 ) -> Result<Discovery, ImportError> {
-    let unsupported = |error: &dyn ToString| ImportError::Unsupported(error.to_string());
     let name: ClusterName =
         label(folder_name).parse().or_else(|_| "etcd".parse()).map_err(|e| unsupported(&e))?;
-    let failed = |reason: String| ImportError::Host { host: entry.host.clone(), reason };
-    let first = Member {
-        name: label(&entry.host)
-            .parse()
-            .or_else(|_| "host".parse())
-            .map_err(|e| unsupported(&e))?,
-        // Only the member list has the address, and a login by `ssh_host` needs none.
-        address: "127.0.0.1".parse().map_err(|error| unsupported(&error))?,
-        login: entry.login.clone(),
-        ssh_host: Some(entry.host.clone()),
-    };
-    let mut connection =
-        connector.connect(&first, &Cancel::default()).map_err(|failure| failed(failure.reason))?;
+    let mut connection = connector
+        .connect(&entry.as_member()?, &Cancel::default())
+        .map_err(|failure| entry.error(failure.reason))?;
     let host = connection.host.as_mut();
-    let survey = survey_node(host).map_err(failed)?;
-    if survey.facts.process.is_none() {
-        return Err(ImportError::NotRunning(entry.host.clone()));
-    }
+    let survey = survey_entry(host, entry)?;
+
     let reason = survey.problem.clone().unwrap_or_default();
-    let find_etcdctl =
-        local_etcd::process_ctl(&survey.facts).line(r#"command -v "$etcdctl""#).build();
-    if survey.problem.is_some() && run(host, &find_etcdctl).map_err(failed)?.is_empty() {
-        return Err(ImportError::NoEtcdctl(entry.host.clone()));
-    }
     let unlisted =
         || ImportError::NoMemberList { host: entry.host.clone(), reason: reason.clone() };
     let mut running = members::first_list(&survey.facts).ok_or_else(unlisted)?;
     if running.members.len() > MAX_MEMBERS {
         return Err(ImportError::TooManyMembers(running.members.len()));
     }
+
     let mut logins = Vec::new();
     for listed in running.members.iter().filter(|listed| !listed.name.is_empty()) {
         let own_facts = (listed.id == running.id).then_some(&survey.facts);
-        let name = member_name(listed)?;
-        let address = address(host, listed, own_facts)?;
-        let ssh_host = match own_facts {
-            Some(_) => Some(entry.host.clone()).filter(|host| *host != address.to_string()),
-            None => Settings::for_alias(name.as_str()).ok().flatten().map(|_| name.to_string()),
-        };
-        // The first host's entry in ssh's configuration does not apply to the others' addresses.
-        let needs_user = ssh_host.is_none() && entry.login.user.is_none();
-        let login =
-            needs_user.then(|| Login::of(&connection.user).ok()).flatten().unwrap_or_default();
-        logins.push((listed, Member { name, address, login, ssh_host }));
+        logins.push((listed, to_member(host, entry, &connection.user, listed, own_facts)?));
     }
-    let mut own_survey = Some(survey);
-    let logins = logins
-        .into_iter()
-        .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
-    let nodes = in_parallel(logins, |(listed, member, known)| {
-        let (jump, survey) = known.map_or_else(
-            || log_in_and_survey(connector, entry, &member),
-            |survey| (None, Ok(survey)),
-        );
+
+    let mut nodes = survey_members(connector, entry, &running, logins, survey)?;
+    members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
+    describe(name, entry.login.clone(), running, nodes)
+}
+
+fn unsupported(error: &dyn ToString) -> ImportError {
+    ImportError::Unsupported(error.to_string())
+}
+
+/// Surveys the first machine, which must run etcd.
+fn survey_entry(host: &mut dyn Host, entry: &Entry) -> Result<NodeSurvey, ImportError> {
+    let survey = survey_node(host).map_err(|reason| entry.error(reason))?;
+    if survey.facts.process.is_none() {
+        return Err(ImportError::NotRunning(entry.host.clone()));
+    }
+
+    if survey.problem.is_some() {
+        let find_etcdctl =
+            local_etcd::process_ctl(&survey.facts).line(r#"command -v "$etcdctl""#).build();
+        if run(host, &find_etcdctl).map_err(|reason| entry.error(reason))?.is_empty() {
+            return Err(ImportError::NoEtcdctl(entry.host.clone()));
+        }
+    }
+    Ok(survey)
+}
+
+/// Describes how to log in to a listed member. `host` is the first machine, and `user` is logged in
+/// there. `own_facts` are given only for that machine's own member.
+fn to_member(
+    host: &mut dyn Host,
+    entry: &Entry,
+    user: &str,
+    listed: &KnownMember,
+    own_facts: Option<&Facts>,
+) -> Result<Member, ImportError> {
+    let name = member_name(listed)?;
+    let address = address(host, listed, own_facts)?;
+    let ssh_host = match own_facts {
+        Some(_) => Some(entry.host.clone()).filter(|host| *host != address.to_string()),
+        None => Settings::for_alias(name.as_str()).ok().flatten().map(|_| name.to_string()),
+    };
+
+    // The first host's entry in ssh's configuration does not apply to the others' addresses.
+    let needs_user = ssh_host.is_none() && entry.login.user.is_none();
+    let login = if needs_user { Login::of(user).unwrap_or_default() } else { Login::default() };
+    Ok(Member { name, address, login, ssh_host })
+}
+
+/// Surveys all members in parallel, except the one that `entry_survey` already covers.
+fn survey_members(
+    connector: &SshConnector,
+    entry: &Entry,
+    running: &RunningEtcd,
+    logins: Vec<(&KnownMember, Member)>,
+    entry_survey: NodeSurvey,
+) -> Result<Vec<Node>, ImportError> {
+    let mut entry_survey = Some(entry_survey);
+    let jobs = logins.into_iter().map(|(listed, member)| {
+        let existing = if listed.id == running.id { entry_survey.take() } else { None };
+        ((listed, member), existing)
+    });
+
+    let nodes = in_parallel(jobs, |((listed, member), existing)| {
+        let (jump, survey) = match existing {
+            Some(survey) => (None, Ok(survey)),
+            None => log_in_and_survey(connector, entry, &member),
+        };
         let survey = survey.and_then(|survey| match &survey.facts.process {
             None => Err("its etcd is not running".to_owned()),
             Some(_) if members::matches(listed, running.cluster, &survey.facts) => Ok(survey),
@@ -133,10 +187,9 @@ pub fn discover(
         });
         Node { listed: listed.clone(), member, jump, survey }
     });
+
     let nodes: Result<Vec<_>, _> = nodes.into_iter().collect();
-    let mut nodes = nodes.map_err(|_| failed("internal error; report it".to_owned()))?;
-    members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
-    describe(name, entry.login.clone(), running, nodes)
+    nodes.map_err(|_| entry.error("internal error; report it".to_owned()))
 }
 
 /// The member's address may be on a private network, so the first machine is tried as a jump host.
@@ -155,6 +208,7 @@ fn log_in_and_survey(
         Err(failure) if failure.retryable && member.ssh_host.is_none() => {}
         Err(failure) => return (None, Err(failure.reason)),
     }
+
     let jump = Some(entry.host.clone());
     match connect(jump.clone()) {
         Ok(mut connection) => (jump, survey_node(connection.host.as_mut())),
@@ -174,11 +228,35 @@ fn log_in_and_survey(
 
 fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
     let mut facts = observe::survey_alone(host).map_err(|error| error.to_string())?;
+
+    let Some(process) = facts.process.clone() else {
+        return Ok(NodeSurvey { facts, certificates: BTreeMap::new(), problem: None });
+    };
+    let (certificates, expired) = read_certificates(host, &facts, &process)?;
+
+    let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
+    let problem = match &answer {
+        Ok(running) if running.quorum => None,
+        _ if expired.is_some() => expired,
+        Ok(_) => Some("it has no quorum".to_owned()),
+        Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),
+    };
+    facts.running = answer.ok();
+
+    let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
+    let unmanaged = unmanaged.map(|(key, value)| (flag_name(key), value.clone())).collect();
+    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &unmanaged))?);
+    Ok(NodeSurvey { facts, certificates, problem })
+}
+
+/// The node's certificates by their setting, and a description of the first one that has expired.
+fn read_certificates(
+    host: &mut dyn Host,
+    facts: &Facts,
+    process: &Process,
+) -> Result<(Certificates, Option<String>), String> {
     let mut certificates = BTreeMap::new();
     let mut expired = None;
-    let Some(process) = facts.process.clone() else {
-        return Ok(NodeSurvey { facts, certificates, problem: None });
-    };
     let now = Asn1Time::days_from_now(0).map_err(|error| error.to_string())?;
     for setting in [PEER_CA, CLIENT_CA, PEER_PAIR[0], SERVER_PAIR[0], CLIENT_PAIR[0]] {
         let Some(path) = process.setting(setting) else { continue };
@@ -191,6 +269,7 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         }
         certificates.insert(setting, pem);
     }
+
     if facts.has_root_user() {
         let pem =
             pem::normalize(run(host, &survey::read_pem(ROOT_USER_CERT, "CERTIFICATE"))?.as_bytes());
@@ -198,19 +277,7 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
             certificates.insert(ROOT_USER_CERT, pem);
         }
     }
-
-    let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
-    let problem = match &answer {
-        Ok(running) if running.quorum => None,
-        _ if expired.is_some() => expired,
-        Ok(_) => Some("it has no quorum".to_owned()),
-        Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),
-    };
-    facts.running = answer.ok();
-    let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
-    let unmanaged = unmanaged.map(|(key, value)| (flag_name(key), value.clone())).collect();
-    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &unmanaged))?);
-    Ok(NodeSurvey { facts, certificates, problem })
+    Ok((certificates, expired))
 }
 
 /// Names are resolved on the node, because this computer may have other name servers.

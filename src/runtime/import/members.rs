@@ -13,7 +13,9 @@ pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
     if let Some(running) = facts.running.as_ref().filter(|running| !running.members.is_empty()) {
         return Some(running.clone());
     }
-    let (process, (id, cluster)) = facts.process.as_ref().zip(facts.owner())?;
+
+    let process = facts.process.as_ref()?;
+    let (id, cluster) = facts.owner()?;
     let own_name = process.setting("ETCD_NAME").unwrap_or("default");
     let mut members: Vec<KnownMember> = Vec::new();
     for (name, url) in
@@ -30,6 +32,7 @@ pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
             }),
         }
     }
+
     // A member that quorate has set up names only itself, whatever the size of its cluster.
     (members.len() > 1 && members.iter().any(|member| member.id == id))
         .then(|| RunningEtcd::without_status(cluster, id, members))

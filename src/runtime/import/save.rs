@@ -36,6 +36,7 @@ pub fn save(
     let dir = file.parent().unwrap_or(Path::new("."));
     let text = found.text();
     let lock_path = cluster_lock::lock_path(file);
+
     if file.exists()
         && input_file::read(file, FileKind::CLUSTER).map_err(failed(file))? != text.as_bytes()
     {
@@ -53,18 +54,24 @@ pub fn save(
     fs::create_dir_all(dir).map_err(failed(dir))?;
     gitignore::cover_keys(dir, set.keys()).map_err(failed(dir))?;
     set.missing_in(dir).write_set(dir)?;
+
     // Without the lock, the file could be mistaken for a new cluster, so the file comes last.
     if lock.is_none() {
-        let members = found.running.members.iter().cloned().map(LockedMember::from).collect();
-        let mut lock = ClusterLock::new(found.running.cluster, members);
-        lock.index = found.running.quorum.then_some(found.running.index);
-        lock.lacks_certificates = found.certificates.is_empty();
-        lock.has_unknown_clients = !lock.lacks_certificates;
-        lock.client_listeners.clone_from(&found.client_listeners);
-        // The file describes the nodes as they are, so it has seen every earlier run.
-        (lock.serial, lock.digest) =
-            found.applied.as_ref().map(|file| (file.serial, file.digest.to_string())).unzip();
-        cluster_lock::write(file, Some(&lock)).map_err(failed(&lock_path))?;
+        cluster_lock::write(file, Some(&new_lock(found))).map_err(failed(&lock_path))?;
     }
     atomic_file::write(file, text.as_bytes()).map_err(failed(file))
+}
+
+fn new_lock(found: &Discovery) -> ClusterLock {
+    let members = found.running.members.iter().cloned().map(LockedMember::from).collect();
+    let mut lock = ClusterLock::new(found.running.cluster, members);
+    lock.index = found.running.quorum.then_some(found.running.index);
+    lock.lacks_certificates = found.certificates.is_empty();
+    lock.has_unknown_clients = !lock.lacks_certificates;
+    lock.client_listeners.clone_from(&found.client_listeners);
+
+    // The file describes the nodes as they are, so it has seen every earlier run.
+    lock.serial = found.applied.as_ref().map(|file| file.serial);
+    lock.digest = found.applied.as_ref().map(|file| file.digest.to_string());
+    lock
 }

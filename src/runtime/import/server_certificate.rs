@@ -26,8 +26,9 @@ pub(super) fn keep_names(surveyed: &[(&Node, &NodeSurvey)], member_count: usize)
     if lost.is_empty() {
         return choice;
     }
+
     let distinct: BTreeSet<_> = surveyed.iter().map(|(_, s)| certificate(s, SERVER_PAIR)).collect();
-    let has_all = surveyed.len() == member_count || surveyed.len() > 1 && distinct.len() == 1;
+    let has_all = surveyed.len() == member_count || (surveyed.len() > 1 && distinct.len() == 1);
     if has_all && surveyed.iter().all(|(node, survey)| suits_peers(node, survey)) {
         choice.pair = SERVER_PAIR;
         choice.notes.push(format!(
@@ -36,24 +37,33 @@ pub(super) fn keep_names(surveyed: &[(&Node, &NodeSurvey)], member_count: usize)
         ));
         return choice;
     }
+
     choice.extra_names = lost.iter().filter_map(|name| name.parse().ok()).collect();
+    choice.notes = lost_name_notes(lost);
+    choice
+}
+
+/// Explains what a takeover needs for the names that only the server certificates have.
+fn lost_name_notes(lost: Vec<String>) -> Vec<String> {
     let (valid, invalid): (Vec<_>, Vec<_>) =
         lost.into_iter().partition(|name| name.parse::<ExtraName>().is_ok());
+
+    let mut notes = Vec::new();
     if !valid.is_empty() {
-        choice.notes.push(format!(
+        notes.push(format!(
             "Only the server certificates have {}, so the file keeps that in extra_names. A takeover \
              issues new certificates, and needs the CA's key as ca-key.pem beside ca.pem.",
             valid.join(", ")
         ));
     }
     if !invalid.is_empty() {
-        choice.notes.push(format!(
+        notes.push(format!(
             "The server certificates have names that quorate cannot issue: {}. A takeover needs \
              certificates from your CA that have them.",
             invalid.join(", ")
         ));
     }
-    choice
+    notes
 }
 
 fn certificate(survey: &NodeSurvey, [setting, _]: PairSettings) -> &[u8] {

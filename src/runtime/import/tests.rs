@@ -52,8 +52,10 @@ fn node(n: u64) -> Node {
         data_dir: Some("/srv/kv".to_owned()),
         ..Process::default()
     };
+
     let facts = Facts { process: Some(process), running: Some(running(&[])), ..Facts::default() };
     let certificates = PEM.into_iter().zip(["ca", "ca", "peer", "server"].map(Vec::from)).collect();
+
     let name = format!("n{n}");
     let address = format!("10.0.0.{n}").parse().unwrap();
     Node {
@@ -167,7 +169,7 @@ fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
             set(node, "ETCD_UNSUPPORTED_ARCH", "arm64");
             let facts = &mut node.survey.as_mut().unwrap().facts;
             facts.arch = "aarch64".to_owned();
-            facts.installed = version.filter(|_| is_package);
+            facts.installed = if is_package { version } else { None };
             facts.running.as_mut().unwrap().version = version;
         });
         let obstacle = found.unwrap().obstacle.map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));

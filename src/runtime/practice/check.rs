@@ -76,6 +76,7 @@ fn run_script(options: &Options, mode: Mode, running: usize) -> Vec<Check> {
         Mode::Rootless => "rootless",
         Mode::Root | Mode::Sudo => "root",
     };
+
     let lab_dir = LabDir::open(&options.dir);
     let settings = lab_dir.as_ref().and_then(LabDir::settings);
     let settings = settings.as_ref();
@@ -85,6 +86,7 @@ fn run_script(options: &Options, mode: Mode, running: usize) -> Vec<Check> {
     let machines = options.machines.or(settings.map(|s| s.machines)).or(named);
     let to_boot = machines.unwrap_or(super::DEFAULT_MACHINES).saturating_sub(running);
     let bridge = lab_dir.as_ref().map(network::bridge_name).unwrap_or_default();
+
     let args = [
         kind,
         &options.dir.to_string_lossy(),
@@ -93,6 +95,7 @@ fn run_script(options: &Options, mode: Mode, running: usize) -> Vec<Check> {
         &subnet.to_string(),
         &network::conflicting_interface(subnet, &bridge).unwrap_or_default(),
     ];
+
     let Ok(lines) = command::run("sh", &[&["-c", SCRIPT, "computer.sh"], &args[..]].concat())
     else {
         let message = "this computer could not be checked";

@@ -13,7 +13,7 @@ use std::{
     fs,
     io::{BufRead, BufReader},
     path::Path,
-    process::Stdio,
+    process::{ChildStderr, Stdio},
 };
 
 use super::{
@@ -48,6 +48,7 @@ pub(super) fn build(
     if is_built(lab_dir, release) {
         return Ok(());
     }
+
     fs::create_dir_all(lab_dir.images()).with_path(&lab_dir.images())?;
     let staging_dir = lab_dir.images().join(format!("{release}.new"));
     remove(&staging_dir)?;
@@ -57,6 +58,7 @@ pub(super) fn build(
     } else {
         bootstrap(&staging_dir, release, progress)?;
     }
+
     progress(Progress {
         percent: 97,
         activity: "preparing the machines' package mirror".to_owned(),
@@ -64,6 +66,7 @@ pub(super) fn build(
     repository::index(&staging_dir, release)?;
     progress(Progress { percent: 99, activity: "configuring the image".to_owned() });
     customize::customize(&staging_dir)?;
+
     // Otherwise, a power cut could leave empty files in an image that looks complete.
     command::run("sync", &["--file-system".as_ref(), staging_dir.as_os_str()])?;
     fs::rename(&staging_dir, lab_dir.image(release)).with_path(&staging_dir)?;
@@ -85,26 +88,16 @@ fn bootstrap(
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = command.spawn().map_err(|e| command::spawn_error("setpriv", &command, &e))?;
 
-    let mut gauge = gauge::Gauge::default();
-    let mut output: Vec<String> = Vec::new();
-    if let Some(stderr) = child.stderr.take() {
-        for line in BufReader::new(stderr).split(b'\n').map_while(Result::ok) {
-            let line = sanitize::line(&line);
-            if let Some(step) = gauge.read(&line) {
-                progress(step);
-            }
-            output.push(line);
-            if output.len() > 400 {
-                output.drain(..200);
-            }
-        }
-    }
-
+    let output = match child.stderr.take() {
+        Some(stderr) => follow_output(stderr, progress),
+        None => Vec::new(),
+    };
     let status = child.wait().with_path(root)?;
     remove(&keyring)?;
     if status.success() {
         return Ok(());
     }
+
     let errors: Vec<_> =
         output.iter().filter(|l| l.starts_with("E: ") || l.starts_with("W: ")).cloned().collect();
     let message = if errors.is_empty() { output.join("\n") } else { errors.join("\n") };
@@ -112,4 +105,21 @@ fn bootstrap(
     let mut shown = command::command("mmdebstrap");
     shown.arg(release.code_name()).arg(root);
     Err(command::exit_error(&shown, status, &command::last_lines(&message, 6)))
+}
+
+/// Reports progress until `stderr` ends, and returns its last few hundred lines.
+fn follow_output(stderr: ChildStderr, progress: &mut dyn FnMut(Progress)) -> Vec<String> {
+    let mut gauge = gauge::Gauge::default();
+    let mut output = Vec::new();
+    for line in BufReader::new(stderr).split(b'\n').map_while(Result::ok) {
+        let line = sanitize::line(&line);
+        if let Some(step) = gauge.read(&line) {
+            progress(step);
+        }
+        output.push(line);
+        if output.len() > 400 {
+            output.drain(..200);
+        }
+    }
+    output
 }

@@ -47,12 +47,20 @@ pub(super) fn provision(
     {
         *source = Source::Folder(fetch(lab_dir, *version)?);
     }
+
     let cluster = cluster(lab_dir, settings, machines)?;
+    issue_certificates(lab_dir, &cluster)?;
+    let text = file::write_all(&cluster, &etcd.unwrap_or_default());
+    lab_dir.write(CLUSTER_FILE, text.as_bytes(), 0o644)
+}
+
+fn issue_certificates(lab_dir: &LabDir, cluster: &Cluster) -> Result<(), Error> {
     let certificate_error = |e: &dyn std::error::Error| Error::Certificates(e.to_string());
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|e| certificate_error(&e))?;
     let now = i64::try_from(now.as_secs()).map_err(|e| certificate_error(&e))?;
-    let set = issue_for(&cluster, Pairs::Shared, now, VALIDITY_DAYS)
-        .map_err(|e| certificate_error(&e))?;
+    let set =
+        issue_for(cluster, Pairs::Shared, now, VALIDITY_DAYS).map_err(|e| certificate_error(&e))?;
+
     // Certificates without a cluster file are unused leftovers of an interrupted call.
     for name in CERTIFICATES {
         remove(&lab_dir.file(name))?;
@@ -60,14 +68,10 @@ pub(super) fn provision(
     for path in set.write_set(lab_dir.dir()).map_err(|e| certificate_error(&e))? {
         lab_dir.chown_to_owner(&path)?;
     }
+
     let keys = set.keys().chain(["id_ed25519"]);
     gitignore::cover_keys(lab_dir.dir(), keys).map_err(|e| certificate_error(&e))?;
-    lab_dir.chown_to_owner(&lab_dir.file(".gitignore"))?;
-    lab_dir.write(
-        CLUSTER_FILE,
-        file::write_all(&cluster, &etcd.unwrap_or_default()).as_bytes(),
-        0o644,
-    )
+    lab_dir.chown_to_owner(&lab_dir.file(".gitignore"))
 }
 
 /// Compares instead of overwriting, because the user may have edited the cluster file.

@@ -72,11 +72,16 @@ impl LabDir {
         } else if !dir.exists() || is_empty_volume(dir) {
             return Ok(None);
         }
+
         // Mounts and processes are matched by this path, so it must be the one the kernel reports.
         let dir = dir.canonicalize().with_path(dir)?;
         validate_path(&dir)?;
+
         let lock = lock(&dir)?;
-        let owner = Self::open(&dir).map_or_else(|| claim(&dir), |existing| Ok(existing.owner))?;
+        let owner = match Self::open(&dir) {
+            Some(existing) => existing.owner,
+            None => claim(&dir)?,
+        };
         let lab_dir = Self { dir, owner, lock: Some(lock) };
         lab_dir.ensure_callers()?;
         Ok(Some(lab_dir))
@@ -278,7 +283,7 @@ fn claim(dir: &Path) -> Result<u32, Error> {
 /// user ID.
 pub(super) fn caller_uid() -> u32 {
     let uid = rustix::process::getuid();
-    let sudo = || std::env::var("SUDO_UID").ok().filter(|_| uid.is_root())?.parse().ok();
+    let sudo = || if uid.is_root() { std::env::var("SUDO_UID").ok()?.parse().ok() } else { None };
     namespace::owner().or_else(sudo).unwrap_or(uid.as_raw())
 }
 

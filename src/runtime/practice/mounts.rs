@@ -32,7 +32,8 @@ fn parse_line(line: &str) -> Option<Mount> {
     let file_system = tail.next()?.to_owned();
     let options = tail.nth(1).unwrap_or_default();
     let upper = options.split(',').find_map(|o| o.strip_prefix("upperdir=")).map(PathBuf::from);
-    Some(Mount { point, upper: upper.filter(|_| file_system == "overlay"), file_system })
+    let upper = if file_system == "overlay" { upper } else { None };
+    Some(Mount { point, file_system, upper })
 }
 
 #[cfg(test)]

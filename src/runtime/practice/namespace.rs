@@ -36,6 +36,7 @@ pub fn in_namespace(dir: &Path, program: &Path) -> Command {
     let mut path = env::var_os("PATH").unwrap_or_else(|| "/usr/bin:/bin".into());
     path.push(":/usr/sbin:/sbin");
     command.env("PATH", path).env(INSIDE_ENV, "1");
+
     // Machines get their cgroups below this scope, and systemd ends it with its last process.
     if has_user_systemd() {
         command.args(["systemd-run", "--user", "--scope", "--quiet", "--collect"]);
@@ -45,6 +46,7 @@ pub fn in_namespace(dir: &Path, program: &Path) -> Command {
         command.arg("--property=KillSignal=SIGRTMIN+3");
         command.arg(format!("--property=TimeoutStopSec={}", SHUTDOWN_TIMEOUT.as_secs()));
     }
+
     if let Some(holder) = LabDir::open(dir).and_then(|lab_dir| holder::find(lab_dir.dir())) {
         command.args(["nsenter", "--user", "--mount", "--preserve-credentials", "--target"]);
         command.arg(holder.pid.to_string());

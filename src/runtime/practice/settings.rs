@@ -54,7 +54,8 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
     if existing.is_none()
         && let Some(course) = options.course.as_ref()
     {
-        (base.names, base.course) = (course.names.clone(), Some(course.folder.clone()));
+        base.names.clone_from(&course.names);
+        base.course = Some(course.folder.clone());
         if !base.names.is_empty() {
             base.machines = base.names.len();
         }
@@ -82,16 +83,21 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
     };
 
     if let Some(existing) = existing {
-        let ensure_same = |setting, existing: String, requested: String| {
-            let same = existing == requested;
-            if same { Ok(()) } else { Err(Error::SettingConflict { setting, existing, requested }) }
-        };
-        ensure_same("the release", existing.release.to_string(), requested.release.to_string())?;
-        ensure_same("the number", existing.machines.to_string(), requested.machines.to_string())?;
-        ensure_same("the network", existing.subnet.to_string(), requested.subnet.to_string())?;
-        ensure_same("the token", existing.token.to_string(), requested.token.to_string())?;
+        ensure_compatible(&existing, &requested)?;
     }
     Ok(requested)
+}
+
+/// Fails if a setting differs that existing machines cannot change.
+fn ensure_compatible(existing: &Settings, requested: &Settings) -> Result<(), Error> {
+    let ensure_same = |setting, existing: String, requested: String| {
+        let same = existing == requested;
+        if same { Ok(()) } else { Err(Error::SettingConflict { setting, existing, requested }) }
+    };
+    ensure_same("the release", existing.release.to_string(), requested.release.to_string())?;
+    ensure_same("the number", existing.machines.to_string(), requested.machines.to_string())?;
+    ensure_same("the network", existing.subnet.to_string(), requested.subnet.to_string())?;
+    ensure_same("the token", existing.token.to_string(), requested.token.to_string())
 }
 
 #[cfg(test)]

@@ -112,6 +112,7 @@ impl Scan {
             }
             self.record(offset, parsed);
         }
+
         if self.second_run_line.is_none() && !self.is_not_a_run_log() {
             self.read_tail();
         }
@@ -138,13 +139,10 @@ impl Scan {
     }
 
     fn record(&mut self, offset: u64, parsed: ParsedLine) {
-        let count_bad = |bad_lines: Option<(u64, u64)>, line| {
-            bad_lines.map_or(Some((1, line)), |(count, first)| Some((count + 1, first)))
-        };
         let mut is_start = false;
         match parsed {
             ParsedLine::Blank => return,
-            ParsedLine::Invalid => return self.bad_lines = count_bad(self.bad_lines, self.line),
+            ParsedLine::Invalid => return self.count_bad_line(),
             ParsedLine::Output { ms, node, line_count } => {
                 self.advance_clock(ms);
                 self.state.count_output(node, line_count);
@@ -152,44 +150,62 @@ impl Scan {
                     output_offsets.push(offset);
                 }
             }
-            ParsedLine::Event(mut record) => {
+            ParsedLine::Event(record) => {
                 is_start = matches!(record.event, RunEvent::RunStarted(_));
-                match (is_start, self.state.started.is_some()) {
-                    (true, true) if record.ms <= self.ms => {
-                        return self.second_run_line = Some(self.line);
-                    }
-                    // Before the start event, there are no nodes to apply an event to.
-                    (false, false) => return self.bad_lines = count_bad(self.bad_lines, self.line),
-                    _ => {}
+                let has_started = self.state.started.is_some();
+                if is_start && has_started && record.ms <= self.ms {
+                    self.second_run_line = Some(self.line);
+                    return;
                 }
-                self.advance_clock(record.ms);
-                self.unknown_events += u64::from(record.is_unknown());
-                self.chapters.apply(self.ms, &record);
-                if let RunEvent::RunEnded { ended } = &record.event {
-                    self.ended = Some(*ended);
+                // Before the start event, there are no nodes to apply an event to.
+                if !is_start && !has_started {
+                    return self.count_bad_line();
                 }
-                record.ms = self.ms;
-                self.state.apply(&record);
-                if is_start {
-                    let nodes = self.state.nodes.len().max(self.output_offsets.len());
-                    self.output_offsets.resize_with(nodes, Vec::new);
-                    self.earlier_outputs = self.output_offsets.iter().map(Vec::len).collect();
-                    self.ended = None;
-                }
-                defer_output(&mut self.state.state, &mut self.output_offsets, offset);
+                self.apply(offset, *record);
             }
         }
+
         self.state.state.ms = self.ms;
         self.events += 1;
         if self.events.is_multiple_of(EVENTS_PER_SNAPSHOT) || is_start {
-            let outputs = self.earlier_outputs.iter().zip(&self.output_offsets);
-            self.snapshots.push(Snapshot {
-                offset: self.lines.offset(),
-                ms: self.ms,
-                state: self.state.clone(),
-                outputs: outputs.map(|(earlier, offsets)| *earlier..offsets.len()).collect(),
-            });
+            self.take_snapshot();
         }
+    }
+
+    fn count_bad_line(&mut self) {
+        let (count, _first_line) = self.bad_lines.get_or_insert((0, self.line));
+        *count += 1;
+    }
+
+    /// Applies an event other than output.
+    fn apply(&mut self, offset: u64, mut record: Record) {
+        self.advance_clock(record.ms);
+        self.unknown_events += u64::from(record.is_unknown());
+        self.chapters.apply(self.ms, &record);
+        record.ms = self.ms;
+        self.state.apply(&record);
+
+        match &record.event {
+            RunEvent::RunStarted(_) => {
+                let nodes = self.state.nodes.len().max(self.output_offsets.len());
+                self.output_offsets.resize_with(nodes, Vec::new);
+                self.earlier_outputs = self.output_offsets.iter().map(Vec::len).collect();
+                self.ended = None;
+            }
+            RunEvent::RunEnded { ended } => self.ended = Some(*ended),
+            _ => {}
+        }
+        defer_output(&mut self.state.state, &mut self.output_offsets, offset);
+    }
+
+    fn take_snapshot(&mut self) {
+        let outputs = self.earlier_outputs.iter().zip(&self.output_offsets);
+        self.snapshots.push(Snapshot {
+            offset: self.lines.offset(),
+            ms: self.ms,
+            state: self.state.clone(),
+            outputs: outputs.map(|(earlier, offsets)| *earlier..offsets.len()).collect(),
+        });
     }
 
     /// Records gaps, and keeps time monotonic even if the log's timestamps are not.
@@ -228,7 +244,7 @@ fn parse_line(line: &[u8], state: &RunView) -> ParsedLine {
     if line.trim_ascii().is_empty() {
         return ParsedLine::Blank;
     }
-    if let Some((ms, name, line_count)) = parse_output_prefix(line) {
+    if let Some(OutputSummary { ms, name, line_count }) = parse_output_prefix(line) {
         let node = state.nodes.iter().position(|n| n.plan.name.as_str().as_bytes() == name);
         if let Some(node) = node {
             return ParsedLine::Output { ms, node, line_count };
@@ -258,8 +274,15 @@ struct OutputSize {
     left_out: u64,
 }
 
+struct OutputSummary<'a> {
+    ms: u64,
+    /// The node's name.
+    name: &'a [u8],
+    line_count: usize,
+}
+
 /// The fast path: extracts the time, the node and the size of an output event in quorate's exact layout.
-fn parse_output_prefix(line: &[u8]) -> Option<(u64, &[u8], usize)> {
+fn parse_output_prefix(line: &[u8]) -> Option<OutputSummary<'_>> {
     let text = std::str::from_utf8(line).ok().filter(|text| text.ends_with("}}"))?;
     let rest = line.strip_prefix(b"{\"ms\":")?;
     let digits = rest.iter().take_while(|b| b.is_ascii_digit()).count();
@@ -268,5 +291,6 @@ fn parse_output_prefix(line: &[u8]) -> Option<(u64, &[u8], usize)> {
     let name = rest.get(..memchr::memchr(b'"', rest)?)?;
     let OutputSize { lines, left_out } = serde_json::from_str::<OutputRecord>(text).ok()?.event;
     let ms = std::str::from_utf8(ms).ok()?.parse().ok()?;
-    read::is_plausible_time(ms).then_some((ms, name, logged_lines(lines.len(), left_out)))
+    let line_count = logged_lines(lines.len(), left_out);
+    read::is_plausible_time(ms).then_some(OutputSummary { ms, name, line_count })
 }

@@ -73,7 +73,8 @@ impl Lines {
             self.position = position;
         } else {
             self.buf.clear();
-            (self.start, self.position) = (offset, 0);
+            self.start = offset;
+            self.position = 0;
         }
     }
 
@@ -89,8 +90,10 @@ impl Lines {
                 self.position = searched + end + 1;
                 break line;
             }
+
             if self.buf.len() - self.position > MAX_LINE_BYTES {
-                (too_long, self.position) = (true, self.buf.len());
+                too_long = true;
+                self.position = self.buf.len();
             }
             let buffered = self.buf.len() - self.position;
             if !self.read_more()? {
@@ -98,6 +101,7 @@ impl Lines {
             }
             searched = self.position + buffered;
         };
+
         let bytes = self.buf.get(from..to).unwrap_or_default();
         Ok(Some(Line { offset, bytes: if too_long { TOO_LONG } else { bytes } }))
     }

@@ -70,6 +70,7 @@ fn each_obstacle_is_found_and_nothing_else() {
         (&format!("bridged=1 rules='{accept}\n{reject}'"), &[]),
         ("routes=''", &["network"]),
     ];
+
     for (change, expected) in cases {
         assert_eq!(problems(change), expected, "{change}");
     }

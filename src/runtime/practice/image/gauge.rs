@@ -4,16 +4,46 @@ use super::Progress;
 
 /// The stages that mmdebstrap announces ("I: …"), and the percentage at which each starts. Measured
 /// on two cores with a nearby mirror; a slow network lengthens only the second and third.
-const STAGES: [(&str, u8, &str); 6] = [
-    ("I: running apt-get update", 1, "reading Debian's package lists"),
-    ("I: downloading packages", 10, "downloading the base system"),
-    ("I: extracting archives", 20, "unpacking the base system"),
-    ("I: installing essential packages", 31, "installing the base system"),
-    ("I: installing remaining packages", 61, "installing systemd and openssh-server"),
-    ("I: running --customize-hook", 92, "downloading the etcd packages for later"),
+const STAGES: [Stage; 6] = [
+    Stage {
+        announcement: "I: running apt-get update",
+        start_percent: 1,
+        activity: "reading Debian's package lists",
+    },
+    Stage {
+        announcement: "I: downloading packages",
+        start_percent: 10,
+        activity: "downloading the base system",
+    },
+    Stage {
+        announcement: "I: extracting archives",
+        start_percent: 20,
+        activity: "unpacking the base system",
+    },
+    Stage {
+        announcement: "I: installing essential packages",
+        start_percent: 31,
+        activity: "installing the base system",
+    },
+    Stage {
+        announcement: "I: installing remaining packages",
+        start_percent: 61,
+        activity: "installing systemd and openssh-server",
+    },
+    Stage {
+        announcement: "I: running --customize-hook",
+        start_percent: 92,
+        activity: "downloading the etcd packages for later",
+    },
 ];
 /// The percentage at which the last stage ends.
 const END_PERCENT: u8 = 96;
+
+struct Stage {
+    announcement: &'static str,
+    start_percent: u8,
+    activity: &'static str,
+}
 
 /// Converts output lines to progress updates.
 #[derive(Debug, Default)]
@@ -28,16 +58,16 @@ impl Gauge {
     /// Returns the progress that a line indicates, if any. The percentage never decreases.
     pub(super) fn read(&mut self, line: &str) -> Option<Progress> {
         let line = line.trim_end();
-        if let Some(index) = STAGES.iter().position(|(begin, ..)| line.starts_with(begin)) {
+        if let Some(index) = STAGES.iter().position(|stage| line.starts_with(stage.announcement)) {
             self.stage = index;
             self.done = 0;
-            let (_, _, activity) = STAGES.get(index)?;
-            return Some(self.step((*activity).to_owned()));
+            return Some(self.step(STAGES.get(index)?.activity.to_owned()));
         }
         if let Some(new) = newly_installed(line) {
             self.packages = new;
             return None;
         }
+
         let package_name =
             |after: &str| after.split([' ', ':']).next().unwrap_or_default().to_owned();
         let activity = if line.starts_with("Get:") {
@@ -54,8 +84,8 @@ impl Gauge {
     }
 
     fn step(&mut self, activity: String) -> Progress {
-        let begin = STAGES.get(self.stage).map_or(0, |s| s.1);
-        let end = STAGES.get(self.stage + 1).map_or(END_PERCENT, |s| s.1);
+        let begin = STAGES.get(self.stage).map_or(0, |stage| stage.start_percent);
+        let end = STAGES.get(self.stage + 1).map_or(END_PERCENT, |stage| stage.start_percent);
         // A package is fetched, unpacked and set up: up to three lines.
         let total_lines = self.packages.max(1).saturating_mul(if self.stage < 3 { 1 } else { 3 });
         let within =

@@ -46,6 +46,7 @@ pub(super) fn index(root: &Path, release: Release) -> Result<(), Error> {
         index.push_str(MENTIONS_ETCD);
     }
     write_atomic(&repo.join("Packages"), index.as_bytes(), 0o644)?;
+
     let apt = root.join("etc/apt");
     let source = format!("deb [trusted=yes] file:/{REPO} ./\n");
     write_atomic(&apt.join("sources.list"), source.as_bytes(), 0o644)?;

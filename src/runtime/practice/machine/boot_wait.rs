@@ -23,13 +23,13 @@ const PROCESS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Tells a slow boot from a stuck one, by the size of the console's log.
 #[derive(Default)]
-struct Patience {
+struct StallDetector {
     console_size: u64,
     last_progress: Duration,
 }
 
-impl Patience {
-    fn is_exhausted(&mut self, waited: Duration, console_size: u64) -> bool {
+impl StallDetector {
+    fn is_stalled(&mut self, waited: Duration, console_size: u64) -> bool {
         if console_size != self.console_size {
             *self = Self { console_size, last_progress: waited };
         }
@@ -41,14 +41,14 @@ impl Patience {
 pub(super) fn wait_for_ssh(machine: &Machine) -> Result<(), Error> {
     let began = Instant::now();
     let mut last_check = began;
-    let mut patience = Patience::default();
+    let mut detector = StallDetector::default();
     while !has_ssh_banner(machine.address) {
         if last_check.elapsed() > PROCESS_POLL_INTERVAL {
             if !machine.processes().iter().any(|p| p.role == Role::Supervisor) {
                 return Err(boot_error(machine, "stopped while booting"));
             }
             let console_size = machine.console().metadata().map_or(0, |log| log.len());
-            if patience.is_exhausted(began.elapsed(), console_size) {
+            if detector.is_stalled(began.elapsed(), console_size) {
                 return Err(boot_error(machine, "does not answer on port 22"));
             }
             last_check = Instant::now();
@@ -86,9 +86,9 @@ mod tests {
 
     /// The second at which the wait ends, if the console has the given size at each second.
     fn gives_up_after(console_size: impl Fn(u64) -> u64) -> u64 {
-        let mut patience = Patience::default();
+        let mut detector = StallDetector::default();
         (0..3600)
-            .find(|at| patience.is_exhausted(Duration::from_secs(*at), console_size(*at)))
+            .find(|at| detector.is_stalled(Duration::from_secs(*at), console_size(*at)))
             .unwrap()
     }
 

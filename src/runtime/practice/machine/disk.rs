@@ -37,6 +37,7 @@ pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
     if !is_prepared(machine) {
         machine.delete_disk()?;
     }
+
     // The mode of the upper directory becomes the mode of the machine's `/`.
     let [upper, work] = ["upper", "work"].map(|name| machine.dir.join(name));
     fs::create_dir_all(&machine.dir).with_path(&machine.dir)?;
@@ -45,6 +46,7 @@ pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
             fs::DirBuilder::new().mode(0o755).create(dir).with_path(dir)?;
         }
     }
+
     // Only the real root can write the `trusted.` attributes that overlayfs uses by default.
     let options = format!(
         "{}lowerdir={},upperdir={},workdir={}",
@@ -79,36 +81,50 @@ pub(super) fn prepare(machine: &Machine, config: &MachineConfig) -> Result<(), E
         return Ok(());
     }
     let root = machine.root();
-    let write = |name: &str, content: &str, mode| {
-        let path = root.join(name);
-        if let Some(dir) = path.parent() {
-            fs::create_dir_all(dir).with_path(dir)?;
-        }
-        write_atomic(&path, content.as_bytes(), mode)
-    };
-    write("etc/hostname", &format!("{}\n", machine.name), 0o644)?;
-    write("etc/hosts", &hosts_file(config), 0o644)?;
-    write("etc/machine-id", &format!("{}\n", keys::machine_id()?), 0o444)?;
+
+    write_file(&root, "etc/hostname", &format!("{}\n", machine.name), 0o644)?;
+    write_file(&root, "etc/hosts", &hosts_file(config), 0o644)?;
+    write_file(&root, "etc/machine-id", &format!("{}\n", keys::machine_id()?), 0o444)?;
+
     let ssh = root.join("root/.ssh");
     if !ssh.exists() {
         fs::DirBuilder::new().mode(0o700).create(&ssh).with_path(&ssh)?;
     }
-    write("root/.ssh/authorized_keys", &config.authorized_key, 0o600)?;
+    write_file(&root, "root/.ssh/authorized_keys", &config.authorized_key, 0o600)?;
     for (name, content) in &config.tls {
         let mode = if name.ends_with("-key.pem") { 0o600 } else { 0o644 };
         write_atomic(&root.join("root").join(name), content.reveal(), mode)?;
     }
-    write("etc/systemd/system/practice-address.service", &address_unit(machine.address), 0o644)?;
+
+    install_address_unit(machine)?;
+
+    let key = keys::generate_key_pair(machine.name.as_str())?;
+    write_atomic(&root.join("etc/ssh/ssh_host_ed25519_key"), key.private.reveal(), 0o600)?;
+    write_file(&root, "etc/ssh/ssh_host_ed25519_key.pub", &key.public, 0o644)?;
+    // Written last: this file marks the disk as prepared.
+    write_atomic(&machine.host_key(), key.public.as_bytes(), 0o644)
+}
+
+/// Writes and enables the unit that gives the machine its address.
+fn install_address_unit(machine: &Machine) -> Result<(), Error> {
+    let root = machine.root();
+    let unit = address_unit(machine.address);
+    write_file(&root, "etc/systemd/system/practice-address.service", &unit, 0o644)?;
+
     let wants = root.join("etc/systemd/system/multi-user.target.wants");
     fs::create_dir_all(&wants).with_path(&wants)?;
     let link = wants.join("practice-address.service");
     remove(&link)?;
-    std::os::unix::fs::symlink("../practice-address.service", &link).with_path(&link)?;
-    let key = keys::generate_key_pair(machine.name.as_str())?;
-    write_atomic(&root.join("etc/ssh/ssh_host_ed25519_key"), key.private.reveal(), 0o600)?;
-    write("etc/ssh/ssh_host_ed25519_key.pub", &key.public, 0o644)?;
-    // Written last: this file marks the disk as prepared.
-    write_atomic(&machine.host_key(), key.public.as_bytes(), 0o644)
+    std::os::unix::fs::symlink("../practice-address.service", &link).with_path(&link)
+}
+
+/// Writes a file below `root`, and creates its directory.
+fn write_file(root: &Path, name: &str, content: &str, mode: u32) -> Result<(), Error> {
+    let path = root.join(name);
+    if let Some(dir) = path.parent() {
+        fs::create_dir_all(dir).with_path(dir)?;
+    }
+    write_atomic(&path, content.as_bytes(), mode)
 }
 
 fn hosts_file(config: &MachineConfig) -> String {

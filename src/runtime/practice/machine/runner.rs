@@ -59,7 +59,8 @@ fn unshare(machine: &Machine) -> Runner {
 }
 
 fn around_root(before: &[&str], machine: &Machine, after: &[&str]) -> Vec<OsString> {
-    let (before, after) = (before.iter().map(OsString::from), after.iter().map(OsString::from));
+    let before = before.iter().map(OsString::from);
+    let after = after.iter().map(OsString::from);
     before.chain([machine.root().into()]).chain(after).collect()
 }
 

@@ -42,9 +42,9 @@ fn all(dir: &Path) -> Vec<Process> {
 /// Moves this thread, and the threads and processes that it starts later, into the machines'
 /// network. Starts the holder if necessary.
 pub(super) fn enter(lab_dir: &LabDir) -> Result<(), Error> {
-    let pid = match find(lab_dir.dir()).filter(|_| socket(lab_dir.dir()).exists()) {
-        Some(holder) => holder.pid.to_string(),
-        None => start(lab_dir)?.to_string(),
+    let pid = match find(lab_dir.dir()) {
+        Some(holder) if socket(lab_dir.dir()).exists() => holder.pid.to_string(),
+        _ => start(lab_dir)?.to_string(),
     };
     let path = Path::new("/proc").join(pid).join("ns/net");
     let namespace = File::open(&path).with_path(&path)?;
