@@ -276,7 +276,7 @@ impl SshRoute<'_> {
             )));
         }
 
-        let (user, host, port) = parse_hop(hop);
+        let Hop { user, host, port } = parse_hop(hop);
         let mut hop_settings = Settings::resolve(host, user, port, self.cancel)?;
         if !earlier_hops.is_empty() {
             earlier_hops.clone_into(&mut hop_settings.jump);
@@ -531,16 +531,23 @@ fn forward(
     Ok(Transport { socket, address: None, proxy: jump_host.proxy })
 }
 
+/// One jump host in `ProxyJump`.
+struct Hop<'a> {
+    user: Option<&'a str>,
+    host: &'a str,
+    port: Option<u16>,
+}
+
 /// Parses a `ProxyJump` hop, `[user@]host[:port]`. An IPv6 address with a port is in brackets.
-fn parse_hop(hop: &str) -> (Option<&str>, &str, Option<u16>) {
+fn parse_hop(hop: &str) -> Hop<'_> {
     let hop = hop.strip_prefix("ssh://").unwrap_or(hop);
     let (user, rest) = hop.rsplit_once('@').map_or((None, hop), |(user, rest)| (Some(user), rest));
     let with_port = rest.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
     match with_port {
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
-            (user, host.trim_matches(['[', ']']), Some(port))
+            Hop { user, host: host.trim_matches(['[', ']']), port: Some(port) }
         }
-        _ => (user, rest.trim_matches(['[', ']']), None),
+        _ => Hop { user, host: rest.trim_matches(['[', ']']), port: None },
     }
 }
 
@@ -557,7 +564,8 @@ mod tests {
             ("[fe80::1]:22", (None, "fe80::1", Some(22))),
             ("fe80::1", (None, "fe80::1", None)),
         ] {
-            assert_eq!(parse_hop(hop), want, "{hop}");
+            let Hop { user, host, port } = parse_hop(hop);
+            assert_eq!((user, host, port), want, "{hop}");
         }
     }
 }
