@@ -34,6 +34,7 @@ use crate::{
             profile::Api,
             settings::{Settings, only_destinations},
         },
+        findings::{Key, found, values},
         side_ports::{metrics_port, metrics_urls},
         spec::Application,
         steps::verify::history::AUTO_COMPACTION,
@@ -53,13 +54,8 @@ pub(crate) enum ApplicationError {
     UnwritableList(io::Error),
     #[error("{client} is not connected; connected applications: {}", list_or_none(others))]
     NotConnected { client: Client, others: Vec<String> },
-    #[error(
-        "{member} serves clients without TLS, so a certificate is of no use; to change that: \
-         quorate enable-tls {cluster}\n\
-         To have the files ready before that, run `quorate certs issue {cluster} --into {folder}`, \
-         and then this command with --offline."
-    )]
-    NoTls { member: MemberName, cluster: String, folder: String },
+    #[error("{member} serves clients without TLS, so a certificate is of no use.\n{remedy}")]
+    NoTls { member: MemberName, remedy: String },
     #[error("the folder's path has a control character, or is not UTF-8; choose another one")]
     UnusablePath,
     #[error("{} is a file; name a folder with --into", .0.display())]
@@ -73,9 +69,9 @@ pub(crate) enum ApplicationError {
     NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority>, cluster: String },
     #[error(
         "nothing was written: {application} needs one DNS name that all members' certificates \
-         have; add one to extra_names in [tls], and run `quorate up {cluster}`"
+         have. {remedy}"
     )]
-    NoSharedName { application: Application, cluster: String },
+    NoSharedName { application: Application, remedy: String },
     #[error("nothing was written: the practice machines are switched off; start them with {start}")]
     SwitchedOff { start: String },
     #[error("nothing was written: {} of {members} members did not serve {client}\n{}\
@@ -264,9 +260,9 @@ fn require_tls(loaded: &LoadedCluster, is_offline: bool) -> Result<()> {
         return Ok(());
     }
 
-    let cluster = loaded.argument();
-    let folder = loaded.ca_folder_argument();
-    Err(ApplicationError::NoTls { member: member.clone(), cluster, folder }.into())
+    let problem = found(Key::NO_TLS_CONNECT, None, values!(folder = loaded.ca_folder_argument()));
+    let remedy = problem.remedy_for(&loaded.argument());
+    Err(ApplicationError::NoTls { member: member.clone(), remedy }.into())
 }
 
 /// What to consider about the port that the application uses.
@@ -366,7 +362,7 @@ fn shared_name(loaded: &LoadedCluster, application: Application) -> Result<Strin
         .min_by_key(|name| (!is_extra(name), *name != "localhost"));
     Ok(best.cloned().ok_or_else(|| ApplicationError::NoSharedName {
         application,
-        cluster: loaded.argument(),
+        remedy: found(Key::NO_SHARED_NAME, None, values!()).remedy_for(&loaded.argument()),
     })?)
 }
 

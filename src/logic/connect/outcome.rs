@@ -4,15 +4,14 @@ use std::{collections::BTreeSet, path::PathBuf};
 
 use itertools::Itertools;
 
-use super::{
-    Client, Connection, Expiry,
-    follow_up::FollowUp,
-    profile::{Api, OLDEST_PATRONI_WITH_USERS},
-};
+use super::{Client, Connection, Expiry, follow_up::FollowUp, profile::Api};
 use crate::{
     cluster::{EtcdVersion, MemberName, kubeadm, releases::Feature},
     event::words::{all, list},
-    logic::survey::gateway_user::delete_commands,
+    logic::{
+        findings::{Key, found, values},
+        survey::gateway_user::delete_commands,
+    },
 };
 
 /// What has happened to the client's certificate.
@@ -204,12 +203,8 @@ impl Outcome {
         let remedy = if users.first()?.is_none() {
             format!("For the steps that stop this: quorate check {cluster}")
         } else {
-            format!(
-                "Run `quorate certs issue {cluster} --root-user`, and then `quorate up {cluster}`. \
-                 Give every application a user of its own. Pause and restart a Patroni older than \
-                 {OLDEST_PATRONI_WITH_USERS}, so that it logs in. Then run this on a node: {}",
-                delete_commands(users.into_iter().flatten())
-            )
+            let commands = delete_commands(users.into_iter().flatten());
+            found(Key::GATEWAY_ROLE, None, values!(commands = commands)).remedy_for(cluster)
         };
 
         Some(format!(
