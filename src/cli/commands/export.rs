@@ -9,6 +9,7 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::Result;
 use ratatui::buffer::Buffer;
+use strum::VariantArray;
 
 use super::replay::BoundsArgs;
 use crate::{
@@ -143,7 +144,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
         let mut excerpt = args.bounds.excerpt(&args.log, args.captions.as_deref())?;
         let is_animated = matches!(kind, Format::Gif | Format::Mp4 | Format::Html) || args.animate;
         if is_animated {
-            excerpt.narration.open_on_result(run.log.chapters());
+            excerpt.narration.set_default_poster(run.log.chapters());
         }
         run.chapters = shown_chapters(&run.log, &excerpt)?;
     }
@@ -319,7 +320,7 @@ impl Recording {
     fn anonymize(&mut self) -> Result<()> {
         // The wizard's pages are left out, so their chapters would show nothing.
         let is_page =
-            |chapter: &Chapter| WizardPage::ALL.iter().any(|page| page.key() == chapter.key);
+            |chapter: &Chapter| WizardPage::VARIANTS.iter().any(|page| page.key() == chapter.key);
         let pages = spans(self.log.chapters()).take_while(|(chapter, _)| is_page(chapter));
         let wizard_end = pages.last().map(|(_, span)| span.end);
         let others = spans(&self.chapters).filter(|(_, span)| Some(span.end) > wizard_end);

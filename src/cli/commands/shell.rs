@@ -32,7 +32,7 @@ use crate::{
             lesson::{Block, lesson_for},
         },
     },
-    runtime::engine::observe::ObservedStep,
+    runtime::engine::observe::{ObservedStep, ObservedTask},
     ui::{
         plain::{ask, lines::Paint},
         screen::widgets::text,
@@ -104,13 +104,13 @@ fn format_lesson(
     // For a task that has no one-line command.
     let whole_file = format!("(the whole file: quorate plan {} --as sh)", loaded.argument());
     let mut commands = Vec::new();
-    for (task, done, differences) in &observed.tasks {
+    for ObservedTask { task, is_done, differences } in &observed.tasks {
         let Some(item) = checklist_item(&task.id) else { continue };
         let output = Feedback(differences).lines().next().unwrap_or_default();
         let (sign, detail) =
-            if *done { (paint.green("✓"), item.check) } else { (paint.red("✗"), output) };
+            if *is_done { (paint.green("✓"), item.check) } else { (paint.red("✗"), output) };
         lines.push(format!("  {sign} {:24} {detail}", item.goal));
-        if !done {
+        if !is_done {
             let command = Feedback(differences).command().or(task.command.as_deref());
             commands.push(command.unwrap_or(&whole_file).to_owned());
         }
@@ -155,8 +155,7 @@ fn mistakes(
     observed: &ObservedStep,
     paint: Paint,
 ) -> Vec<String> {
-    let output: Vec<_> =
-        observed.tasks.iter().flat_map(|(.., differences)| differences.clone()).collect();
+    let output: Vec<_> = observed.tasks.iter().flat_map(|task| task.differences.clone()).collect();
     let mut lines = Vec::new();
     for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
     {

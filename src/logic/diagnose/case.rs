@@ -67,11 +67,18 @@ fn has_failure_to_explain(state: &RunView, node: &NodeState) -> bool {
         || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
 }
 
-/// The title, error and last output of the node's failed task.
-pub fn failed_task(node: &NodeState) -> Option<(&str, &str, &[String])> {
+#[derive(Clone, Copy, Debug)]
+pub struct FailedTask<'a> {
+    pub title: &'a str,
+    pub error: &'a str,
+    /// The last lines of the task's output.
+    pub tail: &'a [String],
+}
+
+pub fn failed_task(node: &NodeState) -> Option<FailedTask<'_>> {
     node.tasks.iter().find_map(|task| match &task.outcome {
         Some((TaskOutcome::Failed { error, tail }, _)) => {
-            Some((task.plan.title.as_str(), error.as_str(), tail.as_slice()))
+            Some(FailedTask { title: &task.plan.title, error, tail })
         }
         _ => None,
     })
@@ -206,7 +213,7 @@ impl<'a> Case<'a> {
 
     /// Quotes the error of a failed task that has no finding yet.
     fn explain_task(self, node: &NodeState) -> Option<Diagnosis> {
-        let (title, error, tail) = failed_task(node)?;
+        let FailedTask { title, error, tail } = failed_task(node)?;
         if self.has_earlier_cause(node) || failed_to_start(node) {
             return None;
         }

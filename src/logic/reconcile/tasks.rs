@@ -124,6 +124,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
             action_tasks(Action::Download, assignment, node)
         }
         Action::Install | Action::InstallTools => install::tasks(node),
+
         Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
         Action::RemoveLeftovers => data_dir::remove_leftovers(node.facts).into_iter().collect(),
         Action::SaveSnapshot if node.facts.needs_tls_move() => vec![tls_move::back_up(node)],
@@ -143,6 +144,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::FinishRestore => {
             assignment.restore.iter().map(|r| restore::finish(node, r)).collect()
         }
+
         Action::AddFirewallRules => firewall::add_rules(node).into_iter().collect(),
         Action::RemoveFirewallRules => firewall::remove_rules(node).into_iter().collect(),
         Action::Compact => defragment::compact(node).into_iter().collect(),
@@ -159,6 +161,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
             vec![data_dir::create(node.cluster)]
         }
         Action::CreateDataDir => Vec::new(),
+
         Action::StopOldMember => vec![tls_move::stop_old(assignment, node)],
         Action::FetchData => vec![tls_move::fetch_data(assignment, node)],
         Action::StageData => vec![tls_move::stage(assignment, node)],
@@ -167,6 +170,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::HaltNewMember => vec![tls_move::halt_new(assignment, node)],
         Action::RestoreOldMember => vec![tls_move::roll_back(assignment, node)],
         Action::KeepNewMember => vec![tls_move::keep_new(assignment, node)],
+
         Action::ConfigureEtcdctl => vec![etcdctl_profile::task(node)],
         Action::Rehearse => rehearsal::task(assignment, node).into_iter().collect(),
         Action::WriteBootstrapSettings
@@ -178,6 +182,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::AddSecondAddress => {
             vec![address::second_address(node.cluster, node.member.address)]
         }
+
         Action::Start => {
             let tasks = address::routes(assignment, node).chain(start::tasks(node));
             tasks.chain(restart_member::finish(node.facts)).collect()

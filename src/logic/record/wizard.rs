@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use strum::VariantArray;
 
 use crate::cluster::{Address, MemberName};
 
 /// The pages that a replay shows. Those about passwords and keys are not logged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, VariantArray)]
 #[serde(rename_all = "snake_case")]
 pub enum WizardPage {
     Nodes,
@@ -15,8 +16,6 @@ pub enum WizardPage {
 }
 
 impl WizardPage {
-    pub const ALL: [Self; 2] = [Self::Nodes, Self::Etcd];
-
     /// The key of the page's chapter.
     pub fn key(self) -> &'static str {
         match self {

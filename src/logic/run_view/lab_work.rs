@@ -98,17 +98,33 @@ impl RunView {
     }
 
     /// Each use of help in a step by hand.
-    pub fn help_uses(&self) -> Vec<(&MemberName, &TaskId, Help)> {
-        let hints = self.nodes.iter().flat_map(|node| {
-            node.hints.iter().map(|(task, hint)| (&node.plan.name, task, Help::Hint(*hint)))
-        });
-        let revealed =
-            self.by_hand.revealed.iter().map(|(node, task)| (node, task, Help::Revealed));
-        let typed = self.typed_commands.iter();
-        let typed = typed.filter_map(|(node, task)| Some((node, task.as_ref()?, Help::Typed)));
+    pub fn help_uses(&self) -> Vec<HelpUse<'_>> {
+        let mut uses = Vec::new();
+        for node in &self.nodes {
+            for (task, hint) in &node.hints {
+                uses.push(HelpUse { node: &node.plan.name, task, help: Help::Hint(*hint) });
+            }
+        }
+        for (node, task) in &self.by_hand.revealed {
+            uses.push(HelpUse { node, task, help: Help::Revealed });
+        }
+        for (node, task) in &self.typed_commands {
+            if let Some(task) = task {
+                uses.push(HelpUse { node, task, help: Help::Typed });
+            }
+        }
+
         // Exercises are logged as tasks of the drill.
-        hints.chain(revealed).chain(typed).filter(|(_, task, _)| task.step != Step::Drill).collect()
+        uses.retain(|help_use| help_use.task.step != Step::Drill);
+        uses
     }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct HelpUse<'a> {
+    pub node: &'a MemberName,
+    pub task: &'a TaskId,
+    pub help: Help,
 }
 
 impl LabWork {

@@ -240,10 +240,17 @@ fn complete_survey(
 #[derive(Clone, Debug)]
 pub struct ObservedStep {
     pub step: Step,
-    /// Each task, whether it is done, and its probe's output.
-    pub tasks: Vec<(Task, bool, Vec<String>)>,
+    pub tasks: Vec<ObservedTask>,
     /// The output of the probe for common mistakes.
     pub mistake_output: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub struct ObservedTask {
+    pub task: Task,
+    pub is_done: bool,
+    /// The output of the task's probe.
+    pub differences: Vec<String>,
 }
 
 /// Finds the first incomplete step on a node. Returns `None` if all steps are done.
@@ -273,11 +280,12 @@ pub fn first_incomplete_step(
         if answers.iter().take(step_tasks.len()).any(|answer| answer.status != 0) {
             let mistake_output =
                 answers.get(step_tasks.len()).map(output_lines).unwrap_or_default();
-            let seen = |(task, answer): (Task, &ScriptOutput)| {
-                (task, probe_passed(answer.status), output_lines(answer))
-            };
-            let tasks = step_tasks.into_iter().zip(&answers).map(seen).collect();
-            return Ok(Some(ObservedStep { step, tasks, mistake_output }));
+            let tasks = step_tasks.into_iter().zip(&answers).map(|(task, answer)| ObservedTask {
+                task,
+                is_done: probe_passed(answer.status),
+                differences: output_lines(answer),
+            });
+            return Ok(Some(ObservedStep { step, tasks: tasks.collect(), mistake_output }));
         }
     }
     Ok(None)

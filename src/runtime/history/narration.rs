@@ -131,7 +131,7 @@ impl Narration {
     }
 
     /// Without a poster of the presenter's own, opens on the first result, if that is shown.
-    pub fn open_on_result(&mut self, logged: &[Chapter]) {
+    pub fn set_default_poster(&mut self, logged: &[Chapter]) {
         let is_shown = self.annotate(logged).iter().any(|chapter| chapter.key == "end");
         if self.poster.is_none() && is_shown {
             let says = "The result first, and then how it came about.".to_owned();

@@ -224,7 +224,7 @@ mod tests {
     fn each_page_of_a_preface_has_its_own_moment_and_chapter() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let answers = |page| WizardAnswers { page, nodes: Vec::new(), etcd: [].into() };
-        let preface = WizardPage::ALL
+        let preface = [WizardPage::Nodes, WizardPage::Etcd]
             .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page))));
         let mut log =
             RunLog::new(file.reopen().unwrap(), file.path().into()).with_preface(preface.into());

@@ -45,7 +45,7 @@ pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
     }
 }
 
-pub(crate) fn standings(cx: &Context) -> &[ClientStatus] {
+pub(crate) fn statuses(cx: &Context) -> &[ClientStatus] {
     cx.applications.statuses.as_deref().unwrap_or_default()
 }
 
@@ -63,7 +63,7 @@ pub(crate) fn has_file_cas(cx: &Context) -> bool {
 
 /// The applications' current problems.
 pub(crate) fn diagnoses(cx: &Context) -> impl Iterator<Item = Diagnosis> {
-    standings(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
+    statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
 }
 
 /// Whether [`diagnoses`] is newer than the run's findings about applications.

@@ -20,7 +20,7 @@ fn cause_of_failed_start(node: &NodeState) -> Option<Diagnosis> {
     if !failed_to_start(node) {
         return None;
     }
-    let (.., tail) = failed_task(node)?;
+    let tail = failed_task(node)?.tail;
     unit::cause_in_log(&node.plan.name, &tail.iter().map(String::as_str).collect::<Vec<_>>())
 }
 

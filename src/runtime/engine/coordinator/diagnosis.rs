@@ -28,7 +28,7 @@ impl Coordinator {
         for (name, progress) in self.run.nodes.iter_mut().filter(|(_, node)| !node.given_up) {
             let task = self.state.node(name).and_then(failed_task);
             let job = Job::CollectEvidence {
-                errors: task.map(|(.., tail)| tail.to_vec()).unwrap_or_default(),
+                errors: task.map(|task| task.tail.to_vec()).unwrap_or_default(),
             };
             progress.busy = self.workers.get(name).is_some_and(|(jobs, _)| jobs.send(job).is_ok());
             is_collecting |= progress.busy;

@@ -4,13 +4,16 @@ use super::super::{
     markdown::{escape_markdown, row, table_header},
     run_record::RunRecord,
 };
-use crate::{event::Hint, logic::run_view::lab_work::Help};
+use crate::{
+    event::Hint,
+    logic::run_view::lab_work::{Help, HelpUse},
+};
 
 /// Each use of help in a step, as a row's cells. The table of exercises has their help.
 pub(super) fn uses(records: &[RunRecord]) -> Vec<[String; 3]> {
     let mut rows = Vec::new();
     for record in records {
-        for (node, id, help) in record.state.help_uses() {
+        for HelpUse { node, task: id, help } in record.state.help_uses() {
             let task = record.tasks.iter().find(|task| task.id == *id);
             let task = task.map_or_else(|| id.to_string(), |task| task.title.clone());
             let help = match help {

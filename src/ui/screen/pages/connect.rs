@@ -108,7 +108,7 @@ impl Connect {
             return None;
         }
         if let Some(wrong) =
-            applications::standings(cx).iter().find(|status| status.problem.is_some())
+            applications::statuses(cx).iter().find(|status| status.problem.is_some())
         {
             return Some(wrong.client.clone());
         }

@@ -1,5 +1,7 @@
 //! Logs the wizard's answers, and puts them back on its pages in a replay.
 
+use strum::VariantArray;
+
 use crate::{
     event::RunEvent,
     logic::record::{
@@ -25,7 +27,10 @@ pub fn entries(cx: &Context) -> Vec<Entry> {
     etcd.values_mut().for_each(strip_credentials);
 
     let answers = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
-    WizardPage::ALL.map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page)))).into()
+    WizardPage::VARIANTS
+        .iter()
+        .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(*page))))
+        .collect()
 }
 
 fn logged_nodes(cx: &Context) -> Vec<WizardNode> {

@@ -187,7 +187,7 @@ fn start_over_text(name: &str) -> (&'static str, Vec<String>) {
 fn reset_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
     let effect = "This stops etcd on all machines, and renames its data, settings and certificates. \
                   The packages stay. You then return to the review.";
-    let clients = applications::standings(model).iter().map(|status| &status.client);
+    let clients = applications::statuses(model).iter().map(|status| &status.client);
 
     let mut paragraphs = vec![effect.to_owned()];
     paragraphs.extend(reset_warning_for(clients));

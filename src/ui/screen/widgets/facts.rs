@@ -204,7 +204,7 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
 /// The connected applications, or those of them that have a problem. If the names do not fit, shows
 /// their number instead.
 fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
-    let all = applications::standings(cx);
+    let all = applications::statuses(cx);
     if all.is_empty() {
         return None;
     }

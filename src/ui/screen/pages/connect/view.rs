@@ -90,7 +90,7 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
     {
         return vec![theme.warning(), " its certificate is from the old CA".into()];
     }
-    let mut statuses = applications::standings(cx).iter();
+    let mut statuses = applications::statuses(cx).iter();
     if let Some(status) =
         statuses.find(|status| status.client == *client && status.problem.is_some())
     {
