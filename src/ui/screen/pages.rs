@@ -27,7 +27,7 @@ use super::page::Page;
 
 macro_rules! pages {
     ($($(#[$doc:meta])* $name:ident in $field:ident,)+) => {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
         pub enum PageId { $($(#[$doc])* $name,)+ }
 
         /// All pages, each with its own state.

@@ -1,6 +1,7 @@
 //! Feeds keys and events to `update`, and checks the resulting effects and pages.
 
 use crossterm::event::{KeyCode, KeyModifiers};
+use strum::VariantArray;
 
 use super::*;
 use crate::{
@@ -399,19 +400,7 @@ fn u_undoes_a_step_after_confirmation() {
 #[test]
 fn every_hint_has_a_key_on_every_page() {
     let mut model = running_model();
-    for page in [
-        PageId::Welcome,
-        PageId::Building,
-        PageId::Nodes,
-        PageId::Access,
-        PageId::Etcd,
-        PageId::Review,
-        PageId::Run,
-        PageId::Guided,
-        PageId::ByHand,
-        PageId::Cluster,
-        PageId::Cluster,
-    ] {
+    for &page in PageId::VARIANTS {
         model.page = page;
         for hint in key_hints(&model) {
             for command in hint.commands {
