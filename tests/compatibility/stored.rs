@@ -6,6 +6,7 @@ mod v0_2_dev;
 mod v0_3;
 mod v0_3_dev;
 mod v0_4;
+mod v0_5;
 
 use std::{
     fs,
