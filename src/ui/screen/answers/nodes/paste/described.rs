@@ -148,7 +148,8 @@ impl HostList {
             ));
         }
         let has_proxy = self.hosts.iter().any(|host| host.has_proxy);
-        has_proxy.then(|| "A jump host or proxy counts only in ~/.ssh/config.".to_owned())
+        has_proxy
+            .then(|| "A pasted jump host or proxy is ignored; put it in ~/.ssh/config.".to_owned())
     }
 }
 

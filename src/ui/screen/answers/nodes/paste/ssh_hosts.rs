@@ -69,7 +69,9 @@ fn check_lines(lines: &[Line]) -> Result<Vec<String>, String> {
         let is_unsupported_match =
             keyword == "match" && criteria_match(arguments, "", "").is_none();
         if keyword == "include" || is_unsupported_match {
-            notes.push(format!("The {keyword} in line {number} counts only in ~/.ssh/config."));
+            notes.push(format!(
+                "The {keyword} in line {number} is ignored; put it in ~/.ssh/config."
+            ));
         }
     }
     Ok(notes)
