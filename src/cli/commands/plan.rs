@@ -24,7 +24,7 @@ use crate::{
     },
     cluster::{Cluster, Identity, Release},
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Key, found, values},
         render::{
             plan_text::{Basis, PlanText},
             shell_script,
@@ -120,13 +120,14 @@ fn note_missing_files(loaded: &LoadedCluster, files: &PlanFiles, is_live: bool) 
             writeln!(io::stderr(), "quorate: {key}. {}", fetch_advice(loaded))?;
         }
     } else if let Some((what, path)) = &files.missing {
-        let note = format!(
-            "does not exist yet, so the plan cannot show its content. To create it: \
-             quorate certs issue {} --into {}",
-            loaded.argument(),
-            loaded.ca_folder_argument()
-        );
-        writeln!(io::stderr(), "quorate: {what} {} {note}", path.display())?;
+        let folder = loaded.ca_folder_argument();
+        let problem = found(Key::NO_CERTIFICATES_SOME, None, values!(folder = folder));
+        writeln!(
+            io::stderr(),
+            "quorate: {what} {} does not exist yet, so the plan cannot show its content. {}",
+            path.display(),
+            problem.remedy_for(&loaded.argument())
+        )?;
     }
     Ok(())
 }

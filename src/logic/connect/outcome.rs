@@ -222,12 +222,7 @@ impl Outcome {
         let remedy = if let Some(variable) = client.profile().user_variable {
             format!("Set {variable} to a user and its password.")
         } else {
-            let variable = "ETCD_CLIENT_CERT_AUTH";
-            format!(
-                "Once all other clients have certificates, set {variable}=true in /etc/default/etcd \
-                 on each node, and run `quorate restart {}`.",
-                self.cluster
-            )
+            found(Key::CERTIFICATE_LOGIN_OFF, None, values!()).remedy_for(&self.cluster)
         };
         Some(format!(
             "{client} cannot log in with its certificate: authentication is on, but \
