@@ -7,7 +7,7 @@ use crate::{
     logic::record::{Detail, Record},
     ui::screen::{
         Destination, Effect, Exit, Model, OpenedFrom, PageId, RunCommand, live::exercise,
-        predictions,
+        predictions, widgets::exit_summary,
     },
 };
 
@@ -70,7 +70,10 @@ fn on_ready(model: &mut Model) -> Option<Effect> {
 
 fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
     if ended == Ended::Well && is_reset(model) {
-        return vec![Effect::Exit(Exit::Rerun)];
+        // With the old lock, the next setup would be refused. The summary has the remedy.
+        let exit =
+            if exit_summary::leftover_lock(model).is_some() { Exit::Quit } else { Exit::Rerun };
+        return vec![Effect::Exit(exit)];
     }
     if plan_would_reveal_fault(model) && !model.succeeded() {
         return vec![Effect::Exit(Exit::Check)];

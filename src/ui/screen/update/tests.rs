@@ -10,9 +10,14 @@ use crate::{
         Ended, Intent, MemberPlan, RunEvent, RunStarted, Step, StepOutcome, TaskId, TaskPlan,
         step::By,
     },
-    logic::record::Record,
+    logic::{
+        findings::{Diagnosis, Key as FindingKey, found, values},
+        record::Record,
+    },
     runtime::ssh::prompt::{Prompt, Reply},
-    ui::screen::{Capabilities, Context, RunMode, input::keymap::key_of, key_hints},
+    ui::screen::{
+        Capabilities, Context, RunMode, input::keymap::key_of, key_hints, widgets::exit_summary,
+    },
 };
 
 fn send_event(model: &mut Model, ms: u64, event: RunEvent) -> Vec<Effect> {
@@ -429,4 +434,28 @@ fn a_check_with_findings_offers_the_repair() {
     let repairs = |effects: Vec<Effect>| matches!(effects[..], [Effect::Exit(Exit::Repair)]);
     assert!(repairs(checked(StepOutcome::Differs)));
     assert!(!repairs(checked(StepOutcome::Unchanged)), "nothing to repair");
+}
+
+#[test]
+fn a_reset_that_leaves_the_lock_ends_with_the_remedy_instead_of_a_new_setup() {
+    let finish_reset = |warning: Option<Diagnosis>| {
+        let mut model = running_model();
+        model.run.state.started.as_mut().unwrap().intent = Intent::Reset;
+        if let Some(warning) = warning {
+            send_event(&mut model, 4, RunEvent::Found { finding: warning.finding() });
+        }
+        let effects = send_event(&mut model, 5, RunEvent::Judged { ended: Ended::Well });
+        (effects, exit_summary::lines(&model).join("\n"))
+    };
+
+    let (effects, _) = finish_reset(None);
+    assert!(matches!(effects[..], [Effect::Exit(Exit::Rerun)]));
+
+    let values = values!(file = "c/cluster.lock", reason = "Permission denied");
+    let (effects, summary) = finish_reset(Some(found(FindingKey::LOCK_NOT_REMOVED, None, values)));
+    assert!(matches!(effects[..], [Effect::Exit(Exit::Quit)]));
+    assert!(
+        summary.contains("Permission denied") && summary.ends_with("rm c/cluster.lock"),
+        "{summary}"
+    );
 }

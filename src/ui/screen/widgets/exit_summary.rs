@@ -4,7 +4,8 @@ use super::member_table;
 use crate::{
     base::units,
     cluster::ClusterName,
-    event::{Intent, words::number},
+    event::{Finding, Intent, words::number},
+    logic::findings::FindingId,
     ui::screen::{
         Model, live,
         operations::{self, lab_command},
@@ -25,6 +26,10 @@ pub fn lines(model: &Model) -> Vec<String> {
             format!("  Plan          {file}"),
             format!("  To run it     quorate up {} --plan {plan}", model.cluster_arg()),
         ];
+    }
+
+    if let Some(finding) = leftover_lock(model) {
+        return vec![format!("{name} was reset, but {}.", finding.says), finding.remedy.clone()];
     }
 
     if model.live.exam().is_some() {
@@ -53,6 +58,11 @@ pub fn lines(model: &Model) -> Vec<String> {
     } else {
         failure_summary(model, name, started.intent)
     }
+}
+
+/// The warning of a reset that could not remove `cluster.lock`.
+pub(crate) fn leftover_lock(model: &Model) -> Option<&Finding> {
+    model.run.findings.iter().find(|finding| finding.id == FindingId::LockNotRemoved)
 }
 
 fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
