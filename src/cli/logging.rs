@@ -25,6 +25,7 @@ pub(super) fn init() -> Result<()> {
         .with_max_level(Level::DEBUG)
         // Write errors would go to stderr and garble the TUI.
         .log_internal_errors(false)
+        .with_target(false)
         .with_writer(file)
         .finish();
     tracing::subscriber::set_global_default(subscriber)?;
