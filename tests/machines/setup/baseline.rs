@@ -129,12 +129,9 @@ pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &La
     let before = state();
     assert!(before.values().all(|node| node.contains("2379:2380/tcp") && node.contains(":2380\n")));
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
-    let up = || lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
-    // The baseline's `etcdctl` function does not bypass a proxy.
-    up().assert_exit(0)
-        .assert_prints("without a restart: /etc/profile.d/etcdctl.sh is out of date")
-        .assert_prints("Change 1 of 1");
-    up().assert_exit(0).assert_prints("No changes");
+    lab.quorate(&["up", &lab.file(), "--plain", "--yes"])
+        .assert_exit(0)
+        .assert_prints("No changes");
     assert_eq!(state(), before);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
 }
@@ -165,5 +162,8 @@ pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_checked(lab: &Lab) {
         lab.quorate(&["up", &file, "--plain", "--yes"]).assert_exit(0);
     }
     let replay = baseline(&["replay", "last", "--plain"]);
-    assert!(replay.contains("is healthy") && !replay.contains("Skipped"), "{replay}");
+    assert!(replay.contains("is healthy"), "{replay}");
+    // The baseline lacks `Detail::NoCluster`, which has no public event. It reads every other line.
+    let notes: Vec<_> = replay.lines().filter(|line| line.contains("Skipped")).collect();
+    assert_eq!(notes, ["quorate: Skipped 1 events from a newer version."]);
 }

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use super::{
     by_hand::{
         STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
-        run_with_f3, start_guided, start_step,
+        run_with_f3, select, start_guided, start_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{
@@ -214,8 +214,12 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
     session.wait_longer("As you predicted", STEP_TIMEOUT_FACTOR);
-    run_step(&mut session, "Install");
-    run_step(&mut session, "Configure");
+    for next in ["Install", "Configure"] {
+        // The older build has another label than `start_step` knows.
+        select(&mut session, "Run it on ");
+        session.press("\r");
+        open_next_step(&mut session, next);
+    }
     // This leaves the older build's starter files.
     open_shell(&mut session);
     session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
