@@ -66,7 +66,9 @@ fn remedies() -> BTreeMap<String, Option<&'static str>> {
 
 /// The manual's blocks and rows, and the test that runs it if it is a plain `sh` block.
 fn passages() -> BTreeMap<String, Option<&'static str>> {
-    let pages = references().into_iter().filter(|page| page.starts_with("docs/"));
+    let is_in_manual =
+        |page: &String| page.starts_with("docs/") && !page.starts_with("docs/development/");
+    let pages = references().into_iter().filter(is_in_manual);
     let blocks = pages.flat_map(|page| Passage::all(&page, PassageKind::Block));
     let rows = PAGES_WITH_ROWS.into_iter().flat_map(|page| Passage::all(page, PassageKind::Row));
     let default = |passage: &Passage| {
