@@ -4,7 +4,7 @@ use std::{fmt, net::IpAddr, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CLIENT_PORT, PEER_PORT, character, url::Url};
+use super::{CLIENT_PORT, PEER_PORT, character, url::host_of};
 
 /// An IP address of a member.
 ///
@@ -45,7 +45,7 @@ impl Address {
 
     /// Extracts the address from a member's URL, unless other machines cannot reach it.
     pub(crate) fn in_url(url: &str) -> Option<Self> {
-        let address: Self = Url::parse(url)?.host.parse().ok()?;
+        let address: Self = host_of(url)?.parse().ok()?;
         (!address.0.is_loopback()).then_some(address)
     }
 

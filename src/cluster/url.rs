@@ -41,3 +41,25 @@ impl<'a> Url<'a> {
         self.port == address.port() && self.ip().is_some_and(covers)
     }
 }
+
+/// The host of any `SCHEME://HOST:PORT`, even of one that [`Url::parse`] rejects for its scheme or
+/// port. A setting that was written by hand still names its machine.
+pub(crate) fn host_of(url: &str) -> Option<&str> {
+    let (_, rest) = url.split_once("://")?;
+    let (host, _) = rest.rsplit_once(':')?;
+    Some(host.trim_matches(['[', ']']))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_with_a_wrong_scheme_or_port_still_has_a_host() {
+        for url in ["HTTPS://n1:2380", "unixs://n1:2380", "https://n1:238000", "https://n1:2380 "] {
+            assert_eq!((Url::parse(url), host_of(url)), (None, Some("n1")), "{url}");
+        }
+        assert_eq!(host_of("https://[fd00::1]:2380"), Some("fd00::1"));
+        assert_eq!(host_of("https://n1"), None);
+    }
+}

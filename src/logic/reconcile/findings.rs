@@ -14,7 +14,7 @@ use super::{
     restore, start_over, unfinished,
 };
 use crate::{
-    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature, url::Url},
+    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature, url::host_of},
     event::{
         observation::KnownMember,
         words::{count, list},
@@ -333,8 +333,8 @@ fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosi
 fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosis {
     let url = extra.peer_urls.join(", ");
     if !extra.name.is_empty() {
-        let first_url = extra.peer_urls.first().and_then(|url| Url::parse(url));
-        let address = first_url.map_or(url.as_str(), |url| url.host);
+        let host = extra.peer_urls.first().and_then(|url| host_of(url));
+        let address = host.unwrap_or(&url);
         return found(Key::UNLISTED_MEMBER, None, values!(member = extra.name, address = address));
     }
     if extra.learner {

@@ -12,7 +12,9 @@ use super::{
 };
 use crate::{
     base::parallel::in_parallel,
-    cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host, url::Url},
+    cluster::{
+        Address, ClusterName, Login, Member, file::flag_name, member::check_host, url::host_of,
+    },
     event::observation::KnownMember,
     logic::{
         script::{Script, layout::ROOT_USER_CERT, quote},
@@ -288,7 +290,7 @@ fn address(
 ) -> Result<Address, ImportError> {
     let urls = || listed.peer_urls.iter();
     let resolve = |url: &String| {
-        let name = Url::parse(url)?.host;
+        let name = host_of(url)?;
         let output = run(host, &Script::new(format!("getent ahosts -- {}\n", quote(name)))).ok()?;
         let mut addresses = output.split_whitespace().filter_map(|word| word.parse().ok());
         addresses.find(|address: &Address| !address.ip().is_loopback())
