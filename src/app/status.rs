@@ -354,7 +354,7 @@ fn query_members(
     let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
     let was_plain = loaded.cluster.members.iter().any(is_plain);
     let recorded =
-        diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_have_record(loaded, depth, was_plain));
+        diagnoser.read_records(&status, DIAGNOSIS_WAIT, record_filter(loaded, depth, was_plain));
     let planned_stop = if recorded.is_in_exam {
         Some(found(Key::EXAM_IN_PROGRESS, None, values!()))
     } else {
@@ -384,7 +384,7 @@ fn is_stopped(member: &MemberStatus) -> bool {
 
 /// Selects the members whose nodes are worth a login, to look for the record of a restore, a move
 /// to TLS or an exam.
-fn may_have_record(
+fn record_filter(
     loaded: &LoadedCluster,
     depth: Depth,
     was_plain: bool,

@@ -16,10 +16,11 @@ use crate::{
 /// The maximum size of a certificate or key file, in bytes.
 pub const LONGEST: u64 = FileKind::CERTIFICATE.max_bytes;
 
-/// Reads a certificate or key file. The read is bounded, and never blocks on a pipe.
+/// Reads a certificate or key file. The read is bounded. It waits for a pipe only if the path is
+/// one of a shell's, such as `/dev/stdin` or `/dev/fd/63`.
 ///
 /// # Errors
-/// If the path is unreadable, is not a regular file, or is larger than [`LONGEST`].
+/// If the path is unreadable, is a folder or a named pipe, or is larger than [`LONGEST`].
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     input_file::read(path, FileKind::CERTIFICATE).map_err(|error| {
         if error.kind() == io::ErrorKind::NotFound && path.to_string_lossy().contains('\\') {

@@ -128,6 +128,7 @@ fn new_authority(
 impl<'a> Wanted<'a> {
     /// Issues the missing files, valid from `now_unix` for `days`. With `{member}` in `[tls]`, each
     /// member and client gets a pair; otherwise all share one. Existing files are kept.
+    /// A certificate without its key is kept too, because the key may be on the nodes.
     ///
     /// # Errors
     /// If the existing CA cannot sign.

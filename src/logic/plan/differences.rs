@@ -472,7 +472,8 @@ fn member_fault(
     let data = situation.data_of(member);
     if situation.is_healthy(member.id) {
         let index = member.node?;
-        let has_moved_away = situation.node(index)?.data.is_none() && data.is_none();
+        let node = situation.node(index)?;
+        let has_moved_away = node.data.is_none() && data.is_none();
         return has_moved_away.then_some(Reason::MovedAway { node: index, member: member.id });
     }
 

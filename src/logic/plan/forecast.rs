@@ -158,13 +158,16 @@ impl Forecast<'_> {
         let mut expected = Forecast { change, observed, cluster, members };
 
         expected.apply_rounds(situation);
-        if !change.kind.is_firewall() || firewall::is_cause_of_outage(situation, &expected.members)
+        // New rules change what the members report only if the old ones have kept them apart.
+        if change.kind.is_firewall() && !firewall::is_cause_of_outage(situation, &expected.members)
         {
-            if matches!(change.kind, ChangeKind::BringBackAddress | ChangeKind::OpenFirewall) {
-                expected.end_waiting();
-            }
-            expected.update_reports(situation);
+            return expected.observed;
         }
+
+        if matches!(change.kind, ChangeKind::BringBackAddress | ChangeKind::OpenFirewall) {
+            expected.end_waiting();
+        }
+        expected.update_reports(situation);
         expected.observed
     }
 

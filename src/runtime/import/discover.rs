@@ -171,13 +171,19 @@ fn survey_members(
     logins: Vec<(&KnownMember, Member)>,
     entry_survey: NodeSurvey,
 ) -> Result<Vec<Node>, ImportError> {
+    struct Job<'a> {
+        listed: &'a KnownMember,
+        member: Member,
+        existing: Option<NodeSurvey>,
+    }
+
     let mut entry_survey = Some(entry_survey);
     let jobs = logins.into_iter().map(|(listed, member)| {
         let existing = if listed.id == running.id { entry_survey.take() } else { None };
-        ((listed, member), existing)
+        Job { listed, member, existing }
     });
 
-    let nodes = in_parallel(jobs, |((listed, member), existing)| {
+    let nodes = in_parallel(jobs, |Job { listed, member, existing }| {
         let (jump, survey) = match existing {
             Some(survey) => (None, Ok(survey)),
             None => log_in_and_survey(connector, entry, &member),

@@ -155,11 +155,10 @@ impl Authenticator<'_> {
     }
 
     fn authenticate(mut self) -> Result<AuthMethod, ConnectError> {
-        if let Some(methods) = self.auth_methods_after_banner()?
-            && let Some(methods) = self.try_keys(methods)?
-        {
-            self.finish_with_prompts(methods)?;
-        }
+        // A stage returns no methods once the user is logged in.
+        let Some(methods) = self.auth_methods_after_banner()? else { return Ok(self.auth_method) };
+        let Some(methods) = self.try_keys(methods)? else { return Ok(self.auth_method) };
+        self.finish_with_prompts(methods)?;
         Ok(self.auth_method)
     }
 

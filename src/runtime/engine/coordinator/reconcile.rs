@@ -372,11 +372,12 @@ impl Coordinator {
             known.accepts_old_ca |= self.config.vault.keeps_former_ca();
         }
 
-        let diagnose = if known.is_some() { lock_not_written } else { lock_not_removed };
-        if let Some(lock) = &self.config.lock
-            && let Err(error) = lock.write(known)
-        {
-            self.warn_of_lock(diagnose(&lock.path(), &error));
+        let Some(lock) = &self.config.lock else { return };
+        let is_removal = known.is_none();
+        match lock.write(known) {
+            Ok(()) => {}
+            Err(error) if is_removal => self.warn_of_lock(lock_not_removed(&lock.path(), &error)),
+            Err(error) => self.warn_of_lock(lock_not_written(&lock.path(), &error)),
         }
     }
 

@@ -285,24 +285,22 @@ fn corner_ends(symbol: &str) -> Option<(u32, u32)> {
 
 /// Returns whether a box-drawing character extends left, right, up and down.
 fn arms(symbol: &str) -> Option<[bool; 4]> {
-    let y = true;
-    let n = false;
     Some(match symbol {
-        "─" => [y, y, n, n],
-        "│" => [n, n, y, y],
-        "╴" => [y, n, n, n],
-        "╶" => [n, y, n, n],
-        "╵" => [n, n, y, n],
-        "╷" => [n, n, n, y],
-        "┌" => [n, y, n, y],
-        "┐" => [y, n, n, y],
-        "└" => [n, y, y, n],
-        "┘" => [y, n, y, n],
-        "├" => [n, y, y, y],
-        "┤" => [y, n, y, y],
-        "┬" => [y, y, n, y],
-        "┴" => [y, y, y, n],
-        "┼" | "┿" => [y, y, y, y],
+        "─" => [true, true, false, false],
+        "│" => [false, false, true, true],
+        "╴" => [true, false, false, false],
+        "╶" => [false, true, false, false],
+        "╵" => [false, false, true, false],
+        "╷" => [false, false, false, true],
+        "┌" => [false, true, false, true],
+        "┐" => [true, false, false, true],
+        "└" => [false, true, true, false],
+        "┘" => [true, false, true, false],
+        "├" => [false, true, true, true],
+        "┤" => [true, false, true, true],
+        "┬" => [true, true, false, true],
+        "┴" => [true, true, true, false],
+        "┼" | "┿" => [true, true, true, true],
         _ => return None,
     })
 }

@@ -78,12 +78,13 @@ pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
     let attempt = cx.live.exercise.as_ref();
     let attempt = attempt.filter(|a| !a.hides_cause() && a.record.nodes.contains(&shell.node))?;
 
-    // An exam is checked only when it is handed in.
     shell.exercise = Some(attempt.exercise);
-    shell.probe_pending = !attempt.exercise.is_exam();
-    if !shell.probe_pending {
+    // An exam is checked only when it is handed in.
+    if attempt.exercise.is_exam() {
         return None;
     }
+
+    shell.probe_pending = true;
     Some(Effect::Job(Job::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
 }
 

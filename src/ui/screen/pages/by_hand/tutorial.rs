@@ -65,8 +65,8 @@ pub(super) fn draw(
     writer.overflow_hint(theme.muted("… F2, then w: more"));
 }
 
-/// Draws the steps that fit above the advice, scrolled to the one at `focus`. A single row shows
-/// the step before that one instead.
+/// Draws the steps that fit above the advice, scrolled to the one at `focus`, which follows the
+/// open step. A single row shows the open step itself.
 fn draw_checklist(
     checklist: &[repair_shell::Check],
     focus: usize,
