@@ -12,6 +12,7 @@ pub(crate) mod wrap;
 use std::io::{self, Write};
 
 use crate::{
+    base::sanitize::without_url_credentials,
     event::{Ended, RunEvent, Severity},
     logic::{record::Record, run_view::RunView, status::Status},
 };
@@ -87,13 +88,13 @@ impl<W: Write> Reporter<W> {
         let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
 
         if self.options.json {
-            serde_json::to_writer(&mut self.out, event)?;
-            self.out.write_all(b"\n")?;
+            let json = serde_json::to_string(event)?;
+            writeln!(self.out, "{}", without_url_credentials(&json))?;
             return self.out.flush();
         }
 
         for line in self.format(event, begins_change) {
-            writeln!(self.out, "{}", wrap::wrap(&line, self.width))?;
+            writeln!(self.out, "{}", wrap::wrap(&without_url_credentials(&line), self.width))?;
         }
         self.out.flush()
     }

@@ -13,6 +13,7 @@ use std::{
 
 use super::paths::state_dir;
 use crate::{
+    base::sanitize::without_url_credentials,
     cluster::ClusterName,
     event::RunEvent,
     logic::record::{Entry, Record},
@@ -103,11 +104,10 @@ impl RunLog {
         }
 
         let event = self.restamp(event.clone());
-        let line = serde_json::to_vec(&event)?;
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
-        self.append(&line)?;
+        self.append(&event)?;
         for entry in std::mem::take(&mut self.preface) {
-            self.append(&serde_json::to_vec(&Record::new(self.last_ms, entry))?)?;
+            self.append(&Record::new(self.last_ms, entry))?;
             self.last_ms += 1;
             self.offset_ms += 1;
         }
@@ -115,7 +115,7 @@ impl RunLog {
         if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
             let mark =
                 Record::new(event.ms, RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() });
-            self.append(&serde_json::to_vec(&mark)?)?;
+            self.append(&mark)?;
         }
         self.out.flush()
     }
@@ -136,8 +136,10 @@ impl RunLog {
         Record { ms: self.last_ms, event, detail }
     }
 
-    fn append(&mut self, line: &[u8]) -> io::Result<()> {
-        self.out.write_all(line)?;
+    fn append(&mut self, record: &Record) -> io::Result<()> {
+        let json = serde_json::to_string(record)?;
+        let line = without_url_credentials(&json);
+        self.out.write_all(line.as_bytes())?;
         self.out.write_all(b"\n")?;
         self.bytes += u64::try_from(line.len()).unwrap_or(u64::MAX).saturating_add(1);
         Ok(())

@@ -3,6 +3,7 @@
 use strum::VariantArray;
 
 use crate::{
+    base::sanitize::without_url_credentials,
     event::RunEvent,
     logic::record::{
         Detail, Entry,
@@ -24,7 +25,9 @@ pub fn entries(cx: &Context) -> Vec<Entry> {
     let nodes = logged_nodes(cx);
     let mut etcd = Draft::capture(cx, 0).etcd;
     // A mirror's URL can have a password.
-    etcd.values_mut().for_each(strip_credentials);
+    for answer in etcd.values_mut() {
+        *answer = without_url_credentials(answer).into_owned();
+    }
 
     let answers = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
     WizardPage::VARIANTS
@@ -54,15 +57,6 @@ fn logged_login(login: &LoginResult) -> Option<WizardLogin> {
     let LoginResult::LoggedIn { user, root, took_ms, .. } = login else { return None };
     let uses_sudo = *root != RootAccess::Login;
     Some(WizardLogin { user: user.clone(), uses_sudo, took_ms: *took_ms })
-}
-
-/// Removes the user and password from `answer`, if it is a URL.
-fn strip_credentials(answer: &mut String) {
-    if let Some((scheme, _)) = answer.split_once("://")
-        && let Some((_, host)) = answer.rsplit_once('@')
-    {
-        *answer = format!("{scheme}://{host}");
-    }
 }
 
 /// Opens the wizard's page, if the recording is at one.
