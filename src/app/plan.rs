@@ -27,7 +27,8 @@ use crate::{
         survey::{Facts, records::FileVersion},
     },
     runtime::engine::{
-        RunConfig, Vault, VaultError, connector::ssh::SshConnector, evaluate, observe,
+        RunConfig, Vault, VaultError, connector::ssh::SshConnector, evaluate, log_assessment,
+        observe,
     },
 };
 
@@ -213,6 +214,8 @@ pub(crate) fn survey_nodes(
 
     let mut planned = surveys.clone();
     let assessment = Assessment::new(inputs, &mut planned);
+    log_assessment(&loaded.cluster, &assessment);
+
     // An exported script cannot start over, so it gets the inputs for the nodes as they are.
     Assessment::as_found(inputs, &mut surveys);
     Ok((surveys, AssessedNodes { surveys: planned, assessment }))

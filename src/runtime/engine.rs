@@ -37,6 +37,7 @@ use std::{
     thread::{self, JoinHandle},
 };
 
+pub(crate) use self::coordinator::debug_log::log_assessment;
 pub use self::{
     command::{DrillStep, RunCommand},
     config::RunConfig,

@@ -2,7 +2,7 @@
 
 mod change_report;
 mod commands;
-mod debug_log;
+pub(super) mod debug_log;
 mod diagnosis;
 mod drill;
 mod output;

@@ -1,6 +1,6 @@
 //! Tells `QUORATE_LOG` what a run was asked to do, what it has observed, and what it has decided.
 //!
-//! Users attach that file to bug reports. Log only member names, IDs, numbers and enums made of
+//! Users attach that file to bug reports. Log only names of members and flags, IDs, numbers and enums made of
 //! those. Free text, such as an error or a finding's evidence, can quote a script's output.
 
 use itertools::Itertools;
@@ -57,7 +57,7 @@ impl PlannerLog {
             }
         }
         if is_new {
-            log_outcome(config, &outcome);
+            log_outcome(config, assessment, &outcome);
         }
 
         self.members = members;
@@ -168,12 +168,12 @@ fn member_list(assessment: &Assessment) -> Vec<MemberEntry> {
     current.unwrap_or_else(|| assessment.situation().last_known_members())
 }
 
-fn log_outcome(config: &RunConfig, outcome: &Outcome) {
+fn log_outcome(config: &RunConfig, assessment: &Assessment, outcome: &Outcome) {
     let cluster = &config.cluster;
     match outcome {
         // The other runs do not carry out their plans.
         Outcome::Planned(_) if config.intent != Intent::Up => {}
-        Outcome::Planned(plan) => log_plan(cluster, plan),
+        Outcome::Planned(plan) => log_plan(cluster, assessment, plan),
         Outcome::Run(round) => log_round(cluster, round),
         Outcome::Paused(change) => log_change(cluster, change, "waiting for the user"),
         Outcome::SurveyAgain(reason) => info!(reason, "planner: waiting"),
@@ -184,7 +184,25 @@ fn log_outcome(config: &RunConfig, outcome: &Outcome) {
     }
 }
 
-fn log_plan(cluster: &Cluster, plan: &Plan) {
+/// Logs what the planner sees and decides outside a run, as for `plan --live`.
+pub(crate) fn log_assessment(cluster: &Cluster, assessment: &Assessment) {
+    if !tracing::enabled!(Level::INFO) {
+        return;
+    }
+    for member in observed_members(assessment) {
+        member.log(cluster);
+    }
+    log_plan(cluster, assessment, &assessment.plan());
+}
+
+fn log_plan(cluster: &Cluster, assessment: &Assessment, plan: &Plan) {
+    // Without the values, which can be secrets.
+    let subjects =
+        assessment.differences.iter().map(|difference| format!("{:?}", difference.subject));
+    for subject in subjects.unique() {
+        info!(%subject, "planner: differs");
+    }
+
     if let Some(reason) = plan.refusal() {
         info!(?reason, "planner: refused");
         return;
