@@ -86,7 +86,18 @@ fn the_log_names_the_refused_key_and_the_offered_methods() {
 }
 
 #[test]
-#[ignore = "run by the test above, with a configuration of its own"]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_file_that_is_no_key_is_not_blamed_on_the_server() {
+    let server = Server::with_config("KbdInteractiveAuthentication no");
+    fs::write(server.file("key"), "junk\n").unwrap();
+
+    let log = log_of("subprocess_with_a_refused_key", &server, "");
+
+    assert_in_order(&log, &["login failed: ", "key (the file is not a private key"]);
+}
+
+#[test]
+#[ignore = "run by the tests above, with a configuration of its own"]
 fn subprocess_with_a_refused_key() {
     start_logging();
     assert!(connect(&subprocess::spec_with_key("bob"), &FakePrompter::default()).is_err());

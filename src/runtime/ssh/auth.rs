@@ -433,8 +433,13 @@ impl Authenticator<'_> {
                 accepted => return Ok(accepted),
             }
         }
-        let result = self.try_private_key(pem, None);
-        self.classify_key_result(name, result)
+
+        match self.try_private_key(pem, None) {
+            Err(WaitError::Failed(e)) if e.code() == KEY_UNREADABLE => {
+                Ok(self.skip_key(&name, "the file is not a private key in a supported format"))
+            }
+            result => self.classify_key_result(name, result),
+        }
     }
 
     fn try_private_key(&self, pem: &str, certificate: Option<&str>) -> Result<(), WaitError> {
@@ -701,6 +706,8 @@ fn ping_agent(socket: &Path) -> io::Result<()> {
 
 const AUTHENTICATION_FAILED: ErrorCode =
     ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_AUTHENTICATION_FAILED);
+/// libssh2 cannot parse the key, so the server has not seen it.
+const KEY_UNREADABLE: ErrorCode = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_FILE);
 /// The server accepts the key, but the signature has not completed the login.
 const KEY_UNVERIFIED: ErrorCode =
     ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED);
