@@ -116,19 +116,22 @@ impl ScriptRunner {
         first_index: usize,
         sink: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<ScriptOutput>, HostError> {
-        let base = self.parser.readers[0].index();
-        let frames: Vec<Zeroizing<Vec<u8>>> = (base..)
+        // The shell's frames are numbered across all runs, so that no delimiter repeats.
+        let first_frame = self.parser.readers[0].index();
+        let frames: Vec<Zeroizing<Vec<u8>>> = (first_frame..)
             .zip(calls)
-            .map(|(index, call)| frame::wrap(call.script, &Delimiter::new(&self.nonce, index)))
+            .map(|(number, call)| frame::wrap(call.script, &Delimiter::new(&self.nonce, number)))
             .collect();
-
         let mut unsent = frames.iter();
         let mut input: &[u8] = &[];
+
+        // The shell runs one call at a time. The timeout and the output limit apply to that call.
         let mut states: Vec<CallState> = calls.iter().map(|_| CallState::default()).collect();
         let mut done = 0;
         let mut call_start = Instant::now();
         let mut output_bytes = 0;
         while let Some(call) = calls.get(done) {
+            // Later frames are sent ahead, so that all calls take one round trip.
             while input.is_empty() {
                 let Some(frame) = unsent.next() else { break };
                 input = frame;
@@ -136,15 +139,9 @@ impl ScriptRunner {
 
             let mut on_output = |stream, bytes: &[u8]| {
                 output_bytes += bytes.len();
-                let stream_index = usize::from(stream == Stream::Err);
-                self.parser.feed(stream_index, bytes, &mut |index, piece| {
-                    let offset = usize::try_from(index - base).unwrap_or(usize::MAX);
-                    if let Some(state) = states.get_mut(offset) {
-                        state.record(stream_index, piece, &mut |line| {
-                            sink(first_index + offset, stream, line);
-                        });
-                    }
-                });
+                let mut on_line =
+                    |call_index, line: &str| sink(first_index + call_index, stream, line);
+                self.parser.distribute(stream, bytes, first_frame, &mut states, &mut on_line);
             };
             let deadline = call_start + call.timeout;
             let eof =
@@ -194,6 +191,26 @@ impl ScriptRunner {
 }
 
 impl OutputParser {
+    /// Adds output to the calls that have printed it, and passes each complete line to `on_line`,
+    /// with its call's index. `calls` begins with the frame number `first_frame`.
+    fn distribute(
+        &mut self,
+        stream: Stream,
+        bytes: &[u8],
+        first_frame: u64,
+        calls: &mut [CallState],
+        on_line: &mut dyn FnMut(usize, &str),
+    ) {
+        let stream_index = usize::from(stream == Stream::Err);
+        self.feed(stream_index, bytes, &mut |frame_number, piece| {
+            if let Ok(call_index) = usize::try_from(frame_number - first_frame)
+                && let Some(call) = calls.get_mut(call_index)
+            {
+                call.record(stream_index, piece, &mut |line| on_line(call_index, line));
+            }
+        });
+    }
+
     /// Passes each piece to `sink`, with the index of its script.
     fn feed(&mut self, stream_index: usize, bytes: &[u8], sink: &mut dyn FnMut(u64, Piece<'_>)) {
         if !self.saw_delimiter && self.preamble.len() < MAX_PREAMBLE_BYTES {

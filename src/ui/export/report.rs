@@ -73,7 +73,8 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let effort = effort::measure(&runs);
     let exercises = exercises::list(&runs);
 
-    // Live machines and older logs name no course. They get its questions, but no requirements.
+    // Live machines and older logs name no course. They get the built-in course's questions, but
+    // no requirements.
     let course = runs.iter().rev().find_map(|run| run.state.course.as_deref());
     let syllabus = course.unwrap_or(&Course::built_in().syllabus);
     let steps = work::steps(&records);
@@ -107,7 +108,8 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     }
     out.push_str("\n\n");
 
-    // In the section of the IDs, so that they cannot be copied without another student's token.
+    // The totals share a section, and so a checksum, with the IDs. Copying another student's
+    // totals therefore brings along that student's token.
     if course.is_some()
         || work.summary().is_some()
         || totals.predictions_asked + totals.exercises_begun > 0

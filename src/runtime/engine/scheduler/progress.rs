@@ -427,6 +427,7 @@ impl RunProgress {
                 Vec::new()
             }
             JobResult::Failed => {
+                // The other nodes must not wait for a test write that has failed.
                 if progress.step == Step::Verify && self.write_check != WriteCheck::Pending {
                     self.write_check = WriteCheck::Finished;
                 }
