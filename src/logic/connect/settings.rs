@@ -1,4 +1,24 @@
 //! Fills an application's templates with the cluster's addresses and the certificate's paths.
+//!
+//! A placeholder is written `@NAME@`. In a file with settings, its value is quoted for YAML if the
+//! file's name says so, and otherwise for a shell.
+//!
+//! | in settings | value |
+//! |---|---|
+//! | `CLUSTER` | the cluster's name |
+//! | `CA`, `CERT`, `KEY`, `RULES` | the paths of the TLS files and the alert rules on the application's machine |
+//! | `URLS` | the client URLs, separated by commas |
+//! | `URL_ITEMS`, `HOST_ITEMS` | YAML list items: URLs, indented by six spaces, or `host:port`, by four |
+//! | `PREFIX` | a key prefix from the client's label, such as `/apisix` |
+//! | `SERVER_NAME` | a DNS name that every member's certificate has |
+//! | `SCHEME`, `TARGETS` | parts of Prometheus's scrape job |
+//! | `API_VERSION` | a line that selects the v3 API, if etcdctl needs one |
+//!
+//! | in instructions | value |
+//! |---|---|
+//! | `FILES` | one line for each file, with its destination |
+//! | `SETTINGS` | the path of the first file with settings |
+//! | `CLUSTER`, `CLUSTER_ARG` | the cluster's name, and the argument that names it in a command |
 
 use std::{
     fmt::Display,
