@@ -457,7 +457,8 @@ fn advice_names_a_copy_of_the_folder_by_the_path_that_was_typed() {
     };
     for (typed, named) in [("copy/", "copy/"), ("icc-etcd/cluster.toml", "icc-etcd")] {
         let note = stderr(&format!("plan {typed}"));
-        let (_, advised) = note.lines().find_map(|line| line.split_once("it: quorate ")).unwrap();
+        let (_, advised) =
+            note.lines().find_map(|line| line.split_once("missing: quorate ")).unwrap();
         assert!(advised.starts_with(&format!("certs issue {named} ")), "{note}");
         stderr(advised);
         assert!(!stderr(&format!("plan {typed}")).contains("does not exist yet"));
