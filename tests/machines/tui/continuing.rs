@@ -2,7 +2,7 @@
 
 use super::{
     by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, wait_for_prompt},
-    checklist::follow_checklist,
+    checklist::{follow_checklist, is_at_prompt},
     guided::{inspector, open},
 };
 use crate::{shared::session::Session, support::lab::Lab};
@@ -118,6 +118,8 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
     }
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     wait_for_prompt(&mut session);
+    // Until the shell has printed its next prompt, Enter goes to the shell.
+    session.wait_until("the prompt", STEP_TIMEOUT_FACTOR, is_at_prompt);
     session.press("\r");
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
 
