@@ -1,6 +1,6 @@
 //! What each application needs from etcd, and which files it gets.
 //!
-//! Other modules ask for a property of the [`Profile`], and never for a particular application.
+//! Other modules ask for a property of the `Profile`, and never for a particular application.
 
 use crate::{
     cluster::{
