@@ -433,14 +433,14 @@ fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
     cx.answers.nodes.paste_summary = Some(summary);
     cx.answers.nodes.paste_notes = notes;
     cx.answers.nodes.aliases = aliases.into_iter().collect();
+
+    // Only a new login looks the route up again. Without it, the cluster file would lack `ssh_host`.
     cx.answers.nodes.routes.clear();
+    cx.answers.nodes.logins.clear();
 
     let targets =
         targets.into_iter().filter_map(|(row, target)| Some((rows.get(row)?.0.clone(), target)));
     let targets: BTreeMap<_, _> = targets.collect();
-    if targets != cx.answers.nodes.targets {
-        cx.answers.nodes.logins.clear();
-    }
     let needs_address =
         rows.iter().position(|(name, address)| address.is_empty() && targets.contains_key(name));
     cx.answers.nodes.targets = targets;
