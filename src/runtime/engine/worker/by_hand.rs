@@ -1,0 +1,102 @@
+//! Checks a step that the user does by hand, and reports the mistakes.
+
+use super::Worker;
+use crate::{
+    event::{RunEvent, Step},
+    logic::{
+        diagnose,
+        findings::Diagnosis,
+        record::{
+            Detail, Entry,
+            mistake::{Mistake, Work},
+        },
+        script::Task,
+        training::feedback::Feedback,
+    },
+    runtime::{
+        engine::{exec::output_lines, job::JobResult},
+        ssh::HostError,
+    },
+};
+
+impl Worker {
+    /// Checks what the user has done, and reports what has changed since the last check.
+    pub(super) fn check_manual_step(
+        &mut self,
+        step: Step,
+        tasks: &[Task],
+    ) -> Result<JobResult, HostError> {
+        let mistake_probe = diagnose::common_mistakes::probe(step);
+        let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
+        let answers = self.run(&scripts, &mut |_, _, _| {})?;
+
+        let mut first_open = None;
+        let mut output = Vec::new();
+        for (task, answer) in tasks.iter().zip(&answers) {
+            let passed = answer.status == 0;
+            if !passed && first_open.is_none() {
+                first_open = Some(task.id.clone());
+            }
+            let probe_output = output_lines(answer);
+            self.report_manual_task(step, task, passed, &probe_output);
+            output.extend(probe_output);
+        }
+
+        let mistake_output = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
+        self.report_common_mistakes(step, &output, &mistake_output);
+        Ok(JobResult::ManualStepChecked(first_open))
+    }
+
+    /// Reports a probe's result, if it has changed since the last check.
+    fn report_manual_task(&mut self, step: Step, task: &Task, passed: bool, output: &[String]) {
+        let earlier_mistakes = Feedback(self.last_probe.output(&task.id)).mistakes();
+        if !self.last_probe.update_task(&task.id, passed, output) {
+            return;
+        }
+
+        let node = &self.member.name;
+        self.emit(RunEvent::Probed {
+            node: node.clone(),
+            task: task.id.clone(),
+            holds: passed,
+            says: output.to_vec(),
+        });
+
+        // One edit is one mistake, however many lines it gets wrong.
+        let mut reasons = Feedback(output).mistakes().into_iter();
+        if let Some(reason) = reasons.find(|reason| !earlier_mistakes.contains(reason)) {
+            let work = Work::Step { step, task: Some(task.id.name.clone()) };
+            self.emit(Mistake { node: node.clone(), work, reason });
+        }
+    }
+
+    /// Ends a check of a manual step. The event lists the mistakes only if they have changed.
+    fn report_common_mistakes(
+        &mut self,
+        step: Step,
+        probe_output: &[String],
+        mistake_output: &[String],
+    ) {
+        let cluster = &self.config.cluster;
+        let mistakes =
+            diagnose::common_mistakes::find(cluster, &self.member, probe_output, mistake_output);
+        let mistakes = mistakes.into_iter().map(|found| found.for_cluster(&self.config.argument));
+        let mistakes = self.last_probe.update_findings(step, mistakes.collect());
+
+        let node = self.member.name.clone();
+        // In the other steps, the probes themselves tell a mistake from a task that is still open.
+        if step == Step::Start {
+            for found in mistakes.iter().flatten().filter(|found| found.is_blocker()) {
+                let work = Work::Step { step, task: None };
+                self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
+            }
+        }
+
+        let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
+        let detail = mistakes.map(|diagnoses| {
+            let local_headlines = diagnoses.iter().map(Diagnosis::local_headline).collect();
+            Box::new(Detail::Mistakes { diagnoses, local_headlines })
+        });
+        self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
+    }
+}

@@ -1,0 +1,160 @@
+//! Surveys the node, and reports what it has found.
+
+use std::sync::Arc;
+
+use super::{Worker, connection_lost, not_connected};
+use crate::{
+    cluster::MemberName,
+    event::{Intent, Observation, RunEvent},
+    logic::{
+        record::{Detail, Entry},
+        script::Script,
+        steps::{self, NodeContext, SurveyedNode},
+        survey::{Facts, ParseFactsError, readiness::Readiness},
+    },
+    runtime::{
+        engine::{
+            job::JobResult,
+            observe::{self, examine::Examination},
+            scheduler::manual_step,
+        },
+        ssh::{HostError, ScriptOutput},
+    },
+};
+
+/// An average over fewer disk flushes is not meaningful.
+const MIN_FLUSH_SAMPLES: u64 = 100;
+
+impl Worker {
+    pub(super) fn survey(
+        &mut self,
+        unreachable: &[MemberName],
+        hash_revision: Option<u64>,
+    ) -> Result<JobResult, HostError> {
+        let lock = self.lock.script_for_survey();
+        let (locked, mut surveyed) = self.survey_after(lock.as_ref())?;
+        if let Some(locked) = &locked {
+            if let Some(conflict) = self.wait_for_lock(locked)? {
+                return Ok(conflict);
+            }
+            // A survey taken while another run held the lock is stale.
+            if locked.status != 0 {
+                (_, surveyed) = self.survey_after(None)?;
+            }
+        }
+
+        let client_address = self.config.vault.spec().client_addresses.get(&self.member.name);
+        let mut surveyed = match surveyed {
+            Ok(surveyed) => surveyed.with_client_address(client_address.copied()),
+            Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
+        };
+        surveyed.inputs.request = Arc::clone(&self.config.request);
+
+        self.examine(&mut surveyed, unreachable, hash_revision)?;
+        if matches!(self.config.intent, Intent::Up | Intent::Check) {
+            surveyed.facts.obstacles.readiness = self.probe_readiness(&surveyed.facts)?;
+        }
+        self.check_release_download(&mut surveyed)?;
+
+        self.version = surveyed.facts.installed;
+        let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
+        self.foreign_pid = process.map(|process| process.pid);
+        // The tasks will be new, and have not been checked.
+        self.last_probe = manual_step::LastProbe::default();
+
+        self.report_survey(&surveyed);
+        Ok(JobResult::Surveyed(Box::new(surveyed)))
+    }
+
+    /// See [`observe::survey_after`].
+    fn survey_after(
+        &mut self,
+        first: Option<&Script>,
+    ) -> Result<(Option<ScriptOutput>, Result<SurveyedNode, ParseFactsError>), HostError> {
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let etcd = self.config.vault.etcd();
+        observe::survey_after(first, host.as_mut(), &self.config.cluster, &self.member, etcd)
+    }
+
+    fn examine(
+        &mut self,
+        surveyed: &mut SurveyedNode,
+        unreachable: &[MemberName],
+        hash_revision: Option<u64>,
+    ) -> Result<(), HostError> {
+        let Some(host) = &mut self.host else { return Ok(()) };
+        let Some(files) = self.config.vault.files_for(&self.member.name) else { return Ok(()) };
+        let known = self.config.known_cluster();
+        let examination = Examination {
+            cluster: &self.config.cluster,
+            member: &self.member,
+            files,
+            vault: Some(&self.config.vault),
+            known: known.as_ref(),
+            unreachable,
+            intent: self.config.intent,
+        };
+
+        examination.run(host.as_mut(), surveyed, &mut self.probes)?;
+        if let Some(revision) = hash_revision {
+            examination.hash_data(host.as_mut(), &mut surveyed.facts, revision);
+        }
+        Ok(())
+    }
+
+    /// Tests the download only before the first change. Later, the install step reports failures.
+    fn check_release_download(&mut self, surveyed: &mut SurveyedNode) -> Result<(), HostError> {
+        if self.config.intent == Intent::Up && !self.tried_release {
+            let host = self.host.as_mut().ok_or_else(not_connected)?;
+            observe::check_release_download(
+                host.as_mut(),
+                &self.config.cluster,
+                &self.member,
+                surveyed,
+                &self.stopping,
+            )?;
+            self.tried_release = true;
+            self.relayed_archive = surveyed.inputs.relayed_archive.take();
+        }
+
+        surveyed.inputs.relayed_archive.clone_from(&self.relayed_archive);
+        Ok(())
+    }
+
+    fn report_survey(&self, surveyed: &SurveyedNode) {
+        if let Some(files) = self.config.vault.files_for(&self.member.name) {
+            let node = NodeContext::new(&self.config.cluster, &self.member, files, surveyed);
+            let what = Observation::Node(steps::preflight::summarize(&node));
+            let detail = surveyed.facts.running.as_ref().map(|etcd| Detail::Leadership {
+                id: etcd.id,
+                leader: etcd.leader,
+                version: etcd.version,
+            });
+            self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
+        }
+
+        if let Some((count, ms)) = surveyed.facts.flushes
+            && count >= MIN_FLUSH_SAMPLES
+        {
+            let node = self.member.name.clone();
+            let average_us = ms * 1000 / count;
+            self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
+        }
+    }
+
+    fn probe_readiness(&mut self, facts: &Facts) -> Result<Readiness, HostError> {
+        if let Some(readiness) = &self.readiness {
+            return Ok(readiness.clone());
+        }
+
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let known = self.config.known_cluster();
+        let cluster = &self.config.cluster;
+        let readiness =
+            observe::probe_readiness(host.as_mut(), cluster, &self.member, facts, known.as_ref())?;
+        if !readiness.has_obstacle() {
+            self.readiness = Some(readiness.clone());
+        }
+        Ok(readiness)
+    }
+}
