@@ -42,12 +42,6 @@ pub(crate) enum LaunchError {
         "failed to read the certificates: {error}. Issuing it needs the CA's key beside its certificate.{advice}"
     )]
     CannotIssue { error: VaultError, advice: String },
-    /// Many repositories ignore `*.pem`.
-    #[error(
-        "failed to read the certificates: {0}. Certificates are public: commit them in the original \
-         folder, or get a new folder with `quorate import`"
-    )]
-    MissingCa(VaultError),
     #[error(transparent)]
     Locked(LockError),
     #[error("failed to write the certificates: {0}")]
@@ -60,8 +54,7 @@ impl LaunchError {
             Self::Release(_)
             | Self::Certificates(_)
             | Self::MissingFile { .. }
-            | Self::CannotIssue { .. }
-            | Self::MissingCa(_) => Exit::Usage,
+            | Self::CannotIssue { .. } => Exit::Usage,
             Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
         }
     }
@@ -122,7 +115,8 @@ fn explain_vault_error(
     } else if path.exists() {
         LaunchError::Certificates(error)
     } else if path == ca && keys::is_set_up(loaded) {
-        LaunchError::MissingCa(error)
+        let problem = found(Key::CA_NOT_IN_FOLDER, None, values!());
+        LaunchError::MissingFile { error, remedy: problem.remedy_for(&loaded.argument()) }
     } else if is_of_member && ca_key::is_missing(ca) {
         LaunchError::CannotIssue { error, advice: ca_key::advice(ca, &loaded.argument()) }
     } else if ca.exists() {

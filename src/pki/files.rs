@@ -36,7 +36,7 @@ pub(crate) fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
     match parse::foreign_format(&bytes) {
         Some(format) => Err(io::Error::other(format!(
             "it is {format}, but etcd needs plain PEM; convert it with `quorate certs sort FOLDER \
-             --into NEW`"
+             CLUSTER --into NEW`"
         ))),
         None => Ok(std::mem::take(&mut *bytes)),
     }

@@ -332,7 +332,9 @@ pub(crate) mod tests {
         assert!(commands.len() > 100, "{commands:?}");
         for (key, command) in commands {
             let named = command.split(' ').filter(|word| *word == "../copy");
-            assert_eq!(named.count(), 1, "{key}: {command}");
+            // An import starts from a host, and has no cluster file yet.
+            let expected = usize::from(!command.starts_with("quorate import"));
+            assert_eq!(named.count(), expected, "{key}: {command}");
         }
     }
 
@@ -398,7 +400,9 @@ pub(crate) mod tests {
     fn every_advised_command_that_repairs_has_a_fix() {
         const READ_ONLY: [&str; 6] =
             ["check", "status", "members", "plan --live", "certs inspect", "backup --list"];
-        const EXCEPTIONS: [&str; 8] = [
+        const EXCEPTIONS: [&str; 9] = [
+            // The screen cannot open this folder.
+            "ca-not-in-folder",
             // The caller adds `Fix::Keep`.
             "earlier-attempt/keep",
             "earlier-attempt/keep-plain",

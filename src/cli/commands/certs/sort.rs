@@ -19,6 +19,7 @@ use crate::{
         user_files::parse_path,
     },
     cli::args::{GlobalArgs, Target},
+    logic::findings::{Key, found, values},
     pki::{
         Need,
         sort::{Column, Serves, Sorted},
@@ -58,11 +59,9 @@ pub(crate) fn sort(
     }
 
     if !columns.iter().all(Column::serves) {
-        writeln!(
-            io::stderr(),
-            "quorate: to ask your CA team for what is missing: quorate certs request {}",
-            loaded.argument()
-        )?;
+        let problem = found(Key::CERTIFICATES_INCOMPLETE, None, values!());
+        let remedy = problem.remedy_for(&loaded.argument());
+        writeln!(io::stderr(), "quorate: not every member has a usable certificate. {remedy}")?;
         return Ok(Exit::Incomplete);
     }
     if let Some(into) = into {
