@@ -296,6 +296,13 @@ impl<W: ByteStream> PendingHandshake<W> {
     }
 }
 
+/// `Accept` keeps etcd's gateway from acting as its own user, but makes etcd log a warning. So it is
+/// left out where authentication would refuse the request anyway, for the certificate's common name.
+/// Only the gateway at `/v3/` refuses that, not the one of etcd 3.3.
+fn accept_header(path: &str, presents_common_name: bool) -> &'static str {
+    if presents_common_name && path.starts_with("/v3/") { "" } else { "Accept: */*\r\n" }
+}
+
 /// An open connection that can be reused for several requests.
 pub struct Connection<W: ByteStream> {
     stream: BufReader<Transport<W>>,
@@ -318,10 +325,7 @@ impl<W: ByteStream> Connection<W> {
     /// # Errors
     /// If the request cannot be sent. The connection is then unusable.
     pub fn write_request(&mut self, request: &Request) -> Result<(), HttpsError> {
-        // `Accept` keeps etcd's gateway from acting as its own user, but makes etcd log a warning.
-        // With authentication on, the gateway refuses a certificate with a common name anyway.
-        let headers = if self.presents_common_name() { "" } else { "Accept: */*\r\n" };
-        self.write_with_headers(request, headers)
+        self.write_with_headers(request, accept_header(&request.path, self.presents_common_name()))
     }
 
     fn presents_common_name(&self) -> bool {
@@ -513,11 +517,26 @@ fn map_io_error(error: &io::Error) -> HttpsError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::EtcdVersion;
 
     fn parse(text: &str) -> Result<(u16, String), HttpsError> {
         // Deliver one byte at a time, like a slow network.
         let mut bytes = BufReader::with_capacity(1, text.as_bytes());
         read_response(&mut bytes).map(|r| (r.status, String::from_utf8(r.body).unwrap()))
+    }
+
+    #[test]
+    fn no_request_can_pass_as_the_gateways_own_user() {
+        for (version, presents_common_name, needs_header) in [
+            ("3.2.26", true, true),
+            ("3.3.25", true, true),
+            ("3.4.23", true, false),
+            ("3.4.23", false, true),
+        ] {
+            let path = format!("{}/kv/range", version.parse::<EtcdVersion>().unwrap().gateway());
+            let header = accept_header(&path, presents_common_name);
+            assert_eq!(header.starts_with("Accept"), needs_header, "{version}");
+        }
     }
 
     #[test]
