@@ -35,9 +35,15 @@ pub(crate) fn fresh_disks_get_every_key_with_the_package(lab: &Lab) {
 pub(crate) fn fresh_disks_get_every_key_with_a_release(lab: &Lab) {
     let cluster = Scenario::release(lab, 3, chosen_version());
     let (restore, revision) = restore_on_fresh_disks(&cluster);
-    assert!(!restore.output().contains("API servers"), "{}", restore.output());
+    assert_api_servers_need_no_restart(&restore);
     assert_watch_is_compacted(&cluster, revision);
     assert_lua_can_print(cluster.revision());
+}
+
+#[track_caller]
+fn assert_api_servers_need_no_restart(run: &RunOutput) {
+    run.assert_prints("API servers need no restart");
+    assert!(!run.output().contains("restart all Kubernetes"), "{}", run.output());
 }
 
 /// Lua prints numbers as `%.14g`, and APISIX sends the result as the start of its watch.
@@ -290,7 +296,7 @@ pub(crate) fn recover_saves_a_backup_and_invalidates_caches(lab: &Lab) {
     lab.run_on(N2, "systemctl start --no-block etcd\n");
 
     let recover = cluster.run(&["recover"]);
-    assert!(!recover.assert_exit(0).output().contains("API servers"), "{}", recover.output());
+    assert_api_servers_need_no_restart(recover.assert_exit(0));
     assert_eq!(cluster.on(&[N1, N2], read_keys), keys);
     assert_watch_is_compacted(&cluster, revision);
     cluster.assert_hashes_agree();
