@@ -174,6 +174,11 @@ fn every_advised_command_parses_and_has_the_cluster_in_its_place() {
             shlex::split(&command.replace("KIND", "patroni").replace("NODE", "n1")).unwrap();
         let parsed = Cli::command().try_get_matches_from(words);
         let parsed = parsed.unwrap_or_else(|error| panic!("{key}: {command}: {error}"));
+        // An import starts from a host, and has no cluster argument.
+        if parsed.subcommand_name() == Some("import") {
+            continue;
+        }
+
         let verbs = std::iter::successors(Some(&parsed), |outer| Some(outer.subcommand()?.1));
         let cluster = verbs.last().unwrap().get_one::<String>("cluster");
         assert_eq!(cluster.map(String::as_str), Some("../copy"), "{key}: {command}");
