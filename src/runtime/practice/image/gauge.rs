@@ -71,7 +71,7 @@ impl Gauge {
         let package_name =
             |after: &str| after.split([' ', ':']).next().unwrap_or_default().to_owned();
         let activity = if line.starts_with("Get:") {
-            format!("downloading {}", line.split(' ').nth(4).unwrap_or("package lists"))
+            format!("downloading {}", downloaded_package(line).unwrap_or("package lists"))
         } else if let Some(rest) = line.strip_prefix("Unpacking ") {
             format!("unpacking {}", package_name(rest))
         } else if let Some(rest) = line.strip_prefix("Setting up ") {
@@ -93,6 +93,15 @@ impl Gauge {
         let percent = begin.saturating_add(u8::try_from(within).unwrap_or(0));
         self.percent = self.percent.max(percent);
         Progress { percent: self.percent, activity }
+    }
+}
+
+/// The package in one of apt's `Get:` lines; `None` for a package list, which has no version.
+fn downloaded_package(line: &str) -> Option<&str> {
+    let before_size: Vec<_> = line.split(' ').take_while(|word| !word.starts_with('[')).collect();
+    match before_size[..] {
+        [_get, _mirror, _suite, _list_arch, package, _arch, _version] => Some(package),
+        _ => None,
     }
 }
 
@@ -136,6 +145,16 @@ I: success in 26.7 seconds
         assert!(activity.contains(&"unpacking openssh-server"), "{activity:?}");
         assert!(activity.contains(&"installing openssh-server"), "{activity:?}");
         assert_eq!(steps.last().map(|s| s.percent), Some(92));
+    }
+
+    #[test]
+    fn a_package_list_is_not_taken_for_a_package() {
+        for line in [
+            "Get:1 http://mirror.example/debian bookworm InRelease [151 kB]",
+            "Get:4 http://mirror.example/debian bookworm/main amd64 Packages [8792 kB]",
+        ] {
+            assert_eq!(Gauge::default().read(line).unwrap().activity, "downloading package lists");
+        }
     }
 
     #[test]
