@@ -145,7 +145,8 @@ fn every_application_shows_where_its_files_go() {
         key(&mut model, KeyCode::Esc);
         key(&mut model, KeyCode::Down);
     }
-    assert_eq!(ui_text(&model).matches("expires in 365 days").count(), 7, "{}", ui_text(&model));
+    let issued = ui_text(&model).matches("expires in 365 days").count();
+    assert_eq!(issued, Application::all().count() + 1, "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Cluster);
 }

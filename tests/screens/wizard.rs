@@ -7,7 +7,7 @@ use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
     base::platform,
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
-    logic::survey::Facts,
+    logic::{spec::Application, survey::Facts},
     runtime::{
         practice::{self, Check, Verdict},
         ssh::connect::RootAccess,
@@ -366,7 +366,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     };
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
     snapshot("etcd-purpose", at_purpose());
-    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    choose_other_purpose(&mut model);
     assert_eq!(answered(&mut model).version, Some(kubeadm::RECOMMENDED), "any other purpose");
     key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Right);
@@ -382,7 +382,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
             login: logged_in(RootAccess::Sudo, 9, Some(facts(0))),
         }),
     );
-    (0..4).for_each(|_| key(&mut lab, KeyCode::Right));
+    choose_other_purpose(&mut lab);
     for code in [KeyCode::Down, KeyCode::Right, KeyCode::Up] {
         key(&mut lab, code);
     }
@@ -425,7 +425,6 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     assert_eq!(draft.etcd.get("source").map(String::as_str), Some("https://mirror/{version}"));
 }
 
-/// The etcd page, with the cluster's purpose selected.
 #[test]
 fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     let is_closed = |model: &Model| {
@@ -436,7 +435,7 @@ fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     };
     let mut model = at_purpose();
     assert!(is_closed(&model), "a release");
-    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    choose_other_purpose(&mut model);
     key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Right);
     for (release, expected) in [(Release::Bullseye, false), (Release::Bookworm, true)] {
@@ -446,6 +445,15 @@ fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     }
 }
 
+/// Moves from the first application past the last one.
+fn choose_other_purpose(model: &mut Model) {
+    for _ in Application::with_data() {
+        key(model, KeyCode::Right);
+    }
+    assert!(ui_text(model).contains("[Other]"), "{}", ui_text(model));
+}
+
+/// The etcd page, with the cluster's purpose selected.
 fn at_purpose() -> Model {
     let mut model = etcd();
     (0..PURPOSE_FIELD).for_each(|_| key(&mut model, KeyCode::Down));
