@@ -27,6 +27,7 @@ use std::{
 
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
+    cluster::kubeadm,
     logic::record::Record,
     runtime::history::{chapters::Chapter, narration::Narration, run_log_reader},
     ui::export::frames::{RenderOptions, render_picture},
@@ -244,6 +245,14 @@ fn the_readmes_picture_is_that_of_the_recorded_run() {
     for words in ["RUNNING", "Certs", "Install", "3 files"] {
         assert!(still.contains(words), "{words} in {still}");
     }
+}
+
+/// The demo's wizard is not recorded, so it proposes today's release whatever the run installs.
+#[test]
+fn the_recorded_run_installs_the_recommended_release() {
+    let run = read(&root().join("assets/demo/run.ndjson"));
+    let archive = format!("etcd-v{}-linux", kubeadm::RECOMMENDED);
+    assert!(run.contains(&archive), "record it again, with scripts/record-demo");
 }
 
 /// The SVG must also render outside a browser, and must not be blank.
