@@ -11,8 +11,12 @@ use std::{
 use jiff::tz::Offset;
 
 use super::{
-    Dialog, Effect, Exit, MenuItem, PageId, RunCommand, answers::Answers, applications, backups,
-    firewalls, input::mouse::Mouse, live, predictions, replay, widgets::scroll::Scroll,
+    Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
+    answers::Answers,
+    applications, backups, firewalls,
+    input::{mouse::Mouse, word::Word},
+    live, predictions, replay,
+    widgets::scroll::Scroll,
 };
 use crate::{
     base::units::{TimeStyle, local_time},
@@ -191,6 +195,7 @@ pub struct Context {
     pub lesson: Option<Step>,
     pub scroll: Scroll,
     pub mouse: Mouse,
+    pub word: Word,
     /// Open dialogs; the first one is shown.
     pub dialogs: VecDeque<Dialog>,
     /// A message in the status line, until the next key.
@@ -239,6 +244,16 @@ impl Context {
     pub(crate) fn open_overlay(&mut self, overlay: Overlay) {
         self.overlay = Some(overlay);
         self.scroll = Scroll::default();
+    }
+
+    /// The window's width. An unknown window counts as 80 columns wide.
+    pub(crate) fn columns(&self) -> u16 {
+        if self.window.0 == 0 { 80 } else { self.window.0 }
+    }
+
+    /// Whether an overlay gets the keys.
+    pub(crate) fn is_overlay_on_top(&self) -> bool {
+        self.overlay.is_some() && self.dialogs.is_empty()
     }
 
     /// Pauses the run. A run that changes an existing cluster pauses after the current change.

@@ -10,7 +10,11 @@ pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     Artifact, CertificateFiles, DrillStep, Effect, Exit, Job, JobError, Model, RunCommand,
     answers::nodes::PastedMembers,
-    input::{key_hints::KeyHint, keymap::Command, mouse},
+    input::{
+        key_hints::KeyHint,
+        keymap::Command,
+        outline::{Control, Outline},
+    },
     live::exercise::exam::ExamChoice,
 };
 use crate::{
@@ -277,14 +281,30 @@ impl Dialog {
         }
     }
 
-    /// Selects a choice, and returns whether it was selected already.
-    pub(crate) fn select(&mut self, index: usize) -> bool {
+    pub(crate) fn select(&mut self, index: usize) {
         let index = index.min(self.choices().len().saturating_sub(1));
         match self {
-            Self::Choose { selected, .. } => mouse::select(selected, index),
-            Self::Prompt(pending) => mouse::select(&mut pending.selected, index),
-            Self::Input { .. } => false,
+            Self::Choose { selected, .. } => *selected = index,
+            Self::Prompt(pending) => pending.selected = index,
+            Self::Input { .. } => {}
         }
+    }
+
+    /// The dialog's field, or its choices as a list.
+    pub(crate) fn outline(&self) -> Outline {
+        let control = |choice: &Choice| match choice {
+            Choice::Submit => Control::Field { column: 0 },
+            _ => Control::Entry { title: self.label(*choice), description: String::new() },
+        };
+        let yes_no = match self.choices() {
+            [Choice::Cancel | Choice::OtherFolder, _] | [Choice::KeepGoing, ..] => Some((1, 0)),
+            [_, Choice::Cancel] => Some((0, 1)),
+            _ => None,
+        };
+
+        let controls = self.choices().iter().map(control).collect();
+        let focus = Some(self.selected());
+        Outline { controls, focus, entry: focus, yes_no, ..Outline::default() }
     }
 
     /// Whether the selected choice changes nothing by itself, so that a mouse click may submit it.
@@ -307,10 +327,10 @@ impl Dialog {
         if self.choices().len() > 1 {
             let arrows = &[Command::Up, Command::Down, Command::Left, Command::Right];
             key_hints.push(KeyHint::new(arrows, "choose"));
+            key_hints.push(KeyHint::new(Command::MOVEMENTS, ""));
         }
         let back = if self.takes_text() { "cancel" } else { "close" };
         key_hints.push(KeyHint::new(&[Command::Back], back));
-        key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
         key_hints
     }
 
@@ -354,25 +374,29 @@ fn pasted_list_label(title: &str, members: &PastedMembers) -> Option<String> {
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.front_mut() else { return Vec::new() };
     match command {
-        Command::Up | Command::Left => drop(dialog.select(dialog.selected().saturating_sub(1))),
-        Command::Down | Command::Right => drop(dialog.select(dialog.selected() + 1)),
         Command::Enter => return submit(model),
         Command::Back => return decline(model),
         Command::Interrupt => return on_interrupt(model),
-        _ => {}
+        _ => {
+            if let Some(index) = dialog.outline().target(command) {
+                dialog.select(index);
+            }
+        }
     }
     Vec::new()
 }
 
-/// Ctrl-C declines a dialog and asks whether to stop the run. Pressed again, it stops the run.
+/// Ctrl-C declines a dialog. If a run is at work, it also asks whether to stop that run, and
+/// stops it when pressed again.
 fn on_interrupt(model: &mut Model) -> Vec<Effect> {
     if model.dialogs.front().is_some_and(Dialog::is_stop) {
         model.dialogs.pop_front();
         return stop(model);
     }
 
+    let is_prompt = matches!(model.dialogs.front(), Some(Dialog::Prompt(_)));
     let effects = decline(model);
-    if model.run.started.is_some() {
+    if model.running() && (model.run.went || is_prompt) {
         model.dialogs.push_front(Dialog::stop());
     }
     effects

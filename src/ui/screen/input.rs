@@ -1,8 +1,14 @@
-//! Key bindings, their hints, and text fields.
+//! Key bindings, their hints, and the form that has every page's fields, list and buttons.
 
 pub(crate) mod addresses;
-pub mod form;
+pub mod controls;
+pub mod field;
+pub mod focus;
+pub(crate) mod form;
 pub mod key_hints;
 pub mod keymap;
 pub mod mouse;
+pub mod old_form;
+pub mod outline;
 pub mod questions;
+pub mod word;

@@ -7,7 +7,7 @@ use std::{
 
 use super::{
     Context, PageId, Pages, StepStatus,
-    input::{form::LetterKeys, keymap::Command},
+    input::{field::Field, keymap::Command, old_form::LetterKeys, outline::Outline},
     key_hints, live,
     page::Page,
 };
@@ -68,6 +68,9 @@ impl Model {
         if let Some(replay) = &self.replay {
             return replay.redraw_after();
         }
+        if let Some(time) = self.word.quits_at {
+            return Some(time.saturating_sub(self.now));
+        }
         if let Some(delay) = self.pages.by_hand.recording_due_in(&self.cx) {
             return Some(delay);
         }
@@ -88,11 +91,30 @@ impl Model {
         key_hints(self).iter().any(|hint| hint.commands.contains(&command))
     }
 
+    /// The controls of the open dialog, or else of the page. A replay has none.
+    pub fn outline(&self) -> Outline {
+        match self.dialogs.front() {
+            Some(dialog) => dialog.outline(),
+            None if self.replay.is_some() => Outline::default(),
+            None => self.current_page().outline(self),
+        }
+    }
+
+    /// The page's field at this index of its outline.
+    pub fn field_at(&mut self, index: usize) -> Option<&mut Field> {
+        let (page, cx) = self.current_page_mut();
+        page.field_at(cx, index)
+    }
+
     /// Whether letter keys insert text instead of running commands.
     pub fn typing(&self) -> bool {
         match self.dialogs.front() {
             Some(dialog) => dialog.takes_text(),
-            None => self.current_page().letter_keys(&self.cx) == LetterKeys::Type,
+            None if self.overlay.is_some() => self.scroll.prompt.is_some(),
+            None => {
+                self.outline().has_fields()
+                    || self.current_page().letter_keys(&self.cx) == LetterKeys::Type
+            }
         }
     }
 

@@ -8,16 +8,17 @@ use tui_input::InputRequest;
 use super::{
     Choice, Context, DialogKind, Effect, KeyHint,
     input::{
-        form::{Form, LetterKeys},
+        form::FormDriver,
         keymap::Command,
         mouse,
+        old_form::{Form, LetterKeys},
     },
     navigation::{
         breadcrumbs::{self, StepStatus},
         wizard,
     },
     predictions::Topic,
-    widgets::{layout::Parts, row_writer::RowWriter, theme::Theme},
+    widgets::{frame::Question, layout::Parts, row_writer::RowWriter, theme::Theme},
 };
 use crate::event::Step;
 
@@ -25,16 +26,24 @@ use crate::event::Step;
 pub(crate) type BottomPane = fn(&Context, &Theme, RowWriter<'_>);
 
 /// A page has its own state, and shares the [`Context`]. To open another page, it returns
-/// [`Effect::Open`]; pages never refer to each other.
-pub(crate) trait Page {
-    /// The active key bindings, used for command dispatch, the hint line and the help.
+/// [`Effect::Open`]; pages never refer to each other. Every page is also a
+/// [`Form`](super::input::form::Form), which has its fields, list and buttons.
+pub(crate) trait Page: FormDriver {
+    /// The active key bindings, used for command dispatch, the hint line and the help. The
+    /// form's keys always work; list them only to give them a label.
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint>;
 
     /// A one-sentence description of the current state.
     fn status_line(&self, cx: &Context) -> String;
 
-    /// Handles a command that [`Page::key_hints`] lists.
+    /// Handles a command that [`Page::key_hints`] lists, except for those of the form.
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect>;
+
+    /// The page's question. With one, the page gets the wizard's frame instead of a headline and a
+    /// bottom pane, and its sidebar is the frame's *Why*.
+    fn question(&self, _: &Context) -> Option<Question> {
+        None
+    }
 
     /// The cluster's state in a sentence, above the page.
     fn headline(&self, _: &Context, _: &Theme, _width: usize) -> Vec<Line<'static>> {
@@ -49,7 +58,9 @@ pub(crate) trait Page {
     /// Draws the page into `parts.body`.
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer);
 
-    fn sidebar_title(&self, cx: &Context) -> String;
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Why".to_owned()
+    }
 
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>);
 
@@ -144,11 +155,12 @@ pub(crate) trait Page {
     }
 
     /// Called after the user has changed a form field.
-    fn on_edit(&mut self, _: &mut Context, _field: usize, _before: &str) -> Vec<Effect> {
+    fn on_old_edit(&mut self, _: &mut Context, _field: usize, _before: &str) -> Vec<Effect> {
         Vec::new()
     }
 
-    /// Handles pasted text. Returns `None` if the page ignores it.
+    /// Handles pasted text, or a line that was typed where no field takes it. Returns `None` to
+    /// leave the text to the field that has the focus.
     fn on_paste(&mut self, _: &mut Context, _: &str) -> Option<Vec<Effect>> {
         None
     }

@@ -21,12 +21,20 @@ pub fn status_line(model: &Model) -> String {
     if let Some(replay) = &model.replay {
         return replay::status_line(replay);
     }
+    if model.outline().is_on_more {
+        return "Show the other choices.".to_owned();
+    }
     model.current_page().status_line(model)
 }
 
 /// `None` if no overlay is open, or if it keeps the page's status line.
 fn overlay_status(model: &Model) -> Option<String> {
-    let status = match model.overlay? {
+    let overlay = model.overlay?;
+    if let Some(prompt) = &model.scroll.prompt {
+        return Some(format!("/{}", prompt.display()));
+    }
+
+    let status = match overlay {
         Overlay::Help => "In a text field, letter keys type text.",
         Overlay::Log if live::journal::is_available(model) => {
             "etcd's newest entries, as `journalctl -u etcd -f` shows them on the node."
@@ -40,10 +48,9 @@ fn overlay_status(model: &Model) -> Option<String> {
     Some(status.to_owned())
 }
 
-/// Whether the status line can show all of `message`. An unknown window counts as 80 columns wide.
+/// Whether the status line can show all of `message`.
 pub(crate) fn fits(cx: &Context, message: &str) -> bool {
-    let (columns, _) = cx.window;
-    text::width(message) + 2 <= usize::from(if columns == 0 { 80 } else { columns })
+    text::width(message) + 2 <= usize::from(cx.columns())
 }
 
 /// The status line below a dialog.
@@ -86,12 +93,18 @@ pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
     }
     // A command with two keys does not tell which one was pressed.
     let mut keys = KEYS.iter().filter(|key| Some(key.command) == command);
-    match (keys.next(), keys.next()) {
-        (Some(key), None) => {
-            format!("{} does nothing here. Press ? for help.", key.name)
-        }
-        _ => "That key does nothing here. Press ? for help.".to_owned(),
-    }
+    let name = match (keys.next(), keys.next()) {
+        (Some(key), None) => key.name,
+        _ => "That key",
+    };
+    let advice = if !model.dialogs.is_empty() {
+        "Esc closes this dialog."
+    } else if model.typing() {
+        "Press F1 for help."
+    } else {
+        "Press ? for help."
+    };
+    format!("{name} does nothing here. {advice}")
 }
 
 #[cfg(test)]

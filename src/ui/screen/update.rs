@@ -1,13 +1,17 @@
 //! Handles messages and returns effects: the dispatch that all pages share.
 
 mod follow;
+mod keys;
 mod mouse;
 mod open;
+mod pager;
+mod paste;
 mod run_events;
+mod words;
 
 use std::{ops::ControlFlow, time::Duration};
 
-use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+use crossterm::event::KeyEvent;
 use tui_input::InputRequest;
 
 pub use self::follow::follow_replay;
@@ -16,7 +20,11 @@ use super::{
     Model, Msg, Overlay, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     applications, backups, dialog, firewalls, fixes,
-    input::keymap::{Command, command_for, is_kept_from_shell},
+    input::{
+        field::edit_for as input_request,
+        keymap::{Command, command_for},
+        outline::Control,
+    },
     live, other_ca, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
 };
@@ -26,15 +34,15 @@ use crate::{
     runtime::ssh::prompt::Prompt,
 };
 
-/// How far Page Up and Page Down scroll, in lines.
-const PAGE_LINES: usize = 8;
-
 /// Applies `msg` to the model, and returns the effects for the front end to perform.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let records_view = may_change_view(&msg);
     let view_before = if records_view { recorded_view(model) } else { None };
 
     model.pages.cluster.pin_selection(&model.cx);
+    if model.replay.is_none() {
+        model.current_page().pin_focus(model);
+    }
     let effects = dispatch(model, msg);
     let mut effects = open_pages(model, effects);
 
@@ -125,9 +133,9 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Progress(progress) => return on_job_progress(model, progress),
         Msg::Done(result) => return on_job_done(model, result),
 
-        Msg::Key(key) => return on_key(model, &key),
+        Msg::Key(key) => return keys::on_key(model, &key),
         Msg::Mouse(event) => return mouse::on_event(model, event),
-        Msg::Paste(text) => return on_paste(model, &text),
+        Msg::Paste(text) => return paste::on_paste(model, &text),
 
         Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
         Msg::Run(record) => return run_events::apply(model, &record),
@@ -159,6 +167,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
 fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
     model.now = now;
     let mut effects = replay::tick(model);
+    effects.extend(words::tick(model));
     effects.extend(live::tick(&mut model.cx));
     effects.extend(backups::tick(&mut model.cx));
     effects.extend(applications::tick(&mut model.cx));
@@ -244,9 +253,9 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
         // Any page.
         JobResult::PageWorkFinished => return vec![Effect::Exit(Exit::Rerun)],
         JobResult::PathCompleted { prefix, completion } => {
-            let form = pages.get(cx.page).form(cx);
-            if form.is_some_and(|form| form.complete(&prefix, &completion.suffix)) {
-                cx.notice = completion.message;
+            let field = model.outline().focus.and_then(|index| model.field_at(index));
+            if field.is_some_and(|field| field.complete(&prefix, &completion.suffix)) {
+                model.notice = completion.message;
             }
         }
         JobResult::ArtifactSaved { artifact, result } => {
@@ -286,46 +295,19 @@ fn on_engine_exited(model: &mut Model) -> Vec<Effect> {
     vec![Effect::Open(Destination::Page(PageId::Cluster))]
 }
 
-fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
-    if key.kind == KeyEventKind::Release {
-        return Vec::new();
+fn on_old_form_key(model: &mut Model, key: &KeyEvent) -> Option<Vec<Effect>> {
+    if !model.dialogs.is_empty() || model.overlay.is_some() || !model.outline().controls.is_empty()
+    {
+        return None;
     }
-    model.notice = None;
-    if model.shell_has_focus() && !is_kept_from_shell(key) {
-        return on_shell_key(model, key);
+    let command = command_for(key, model.typing());
+    if model.typing() && command != Some(Command::Mouse) {
+        return Some(on_key_while_editing(model, key, command));
     }
-
-    let typing = model.typing();
-    let command = command_for(key, typing);
-    if command == Some(Command::Mouse) {
-        mouse::toggle(model);
-        return Vec::new();
-    }
-    if typing {
-        return on_key_while_editing(model, key, command);
-    }
-
-    // A letter that is unbound on this page starts editing the focused field.
-    let is_bound = command.is_some_and(|command| model.accepts(command));
-    if !is_bound && key.kind == KeyEventKind::Press && begin_typing(model, key) {
-        return Vec::new();
-    }
-    if let Some(command) = command {
-        return on_command(model, command);
-    }
-    if key.kind == KeyEventKind::Press {
-        model.notice = Some(status_line::unbound_key_message(model, None));
-    }
-    Vec::new()
-}
-
-fn on_shell_key(Model { cx, pages, .. }: &mut Model, key: &KeyEvent) -> Vec<Effect> {
-    let by_hand = &mut pages.by_hand;
-    if key.code == KeyCode::Enter && by_hand.continues_with_enter(cx) {
-        return by_hand.leave(cx);
-    }
-    let bytes = pages::by_hand::encode_key(key, by_hand.shell.screen().application_cursor());
-    by_hand.send_input(cx, bytes)
+    let is_bound = command.is_some_and(|command| {
+        model.accepts(command) && !matches!(command, Command::Up | Command::Down)
+    });
+    (!is_bound && begin_typing(model, key)).then(Vec::new)
 }
 
 /// Starts editing the focused field with `key`. Returns whether a field accepted it.
@@ -404,7 +386,7 @@ fn on_form_command(model: &mut Model, command: Command) -> Vec<Effect> {
     }
 
     if changed {
-        page.on_edit(cx, index, &before)
+        page.on_old_edit(cx, index, &before)
     } else if has_single_field && command != Command::Enter {
         on_command(model, command)
     } else {
@@ -423,11 +405,15 @@ fn type_in(model: &mut Model, request: InputRequest) {
 }
 
 fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
-    if command == Command::Suspend {
-        return vec![Effect::Suspend];
-    }
-    if command == Command::Interrupt && model.run.stopping && model.running() {
-        return dialog::stop(model);
+    match command {
+        Command::Suspend => return vec![Effect::Suspend],
+        Command::Redraw => return vec![Effect::Redraw],
+        Command::Mouse => {
+            mouse::toggle(model);
+            return Vec::new();
+        }
+        Command::Interrupt if model.run.stopping && model.running() => return dialog::stop(model),
+        _ => {}
     }
     if !model.accepts(command) {
         model.notice = Some(status_line::unbound_key_message(model, Some(command)));
@@ -437,10 +423,35 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
     if !model.dialogs.is_empty() {
         return dialog::handle_command(model, command);
     }
-    if model.overlay.is_some() && handle_overlay(model, command) {
+    if model.overlay.is_some() && pager::on_command(model, command) {
         return Vec::new();
     }
-    handle_shared_command(model, command)
+    handle_form_command(model, command).unwrap_or_else(|| handle_shared_command(model, command))
+}
+
+/// Handles Enter and the movement keys. Returns `None` if the page has no control for `command`.
+fn handle_form_command(model: &mut Model, command: Command) -> Option<Vec<Effect>> {
+    let outline = model.outline();
+    let has_controls = !outline.controls.is_empty();
+    let (page, cx) = model.current_page_mut();
+    if Command::MOVEMENTS.contains(&command) && (has_controls || outline.picker.is_some()) {
+        return Some(page.navigate(cx, command));
+    }
+    if command != Command::Enter || !has_controls {
+        return None;
+    }
+
+    Some(match outline.focused() {
+        _ if outline.is_on_more => page.navigate(cx, Command::Next),
+        Some(Control::Button { command: Some(key), .. }) => {
+            // On the user's return, Enter must lead forward again.
+            let home = outline.field.or(outline.entry).filter(|_| *key == Command::Back);
+            let mut effects = home.map_or_else(Vec::new, |index| page.focus_at(cx, index));
+            effects.extend(handle_shared_command(model, *key));
+            effects
+        }
+        _ => page.press_enter(cx),
+    })
 }
 
 /// Handles the commands that work alike on all pages, and passes the rest to the replay or page.
@@ -495,125 +506,6 @@ fn toggle_overlay(model: &mut Model, overlay: Overlay) {
     model.overlay = if model.overlay == Some(overlay) { None } else { Some(overlay) };
     model.scroll = Scroll::default();
     model.lesson = None;
-}
-
-/// Returns `false` if the overlay leaves `command` to the page.
-fn handle_overlay(model: &mut Model, command: Command) -> bool {
-    match command {
-        Command::Back | Command::Enter => model.overlay = None,
-        Command::Up | Command::Down | Command::PageUp | Command::PageDown => scroll(model, command),
-        Command::Left | Command::Right if model.overlay == Some(Overlay::Why) => {
-            let Some(current) = model.lesson() else { return false };
-            let index =
-                Step::BOOTSTRAP.iter().position(|step| *step == current).unwrap_or_default();
-            let to = if command == Command::Left { index.saturating_sub(1) } else { index + 1 };
-            model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
-            model.scroll = Scroll::default();
-        }
-        Command::Left => model.select_previous_node(),
-        Command::Right => model.select_next_node(),
-        _ => return false,
-    }
-    true
-}
-
-fn scroll(model: &mut Model, command: Command) {
-    let rows = if matches!(command, Command::Up | Command::Down) { 1 } else { PAGE_LINES };
-    let is_upward = matches!(command, Command::Up | Command::PageUp);
-    // The log opens at its end, and all other overlays at their start.
-    if is_upward == (model.overlay == Some(Overlay::Log)) {
-        model.scroll.scroll_away(rows);
-    } else {
-        model.scroll.scroll_back(rows);
-    }
-}
-
-fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
-    model.notice = None;
-    if model.shell_has_focus() {
-        let bracketed = model.pages.by_hand.shell.screen().bracketed_paste();
-        let bytes = pages::by_hand::encode_paste(text, bracketed);
-        return model.pages.by_hand.send_input(&model.cx, bytes);
-    }
-
-    // Terminals send a carriage return for each line end of pasted text.
-    let text = &text.replace("\r\n", "\n").replace('\r', "\n");
-    // Pasted host keys are compared, whatever is selected.
-    if model.page == PageId::Access
-        && let Some(effects) = paste_into_page(model, text)
-    {
-        return effects;
-    }
-    if let Err(message) = nodes::check_paste_size(text) {
-        model.notice = Some(message);
-        return Vec::new();
-    }
-
-    if model.typing() {
-        return paste_into_field(model, text);
-    }
-    if let Some(message) = dialog::compare_fingerprint(model, text) {
-        model.notice = Some(message);
-        return Vec::new();
-    }
-    if model.dialogs.is_empty()
-        && let Some(effects) = paste_into_page(model, text)
-    {
-        return effects;
-    }
-
-    model.notice = Some("Nothing here takes pasted text.".to_owned());
-    Vec::new()
-}
-
-/// Returns `None` if the page ignores the text.
-fn paste_into_page(model: &mut Model, text: &str) -> Option<Vec<Effect>> {
-    let (page, cx) = model.current_page_mut();
-    page.on_paste(cx, text)
-}
-
-fn paste_into_field(model: &mut Model, text: &str) -> Vec<Effect> {
-    // Strip the trailing newline that often comes with a copied passphrase.
-    let mut typed = text.trim_end_matches('\n').to_owned();
-
-    let takes_lists = matches!(model.page, PageId::Nodes | PageId::Clients | PageId::Edit);
-    if takes_lists && model.dialogs.is_empty() {
-        if let Some(effects) = paste_into_page(model, text) {
-            return effects;
-        }
-        // Addresses on separate lines must not run together.
-        typed = typed.replace(['\n', '\t'], " ");
-    }
-
-    for ch in typed.chars().filter(|c| !c.is_control()) {
-        type_in(model, InputRequest::InsertChar(ch));
-    }
-    Vec::new()
-}
-
-/// Maps a key to a line edit, following the common bindings of readline(3).
-fn input_request(key: &KeyEvent) -> Option<InputRequest> {
-    let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
-    let alt = key.modifiers.contains(KeyModifiers::ALT);
-    Some(match (key.code, ctrl || alt) {
-        (KeyCode::Backspace, true) => InputRequest::DeletePrevWord,
-        (KeyCode::Backspace, false) => InputRequest::DeletePrevChar,
-        (KeyCode::Delete, true) => InputRequest::DeleteNextWord,
-        (KeyCode::Delete, false) => InputRequest::DeleteNextChar,
-        (KeyCode::Left, true) => InputRequest::GoToPrevWord,
-        (KeyCode::Left, false) => InputRequest::GoToPrevChar,
-        (KeyCode::Right, true) => InputRequest::GoToNextWord,
-        (KeyCode::Right, false) => InputRequest::GoToNextChar,
-        (KeyCode::Home, _) => InputRequest::GoToStart,
-        (KeyCode::End, _) => InputRequest::GoToEnd,
-        (KeyCode::Char('w'), _) if ctrl => InputRequest::DeletePrevWord,
-        (KeyCode::Char('u'), _) if ctrl => InputRequest::DeleteFromStart,
-        (KeyCode::Char('k'), _) if ctrl => InputRequest::DeleteTillEnd,
-        (KeyCode::Char(ch), false) => InputRequest::InsertChar(ch),
-        // Some terminals report AltGr, which types a character, as Ctrl+Alt.
-        (KeyCode::Char(ch), true) if ctrl && alt => InputRequest::InsertChar(ch),
-        _ => return None,
-    })
 }
 
 #[cfg(test)]

@@ -8,9 +8,9 @@ use ratatui::{Frame, buffer::Buffer, layout::Rect};
 use super::{
     Model, Overlay, live, pages,
     widgets::{
-        ascii, dialog, diffs, header, headline, help, hints, journal,
+        ascii, dialog, diffs, frame, header, headline, help, hints, journal,
         layout::{self, Extras, Parts},
-        log, member_table, replay,
+        log, member_table, menu, replay,
         row_writer::RowWriter,
         script, sidebar,
         theme::Theme,
@@ -58,6 +58,9 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         theme.fade(behind_dialogs, buf);
         help::draw_dialog(model, theme, area, buf);
     }
+    if model.overlay.is_some() {
+        model.scroll.highlight(theme, buf);
+    }
     if let Some(dialog) = model.dialogs.front() {
         theme.fade(behind_dialogs, buf);
         if let Some(position) = dialog::draw(model, dialog, theme, behind_dialogs, buf) {
@@ -78,7 +81,10 @@ fn draw_panes(
     let has_bottom_pane = has_extra_panes(model) && overlay.is_none();
     let bottom_pane = if has_bottom_pane { model.current_page().bottom_pane(model) } else { None };
     let seekable_replay = model.replay.as_ref().filter(|replay| !replay.following);
+    let outline = model.current_page().outline(model);
     let extras = Extras {
+        // A replay keeps the row, so that its page is the one that was on the screen.
+        buttons: outline.first_button().is_some() && overlay.is_none() && theme.has_keys,
         sidebar: wants_sidebar(model, area.width),
         bottom_pane: bottom_pane.is_some(),
         timeline: seekable_replay.is_some(),
@@ -88,6 +94,9 @@ fn draw_panes(
 
     header::draw(model, theme, &parts, buf);
     draw_body(model, overlay, theme, &parts, buf);
+    if model.replay.is_none() {
+        menu::draw_buttons(model, &outline, theme, parts.buttons, buf);
+    }
     if let Some(area) = parts.sidebar {
         draw_sidebar(model, theme, area, buf);
     }
@@ -102,7 +111,8 @@ fn draw_panes(
 
 /// A replay of the wizard has no extra panes: they need answers that the log does not have.
 fn has_extra_panes(model: &Model) -> bool {
-    !model.current_page().fills_window(model) && model.run.wizard.is_none()
+    let page = model.current_page();
+    !page.fills_window(model) && page.question(model).is_none() && model.run.wizard.is_none()
 }
 
 fn wants_sidebar(model: &Model, width: u16) -> bool {
@@ -127,6 +137,8 @@ fn draw_body(
         && !is_in_sidebar
     {
         draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
+    } else if let Some(question) = model.current_page().question(model) {
+        frame::draw(model, &question, theme, parts, buf);
     } else {
         let body = headline::draw(model, theme, parts.body, buf);
         model.current_page().draw(model, theme, &Parts { body, ..*parts }, buf);

@@ -13,6 +13,8 @@ pub(crate) mod draft;
 pub mod exit_summary;
 pub(crate) mod facts;
 pub(crate) mod field;
+pub(crate) mod form;
+pub(crate) mod frame;
 pub(crate) mod header;
 pub(crate) mod headline;
 pub(crate) mod help;

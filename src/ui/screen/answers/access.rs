@@ -31,7 +31,7 @@ use crate::{
     ui::screen::{
         Context, Effect, Job, LoginRequest, PageId, RunMode,
         dialog::PendingPrompt,
-        input::form::{Field, Form},
+        input::old_form::{Field, Form},
     },
 };
 

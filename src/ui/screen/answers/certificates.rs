@@ -17,7 +17,7 @@ use crate::{
     pki::{Check, Need, Requirement, Verdict, sort::Column},
     ui::screen::{
         Context, Effect, Job, JobError,
-        input::form::{Field, Form},
+        input::old_form::{Field, Form},
     },
 };
 

@@ -17,7 +17,7 @@ use crate::{
         Context,
         input::{
             addresses,
-            form::{Field, Form},
+            old_form::{Field, Form},
         },
     },
 };

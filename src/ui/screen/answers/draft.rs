@@ -15,7 +15,7 @@ use crate::{
     logic::spec::Application,
     ui::screen::{
         Context, Effect, PageId,
-        input::form::{Field, Form},
+        input::old_form::{Field, Form},
         navigation::wizard::{self, PAGES, go_to},
     },
 };

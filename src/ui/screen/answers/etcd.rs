@@ -23,7 +23,7 @@ use crate::{
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
         Choice, Context, Dialog, Effect, Exit, Job, MenuItem, PageId,
-        input::form::{Field, Form},
+        input::old_form::{Field, Form},
     },
 };
 

@@ -26,7 +26,7 @@ pub use self::{
 };
 use crate::{
     cluster::{Address, MemberName},
-    ui::screen::input::form::Form,
+    ui::screen::input::old_form::Form,
 };
 
 /// The rows, and the results of trying to log in.

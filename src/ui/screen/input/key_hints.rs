@@ -7,8 +7,9 @@ use crossterm::event::KeyCode;
 use itertools::Itertools;
 
 use super::{
-    form::LetterKeys,
-    keymap::{Command, key_of},
+    keymap::{Command, KeyBinding, key_of},
+    old_form::LetterKeys,
+    outline::{Control, Outline},
 };
 use crate::ui::screen::{Context, Model, Overlay, predictions, replay};
 
@@ -69,7 +70,12 @@ impl KeyHint {
 /// The active key bindings of the topmost dialog, overlay or page.
 pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(dialog) = model.dialogs.front() {
-        return dialog.key_hints();
+        return with_global_hints(dialog.key_hints());
+    }
+
+    if model.overlay.is_some() && model.scroll.prompt.is_some() {
+        let search = KeyHint::new(&[Command::Enter], "search");
+        return with_global_hints(vec![search, KeyHint::new(&[Command::Back], "cancel")]);
     }
 
     let mut key_hints = page_hints(model);
@@ -77,18 +83,18 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
         key_hints.retain(|hint| applies_under(overlay, hint));
         key_hints.splice(0..0, overlay_hints(model, overlay));
     }
-    with_global_hints(model, key_hints)
+    with_global_hints(key_hints)
 }
 
 /// Whether a page's key binding stays active while `overlay` covers the page.
 fn applies_under(overlay: Overlay, hint: &KeyHint) -> bool {
-    hint.commands.iter().any(|command| matches!(command, Command::Quit | Command::Play))
+    hint.commands.contains(&Command::Play)
         || (overlay == Overlay::Connection && hint.commands == [Command::Add])
 }
 
 /// The page's own key bindings, ignoring any overlay.
 pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
-    with_global_hints(model, page_hints(model))
+    with_global_hints(page_hints(model))
 }
 
 fn page_hints(model: &Model) -> Vec<KeyHint> {
@@ -98,8 +104,17 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
 
     let mut key_hints = model.current_page().key_hints(model);
     key_hints.extend(predictions::key_hint(model));
-    if !model.typing() && !model.shell_has_focus() {
+    let outline = model.current_page().outline(model);
+    add_form_hints(&outline, &mut key_hints);
+
+    if outline.has_fields() {
+        let is_text = |command: &Command| key_of(*command).is_some_and(KeyBinding::is_printable);
+        key_hints.retain(|hint| !hint.commands.iter().all(is_text));
+        key_hints.push(KeyHint::new(&[Command::Help], ""));
+        key_hints.push(KeyHint::new(&[Command::Interrupt], "quit"));
+    } else if !model.shell_has_focus() {
         key_hints.extend(bookmark(model));
+        key_hints.push(KeyHint::new(&[Command::Help], "help"));
     }
 
     if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
@@ -113,11 +128,29 @@ fn is_on_letter_key(command: Command) -> bool {
     key_of(command).is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
 }
 
-fn with_global_hints(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
-    if !model.typing() && !model.shell_has_focus() {
-        key_hints.push(KeyHint::new(&[Command::Help], "help"));
+/// Enables the form's keys, and labels Enter on the buttons that the page knows nothing of.
+fn add_form_hints(outline: &Outline, key_hints: &mut Vec<KeyHint>) {
+    let enter = match outline.focused() {
+        _ if outline.is_on_more => Some("more".to_owned()),
+        Some(Control::Button { label, command: Some(_) }) => Some(label.to_lowercase()),
+        _ => None,
+    };
+    if let Some(label) = enter {
+        key_hints.retain(|hint| hint.commands != [Command::Enter]);
+        key_hints.insert(0, KeyHint::new(&[Command::Enter], label));
     }
-    key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend, Command::Mouse], ""));
+
+    if !outline.controls.is_empty() {
+        key_hints.push(KeyHint::new(&[Command::Enter], ""));
+    }
+    if !outline.controls.is_empty() || outline.picker.is_some() {
+        key_hints.push(KeyHint::new(Command::MOVEMENTS, ""));
+    }
+}
+
+fn with_global_hints(mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
+    let commands = &[Command::Interrupt, Command::Suspend, Command::Mouse, Command::Redraw];
+    key_hints.push(KeyHint::new(commands, ""));
     key_hints
 }
 
@@ -129,9 +162,12 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
     if matches!(overlay, Overlay::Log | Overlay::Script | Overlay::Diffs) {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));
     }
+    key_hints.push(KeyHint::new(&[Command::Search], "search"));
     key_hints.push(KeyHint::new(&[Command::Back], "back"));
+    key_hints.push(KeyHint::new(&[Command::Help], "help"));
+    key_hints.push(KeyHint::new(&[Command::Quit], "close"));
 
-    key_hints.push(KeyHint::new(&[Command::Up, Command::Down], ""));
+    key_hints.push(KeyHint::new(&[Command::Up, Command::Down, Command::First, Command::Last], ""));
     key_hints.push(KeyHint::new(
         &[
             Command::Why,

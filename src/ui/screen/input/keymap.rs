@@ -67,14 +67,31 @@ pub enum Command {
     /// Same as [`Self::Quit`]; pressed again, it stops the run at once.
     Interrupt,
     Suspend,
+    Redraw,
+    /// Search in an overlay.
+    Search,
     /// Play or pause a replay.
     Play,
     Faster,
     Slower,
-    /// Jump to the start of a replay.
+    /// Jump to the start of a list, an overlay or a replay.
     First,
-    /// Jump to the end of a replay.
+    /// Jump to the end.
     Last,
+}
+
+impl Command {
+    /// The commands that move the focus.
+    pub(crate) const MOVEMENTS: &[Self] = &[
+        Self::Up,
+        Self::Down,
+        Self::Left,
+        Self::Right,
+        Self::Next,
+        Self::Previous,
+        Self::First,
+        Self::Last,
+    ];
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -87,6 +104,13 @@ pub struct KeyBinding {
     pub name: &'static str,
     /// Shown in the help overlay.
     pub description: &'static str,
+}
+
+impl KeyBinding {
+    /// Whether the key types a character in a field.
+    pub(crate) fn is_printable(&self) -> bool {
+        self.mods == NONE && matches!(self.code, KeyCode::Char(_))
+    }
 }
 
 const NONE: KeyModifiers = KeyModifiers::NONE;
@@ -121,13 +145,15 @@ const fn ctrl(
 
 /// All keys. There are no `[ ] { } \ | ~ @`, because many keyboards need `AltGr` for them.
 ///
-/// Each function key is followed by a second key, because terminals such as VS Code's keep some to
+/// Each function key has a second key, because terminals such as VS Code's keep some to
 /// themselves. A shell loses only Ctrl-Y: bash pastes with it, and nano has Page Up for the same.
 pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::Enter, Command::Enter, "Enter", "do what is selected"),
     plain(KeyCode::Esc, Command::Back, "Esc", "back; nothing is lost"),
     plain(KeyCode::Up, Command::Up, "↑", "up"),
     plain(KeyCode::Down, Command::Down, "↓", "down"),
+    letter('k', Command::Up, "k", "up"),
+    letter('j', Command::Down, "j", "down"),
     plain(KeyCode::Left, Command::Left, "←", "left"),
     plain(KeyCode::Right, Command::Right, "→", "right"),
     plain(KeyCode::Char(' '), Command::Play, "Space", "play or pause"),
@@ -135,8 +161,8 @@ pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::End, Command::Last, "End", "to the end"),
     letter('+', Command::Faster, "+", "faster"),
     letter('-', Command::Slower, "-", "slower"),
-    plain(KeyCode::Tab, Command::Next, "Tab", "next field; completes a path"),
-    plain(KeyCode::BackTab, Command::Previous, "Shift-Tab", "previous field"),
+    plain(KeyCode::Tab, Command::Next, "Tab", "next field or button"),
+    plain(KeyCode::BackTab, Command::Previous, "Shift-Tab", "previous field or button"),
     plain(KeyCode::PageUp, Command::PageUp, "PgUp", "page up"),
     plain(KeyCode::PageDown, Command::PageDown, "PgDn", "page down"),
     letter('w', Command::Why, "w", "why, for this step and all others"),
@@ -170,8 +196,11 @@ pub const KEYS: &[KeyBinding] = &[
     letter('4', Command::Member(4), "4", "switch the fourth member on or off"),
     letter('5', Command::Member(5), "5", "switch the fifth member on or off"),
     letter('?', Command::Help, "?", "help"),
+    plain(KeyCode::F(1), Command::Help, "F1", "help"),
+    letter('/', Command::Search, "/", "search"),
     letter('q', Command::Quit, "q", "quit or stop, as the bottom line says"),
-    ctrl('c', Command::Interrupt, "Ctrl-C", "same as q; press again to stop now"),
+    ctrl('c', Command::Interrupt, "Ctrl-C", "quit or stop; press again to stop now"),
+    ctrl('l', Command::Redraw, "Ctrl-L", "redraw the screen"),
     ctrl('z', Command::Suspend, "Ctrl-Z", "suspend; `fg` resumes"),
 ];
 
@@ -195,6 +224,10 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
         other => other,
     };
     KEYS.iter().find(|k| k.code == code && k.mods == mods).map(|k| k.command)
+}
+
+pub(crate) fn command_for_char(ch: char) -> Option<Command> {
+    command_for(&KeyCode::Char(ch).into(), false)
 }
 
 /// Whether `key` is quorate's even while the user types in a shell.
@@ -226,11 +259,11 @@ mod tests {
     }
 
     #[test]
-    fn every_command_has_exactly_one_key_that_is_no_function_key() {
+    fn every_command_has_a_key_that_is_not_a_function_key() {
         for key in KEYS {
             let same = KEYS.iter().filter(|other| other.command == key.command);
             let ordinary = same.filter(|other| !matches!(other.code, KeyCode::F(_)));
-            assert_eq!(ordinary.count(), 1, "{}", key.name);
+            assert_ne!(ordinary.count(), 0, "{}", key.name);
         }
     }
 

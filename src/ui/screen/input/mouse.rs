@@ -19,6 +19,8 @@ pub(crate) enum Target {
     Entry(usize),
     /// One of the values in an entry's row, which Left and Right choose from.
     Value { entry: usize, index: usize, current: usize },
+    /// *More*, or the arrow that leads back from it, with the hidden button that it selects.
+    Fold(usize),
     /// An index into the run's nodes.
     Node(usize),
     /// The start of a chapter, in milliseconds of playback time.

@@ -3,9 +3,9 @@
 use tui_input::InputRequest;
 
 use super::{
-    form::{Field, Form},
     key_hints::KeyHint,
     keymap::Command,
+    old_form::{Field, Form},
 };
 
 #[derive(Clone, Debug, Default)]

@@ -17,9 +17,9 @@ use crate::{
             retry_failed, rows, secrets,
         },
         input::{
-            form::{Form, LetterKeys},
             keymap::Command,
             mouse,
+            old_form::{Form, LetterKeys},
         },
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -28,6 +28,8 @@ use crate::{
 /// The Access page. Its state is in [`Context::answers`].
 #[derive(Debug, Default)]
 pub struct Access;
+
+crate::ui::screen::input::form::without_controls!(Access);
 
 impl Page for Access {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -144,7 +146,7 @@ impl Page for Access {
         }
     }
 
-    fn on_edit(&mut self, cx: &mut Context, _: usize, before: &str) -> Vec<Effect> {
+    fn on_old_edit(&mut self, cx: &mut Context, _: usize, before: &str) -> Vec<Effect> {
         on_user_edited(cx, before)
     }
 

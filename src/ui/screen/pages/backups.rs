@@ -116,6 +116,8 @@ impl Backups {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(Backups);
+
 impl Page for Backups {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();

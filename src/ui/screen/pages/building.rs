@@ -87,6 +87,8 @@ impl Building {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(Building);
+
 impl Page for Building {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
         let members = &[

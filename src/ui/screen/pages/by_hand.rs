@@ -614,6 +614,8 @@ impl ByHand {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(ByHand);
+
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let type_command = self.type_command_hint(cx);

@@ -16,9 +16,9 @@ use crate::{
             folder_contents, read,
         },
         input::{
-            form::{Form, LetterKeys},
             keymap::Command,
             mouse,
+            old_form::{Form, LetterKeys},
         },
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -78,6 +78,8 @@ fn summarize_checks(contents: &FolderContents) -> String {
 fn update_form_focus(cx: &mut Context) {
     cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
 }
+
+crate::ui::screen::input::form::without_controls!(Certificates);
 
 impl Page for Certificates {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -220,7 +222,7 @@ impl Page for Certificates {
         cx.answers.certificates.form.letter_keys()
     }
 
-    fn on_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
+    fn on_old_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
         read(cx)
     }
 

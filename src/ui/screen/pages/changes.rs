@@ -59,6 +59,8 @@ impl Entry {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(Changes);
+
 impl Page for Changes {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let (enter, arrows) = match entries(cx).get(self.choice) {

@@ -15,8 +15,8 @@ use crate::{
             etcd,
         },
         input::{
-            form::{Form, LetterKeys},
             keymap::Command,
+            old_form::{Form, LetterKeys},
         },
         widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -36,6 +36,8 @@ fn is_choosing(cx: &Context) -> bool {
 fn is_editable(form: &Form) -> bool {
     form.focus == ADDRESSES_FIELD && !form.text(ADDRESSES_FIELD).is_empty()
 }
+
+crate::ui::screen::input::form::without_controls!(Clients);
 
 impl Page for Clients {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -133,7 +135,7 @@ impl Page for Clients {
             && cx.answers.clients.form.begin_with(request)
     }
 
-    fn on_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
+    fn on_old_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
         let is_valid = clients::policy(cx).is_ok();
         cx.answers.clients.form.focus =
             if is_valid { THIS_COMPUTER_FIELD } else { ADDRESSES_FIELD };
@@ -148,7 +150,7 @@ impl Page for Clients {
 
         let list = list_items(form.text(ADDRESSES_FIELD)).chain(list_items(text)).join(", ");
         form.set(ADDRESSES_FIELD, &list.replace(char::is_control, ""));
-        Some(self.on_edit(cx, ADDRESSES_FIELD, ""))
+        Some(self.on_old_edit(cx, ADDRESSES_FIELD, ""))
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {

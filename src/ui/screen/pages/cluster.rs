@@ -214,6 +214,8 @@ fn ask_to_start_over(cx: &mut Context) {
     cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
 }
 
+crate::ui::screen::input::form::without_controls!(Cluster);
+
 impl Page for Cluster {
     fn status_line(&self, cx: &Context) -> String {
         if shows_failure(cx) {

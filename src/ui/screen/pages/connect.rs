@@ -17,7 +17,7 @@ use crate::{
         Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId, applications,
         fixes,
         input::{
-            form::LetterKeys, key_hints::KeyHint, keymap::Command, mouse, questions::Questions,
+            key_hints::KeyHint, keymap::Command, mouse, old_form::LetterKeys, questions::Questions,
         },
         kubernetes,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -141,6 +141,8 @@ impl Connect {
         format!("The same as a command: {}", command.unwrap_or_default())
     }
 }
+
+crate::ui::screen::input::form::without_controls!(Connect);
 
 impl Page for Connect {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {

@@ -13,6 +13,8 @@ use crate::ui::screen::{
 #[derive(Debug, Default)]
 pub struct Disposable;
 
+crate::ui::screen::input::form::without_controls!(Disposable);
+
 impl Page for Disposable {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
         vec![KeyHint::new(&[Command::Enter], "confirm"), KeyHint::new(&[Command::Quit], "quit")]

@@ -169,6 +169,8 @@ impl Drill {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(Drill);
+
 impl Page for Drill {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = self.selected(cx).as_ref().map_or("select", DrillAction::enter_label);

@@ -16,7 +16,7 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Exit, Job, JobError, Page, PageId,
         edits::EditKind,
-        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        input::{key_hints::KeyHint, keymap::Command, old_form::LetterKeys, questions::Questions},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -121,6 +121,8 @@ fn refusal(cx: &Context) -> Option<String> {
     let older = cx.run.findings.iter().find(|finding| finding.id == FindingId::OlderFile)?;
     Some(format!("{} {} {}", older.says, older.cause, older.remedy))
 }
+
+crate::ui::screen::input::form::without_controls!(Edit);
 
 impl Page for Edit {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {

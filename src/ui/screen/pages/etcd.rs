@@ -18,8 +18,8 @@ use crate::{
             nodes,
         },
         input::{
-            form::{Form, LetterKeys},
             keymap::Command,
+            old_form::{Form, LetterKeys},
         },
         widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -33,6 +33,8 @@ pub struct Etcd;
 fn is_choosing(cx: &Context) -> bool {
     purpose::is_choosing(cx) || version::is_choosing(cx)
 }
+
+crate::ui::screen::input::form::without_controls!(Etcd);
 
 impl Page for Etcd {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -164,7 +166,7 @@ impl Page for Etcd {
         !purpose::is_choosing(cx) && cx.answers.etcd.form.begin_with(request)
     }
 
-    fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
+    fn on_old_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
         on_field_edited(cx, field, before)
     }
 

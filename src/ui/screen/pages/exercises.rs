@@ -140,6 +140,8 @@ fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
     Vec::new()
 }
 
+crate::ui::screen::input::form::without_controls!(Exercises);
+
 impl Page for Exercises {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let entry = self.selected(cx);

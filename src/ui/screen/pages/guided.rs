@@ -255,6 +255,8 @@ impl Guided {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(Guided);
+
 impl Page for Guided {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let choices = self.choices(cx);

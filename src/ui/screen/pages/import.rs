@@ -10,10 +10,10 @@ use crate::{
         Context, Destination, Effect, Exit, Job, Overlay, Page, PageId, StepStatus,
         importing::{self, ImportJob, ImportReport},
         input::{
-            form::LetterKeys,
             key_hints::KeyHint,
             keymap::Command,
             mouse::{self, Target},
+            old_form::LetterKeys,
             questions::Questions,
         },
         widgets::{
@@ -193,6 +193,8 @@ fn draw_key_choices(cx: &Context, copy_keys: bool, theme: &Theme, writer: &mut R
         choice(writer, theme, copies == copy_keys, (title.into(), text.into()), 26);
     }
 }
+
+crate::ui::screen::input::form::without_controls!(Import);
 
 impl Page for Import {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {

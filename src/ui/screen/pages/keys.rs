@@ -30,6 +30,8 @@ pub enum Stage {
     Failed,
 }
 
+crate::ui::screen::input::form::without_controls!(Keys);
+
 impl Page for Keys {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let quit = KeyHint::new(&[Command::Quit], "quit");

@@ -21,8 +21,8 @@ use crate::{
             },
         },
         input::{
-            form::{Field, Form, LetterKeys},
             keymap::Command,
+            old_form::{Field, Form, LetterKeys},
         },
         status_line,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -34,6 +34,8 @@ const SEE_BELOW: &str = "See the error below the table.";
 /// Has no state of its own: the wizard's answers are in [`Context`].
 #[derive(Debug, Default)]
 pub struct Nodes;
+
+crate::ui::screen::input::form::without_controls!(Nodes);
 
 impl Page for Nodes {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -164,7 +166,7 @@ impl Page for Nodes {
         cx.answers.nodes.form.begin_with(request)
     }
 
-    fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
+    fn on_old_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
         let text = cx.answers.nodes.form.text(field).to_owned();
         if field.is_multiple_of(COLUMNS) {
             rename_target(cx, before.trim(), &text);
@@ -191,7 +193,7 @@ impl Page for Nodes {
             let field = form.focus;
             let before = form.text(field).to_owned();
             form.set(field, text.trim());
-            return Some(self.on_edit(cx, field, &before));
+            return Some(self.on_old_edit(cx, field, &before));
         }
 
         if !form.editing() {

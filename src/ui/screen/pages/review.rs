@@ -162,6 +162,8 @@ impl Review {
     }
 }
 
+crate::ui::screen::input::form::without_controls!(Review);
+
 impl Page for Review {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = vec![

@@ -20,6 +20,8 @@ const CHECKING: &str = "Checking every machine. Nothing is changed.";
 #[derive(Debug, Default)]
 pub struct Run;
 
+crate::ui::screen::input::form::without_controls!(Run);
+
 impl Page for Run {
     fn status_line(&self, cx: &Context) -> String {
         if cx.run.started.is_none() {

@@ -25,6 +25,8 @@ pub struct Unreadable {
     pub line: Option<usize>,
 }
 
+crate::ui::screen::input::form::without_controls!(Unreadable);
+
 impl Page for Unreadable {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
         vec![KeyHint::new(&[Command::Enter], "read again"), KeyHint::new(&[Command::Quit], "quit")]

@@ -164,6 +164,8 @@ fn menu_item(cluster: &ClusterSummary) -> MenuItem {
     MenuItem::KnownCluster(cluster.name.clone(), cluster.unfinished)
 }
 
+crate::ui::screen::input::form::without_controls!(Welcome);
+
 impl Page for Welcome {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = match self.selected(cx) {

@@ -5,12 +5,14 @@ use std::time::Duration;
 use crossterm::event::{KeyEvent, MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Position;
 
-use super::{on_key, scroll};
+use super::{keys, pager};
 use crate::ui::screen::{
     Effect, Model,
     input::{
         keymap::{Command, key_of},
         mouse::{BUTTON, Target},
+        outline::Control,
+        word::Word,
     },
     replay,
 };
@@ -55,7 +57,9 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
 
 fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
     if model.overlay.is_some() && model.dialogs.is_empty() {
-        (0..WHEEL_LINES).for_each(|_| scroll(model, arrow));
+        for _ in 0..WHEEL_LINES {
+            pager::on_command(model, arrow);
+        }
     } else if model.accepts(arrow) && !model.typing() {
         return press(model, arrow);
     }
@@ -90,9 +94,13 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
 
     let Some((_, target)) = model.target_at(position) else { return Vec::new() };
     model.notice = None;
+    model.word = Word::default();
     let mut effects = Vec::new();
 
     match target {
+        Target::Entry(index) if !model.outline().controls.is_empty() => {
+            return click_control(model, index, position);
+        }
         Target::Key(command) => return click_key(model, command, position),
         Target::Chapter(ms) => return replay::seek(model, ms),
         Target::Node(index) if model.replay.is_some() => model.pick_node(index),
@@ -112,15 +120,42 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
                 effects.extend((0..index.abs_diff(current)).flat_map(|_| press(model, arrow)));
             }
         }
+        Target::Fold(index) => return keys::focus_at(model, index),
         Target::Timeline => {}
+    }
+    effects
+}
+
+/// The first click selects a control, and the second acts as Enter. The buttons below a question
+/// need only one.
+fn click_control(model: &mut Model, index: usize, position: Position) -> Vec<Effect> {
+    if model.is_overlay_on_top() || model.replay.is_some() {
+        return Vec::new();
+    }
+    let outline = model.outline();
+    let was_selected = outline.focus == Some(index) && !outline.is_on_more;
+    let is_pressed = match outline.controls.get(index) {
+        Some(Control::Entry { .. }) => was_selected,
+        Some(Control::Button { .. }) => {
+            was_selected || model.current_page().question(model).is_some()
+        }
+        _ => false,
+    };
+
+    // Leaving a field can open a dialog, which this click must not answer.
+    let dialogs = model.dialogs.len();
+    let mut effects = keys::focus_at(model, index);
+    if is_pressed && model.dialogs.len() == dialogs {
+        effects.extend(click_key(model, Command::Enter, position));
     }
     effects
 }
 
 /// Returns whether the entry was selected already; `None` if it cannot be selected now.
 fn select(model: &mut Model, entry: usize, effects: &mut Vec<Effect>) -> Option<bool> {
-    if let Some(dialog) = model.dialogs.front_mut() {
-        return Some(dialog.select(entry));
+    if !model.outline().controls.is_empty() {
+        effects.extend(keys::focus_at(model, entry));
+        return Some(false);
     }
     if model.replay.is_some() || model.overlay.is_some() {
         return None;
@@ -179,6 +214,7 @@ fn is_harmless(model: &Model, command: Command) -> bool {
                 | C::Focus
                 | C::Enlarge
                 | C::Help
+                | C::Search
                 | C::Member(_)
                 | C::Quit
                 | C::Play
@@ -187,5 +223,6 @@ fn is_harmless(model: &Model, command: Command) -> bool {
 }
 
 fn press(model: &mut Model, command: Command) -> Vec<Effect> {
-    key_of(command).map_or_else(Vec::new, |key| on_key(model, &KeyEvent::new(key.code, key.mods)))
+    key_of(command)
+        .map_or_else(Vec::new, |key| keys::on_key(model, &KeyEvent::new(key.code, key.mods)))
 }

@@ -4,16 +4,10 @@ use ratatui::{
     buffer::Buffer,
     layout::{Position, Rect},
     text::{Line, Span},
+    widgets::{Clear, Widget},
 };
 
-use super::{
-    field,
-    header::cells,
-    panel::{Panel, clear_for_dialog},
-    row_writer::RowWriter,
-    text,
-    theme::Theme,
-};
+use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     app::confirmation::{Confirmation, Question, instruction, reset_warning_for},
     cluster::MemberName,
@@ -55,7 +49,7 @@ pub(crate) fn draw(
         height,
     };
 
-    clear_for_dialog(area, theme, buf);
+    Clear.render(area, buf);
     let inner = Panel::inner(area);
     let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
     let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));

@@ -5,7 +5,10 @@ use ratatui::{style::Style, text::Span};
 use super::{text, theme::Theme};
 use crate::{
     runtime::ssh::prompt::Prompt,
-    ui::screen::{PendingPrompt, input::form::Form},
+    ui::screen::{
+        PendingPrompt,
+        input::{field::Field, old_form::Form},
+    },
 };
 
 /// Renders a field exactly `cells` wide, including at least one cell of padding.
@@ -27,6 +30,27 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
 
     let style = if field.is_suggestion { theme.selected } else { Style::new() };
     editing_spans(value, field.input.cursor(), cells, [style, theme.selected])
+}
+
+/// Renders a field exactly `cells` wide, including at least one cell of padding. A default is dim.
+pub(crate) fn render(
+    field: &Field,
+    has_focus: bool,
+    cells: usize,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    let style = if field.is_suggestion() { theme.dim } else { theme.plain };
+    if has_focus {
+        return editing_spans(
+            &field.display(),
+            field.cursor(),
+            cells,
+            [style, theme.plain.reversed()],
+        );
+    }
+    // Paths and names tend to share a prefix, so keep the end.
+    let shown = text::fit_end(&field.display(), cells.saturating_sub(1));
+    vec![Span::styled(text::pad_to_width(&shown, cells), style)]
 }
 
 /// Renders text with a cursor, exactly `cells` wide, including at least one cell of padding.

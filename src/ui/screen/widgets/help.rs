@@ -4,12 +4,13 @@ use ratatui::{
     buffer::Buffer,
     layout::{Margin, Rect},
     text::{Line, Span},
+    widgets::{Clear, Widget},
 };
 
 use super::{
     header::cells,
     layout::split_bottom,
-    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel, clear_for_dialog},
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
     row_writer::RowWriter,
     text,
     theme::Theme,
@@ -45,8 +46,8 @@ pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Re
 }
 
 pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    clear_for_dialog(area, theme, buf);
-    panel().draw(theme, area, buf);
+    Clear.render(area, buf);
+    panel(model).draw(theme, area, buf);
     let area = Panel::inner(area);
     let (text, last) = split_bottom(area, 2);
     draw_lines(model, theme, RowWriter::new(text, buf));
@@ -56,18 +57,26 @@ pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
 }
 
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
-    draw_lines(model, theme, panel().fill(theme, &mut writer, 1));
+    draw_lines(model, theme, panel(model).fill(theme, &mut writer, 1));
     writer.put(1, legend(theme, writer.width().saturating_sub(1)));
 }
 
 fn draw_lines(model: &Model, theme: &Theme, mut inner: RowWriter<'_>) {
     let lines = lines(model, theme, inner.width());
-    model.scroll.draw(&mut inner, |writer| writer.lines(lines.iter().cloned()));
+    let page = model.current_page();
+    model.scroll.draw(&mut inner, |writer| {
+        // Where `w` is text, the help explains the page too.
+        if model.outline().has_fields() {
+            page.draw_sidebar(model, theme, writer);
+            writer.blank();
+        }
+        writer.lines(lines.iter().cloned());
+    });
     inner.overflow_hint(theme.muted("… PgDn: more keys and a glossary"));
 }
 
-fn panel() -> Panel {
-    Panel::new("Keys on this page").active(true)
+fn panel(model: &Model) -> Panel {
+    Panel::new(if model.outline().has_fields() { "Help" } else { "Keys on this page" }).active(true)
 }
 
 /// The keys of the page below, which work once the help is closed, and the glossary.
@@ -105,7 +114,8 @@ fn legend(theme: &Theme, cells: usize) -> Line<'static> {
 fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     let key_hints = key_hints::hints_without_overlay(model);
     let mut rows: Vec<(String, &str)> = Vec::new();
-    for key in KEYS {
+    let has_fields = model.outline().has_fields();
+    for key in KEYS.iter().filter(|key| !(has_fields && key.is_printable())) {
         let Some(hint) = key_hints.iter().find(|hint| hint.commands.contains(&key.command)) else {
             continue;
         };

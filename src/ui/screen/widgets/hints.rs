@@ -18,8 +18,6 @@ use crate::ui::screen::{
 /// The space between two hints, in cells.
 const GAP: usize = 3;
 const MAX_STATUS_ROWS: usize = 4;
-/// In display order.
-const RIGHT_ALIGNED: [Command; 3] = [Command::Back, Command::Help, Command::Quit];
 
 /// The status line, wrapped for a window of this width. It can be an error, which must not be cut.
 pub(crate) fn status_rows(model: &Model, width: u16) -> Vec<String> {
@@ -50,11 +48,17 @@ fn draw_key_hints(model: &Model, theme: &Theme, width: usize, writer: &mut RowWr
     let mut hints = key_hints(model);
     hints.retain(|hint| !hint.label.is_empty());
 
+    let right_aligned: &[Command] =
+        if hints.iter().any(|hint| hint.commands == [Command::Interrupt]) {
+            &[Command::Interrupt]
+        } else {
+            &[Command::Back, Command::Help, Command::Quit]
+        };
     let left: Vec<_> = hints
         .iter()
-        .filter(|hint| !hint.commands.iter().any(|command| RIGHT_ALIGNED.contains(command)))
+        .filter(|hint| !hint.commands.iter().any(|command| right_aligned.contains(command)))
         .collect();
-    let right: Vec<_> = RIGHT_ALIGNED
+    let right: Vec<_> = right_aligned
         .iter()
         .filter_map(|command| hints.iter().find(|hint| hint.commands.contains(command)))
         .collect();

@@ -41,7 +41,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let rows = writer.rows_left();
     if is_overlay {
         let all = entries.iter().flat_map(|entry| lines(cx, entry, theme, width)).collect();
-        writer.lines(cx.scroll.tail(all, rows));
+        cx.scroll.draw_tail(&mut writer, all);
     } else {
         let newest_first =
             entries.iter().rev().flat_map(|entry| lines(cx, entry, theme, width).into_iter().rev());

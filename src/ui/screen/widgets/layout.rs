@@ -8,7 +8,7 @@ const MIN_SIZE: (u16, u16) = (60, 16);
 /// The minimum width of the page beside the sidebar, in columns.
 const MIN_PAGE_WIDTH: u16 = 80;
 /// The minimum width of a window with a sidebar, in columns.
-const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
+pub(super) const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
 /// The maximum width of the sidebar, in columns.
 const MAX_SIDEBAR_WIDTH: u16 = 76;
 /// The maximum width of the sidebar in a replay, where it lists only the chapters.
@@ -22,10 +22,12 @@ const BODY_ROWS: u16 = 20;
 
 /// The parts that a page shares the window with, if there is room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct Extras {
     pub(crate) sidebar: bool,
     pub(crate) bottom_pane: bool,
     pub(crate) timeline: bool,
+    pub(crate) buttons: bool,
     /// The rows that a long message adds to the status line.
     pub(crate) status_rows: u16,
 }
@@ -42,6 +44,8 @@ pub(crate) struct Parts {
     pub(crate) sidebar: Option<Rect>,
     /// Below the body: a log, diff or table.
     pub(crate) bottom_pane: Option<Rect>,
+    /// One row below the body; empty if the page has no buttons.
+    pub(crate) buttons: Rect,
     /// A replay's progress bar, above the last two rows.
     pub(crate) timeline: Option<Rect>,
     pub(crate) status_line: Rect,
@@ -54,6 +58,7 @@ impl Parts {
         let (top, rest) = split_top(area, HEADER_ROWS);
         let (rest, bottom) = split_bottom(rest, 2 + extras.status_rows);
         let (rest, timeline) = split_bottom(rest, extras.timeline.into());
+        let (rest, buttons) = split_bottom(rest, extras.buttons.into());
 
         let max_width = if extras.timeline { MAX_CHAPTERS_WIDTH } else { MAX_SIDEBAR_WIDTH };
         let side_width = match area.width {
@@ -72,7 +77,17 @@ impl Parts {
         let (status_line, hints) = split_bottom(bottom, 1);
         let [sidebar, bottom_pane, timeline] =
             [sidebar, bottom_pane, timeline].map(|area| (!area.is_empty()).then_some(area));
-        Self { header, breadcrumbs, body, sidebar, bottom_pane, timeline, status_line, hints }
+        Self {
+            header,
+            breadcrumbs,
+            body,
+            sidebar,
+            bottom_pane,
+            buttons,
+            timeline,
+            status_line,
+            hints,
+        }
     }
 }
 
@@ -111,8 +126,13 @@ pub(crate) fn too_small_message(area: Rect) -> String {
 mod tests {
     use super::*;
 
-    const BOTH: Extras =
-        Extras { sidebar: true, bottom_pane: true, timeline: false, status_rows: 0 };
+    const BOTH: Extras = Extras {
+        sidebar: true,
+        bottom_pane: true,
+        timeline: false,
+        buttons: false,
+        status_rows: 0,
+    };
 
     #[test]
     fn a_larger_window_adds_parts_around_the_page() {

@@ -31,5 +31,5 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let lines = log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();
     let at_end = Scroll::default();
     let scroll = if is_overlay { &cx.scroll } else { &at_end };
-    writer.lines(scroll.tail(lines, available));
+    scroll.draw_tail(&mut writer, lines);
 }

@@ -5,7 +5,10 @@ use std::ops::Range;
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
 use super::{header::cells, layout::split_bottom, row_writer::RowWriter, text, theme::Theme};
-use crate::ui::screen::{Context, input::mouse::Target};
+use crate::ui::screen::{
+    Context,
+    input::{mouse::Target, outline::Outline},
+};
 
 /// The status line of a menu that has lost its selected entry.
 pub(crate) const NOTHING_SELECTED: &str = "The menu has changed. Choose again with the arrow keys.";
@@ -76,6 +79,66 @@ pub(crate) fn draw_folded(
         column += width;
     }
     rest
+}
+
+/// Draws the buttons side by side. Those that do not fit are behind *More*.
+pub(crate) fn draw_buttons(
+    cx: &Context,
+    outline: &Outline,
+    theme: &Theme,
+    row: Rect,
+    buf: &mut Buffer,
+) {
+    let Some(first) = outline.first_button() else { return };
+    let labels = outline.button_labels();
+    let shown = shown_buttons(outline, row.width);
+    let button = |label: &str, has_focus: bool| {
+        if has_focus {
+            Span::styled(format!("▸ {label} "), theme.selected)
+        } else {
+            Span::raw(format!("  {label} "))
+        }
+    };
+
+    let mut spans = Vec::new();
+    if shown.start > 0 {
+        spans.push((Target::Fold(first + shown.start - 1), theme.muted(EARLIER)));
+    }
+    for (index, label) in (first..).zip(&labels).take(shown.end).skip(shown.start) {
+        let has_focus = outline.focus == Some(index) && !outline.is_on_more;
+        spans.push((Target::Entry(index), button(label, has_focus)));
+    }
+    if shown.end < labels.len() {
+        spans.push((Target::Fold(first + shown.end), button(MORE.trim(), outline.is_on_more)));
+    }
+
+    let mut writer = RowWriter::new(row, buf);
+    let mut column = 1;
+    for (target, span) in spans {
+        let width = span.width();
+        cx.add_target(writer.next_cells(column, width), target);
+        writer.put(cells(column), span);
+        column += width;
+    }
+}
+
+/// Whether the focus is on the button in front of *More*.
+pub(crate) fn is_before_more(cx: &Context, outline: &Outline) -> bool {
+    let end = shown_buttons(outline, cx.columns()).end;
+    focused_button(outline).is_some_and(|index| index + 1 == end)
+        && end < outline.button_labels().len()
+}
+
+/// The position of the focus among the buttons.
+fn focused_button(outline: &Outline) -> Option<usize> {
+    outline.focus?.checked_sub(outline.first_button()?)
+}
+
+fn shown_buttons(outline: &Outline, columns: u16) -> Range<usize> {
+    let labels = outline.button_labels();
+    let fold = outline.fold.unwrap_or(labels.len());
+    let width = usize::from(columns).saturating_sub(1);
+    visible(&labels, fold, focused_button(outline).unwrap_or(0), width)
 }
 
 /// The `shown` entries and the markers around them, each with the index that a click on it selects.

@@ -5,7 +5,6 @@ use ratatui::{
     layout::{Margin, Rect},
     style::Style,
     text::{Line, Span},
-    widgets::{Clear, Widget},
 };
 
 use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
@@ -152,29 +151,6 @@ impl Panel {
         line.push_span(" ");
         line
     }
-}
-
-/// Makes room for a dialog in `area`. Beside it, only the panels' frames stay, so that no fragment
-/// of a word is left.
-pub(crate) fn clear_for_dialog(area: Rect, theme: &Theme, buf: &mut Buffer) {
-    let area = area.intersection(buf.area);
-    for y in area.top()..area.bottom() {
-        let mut is_in_edge = false;
-        for x in buf.area.left()..buf.area.right() {
-            let cell = &mut buf[(x, y)];
-            match cell.symbol() {
-                "╭" | "╰" | "├" => is_in_edge = true,
-                "╮" | "╯" | "┤" => is_in_edge = false,
-                "│" => {}
-                _ if is_in_edge => {
-                    cell.set_symbol("─").set_style(theme.dim);
-                }
-                _ => cell.reset(),
-            }
-        }
-    }
-
-    Clear.render(area, buf);
 }
 
 fn draw_frame(area: Rect, style: Style, buf: &mut Buffer) {

@@ -26,11 +26,20 @@ pub(crate) struct RowWriter<'a> {
     hidden: usize,
     /// Whether any line fell below the area.
     overflowed: bool,
+    /// The text of each row, for a writer that only collects it.
+    transcript: Option<Vec<String>>,
 }
 
 impl<'a> RowWriter<'a> {
     pub(crate) fn new(area: Rect, buf: &'a mut Buffer) -> Self {
-        Self { area: area.intersection(buf.area), buf, row: 0, hidden: 0, overflowed: false }
+        Self {
+            area: area.intersection(buf.area),
+            buf,
+            row: 0,
+            hidden: 0,
+            overflowed: false,
+            transcript: None,
+        }
     }
 
     /// The area's width, in columns.
@@ -97,6 +106,18 @@ impl<'a> RowWriter<'a> {
         counter.rows_written()
     }
 
+    /// The text of each row that `write` would need. Nothing is drawn.
+    pub(crate) fn transcribe(&mut self, write: impl FnOnce(&mut RowWriter<'_>)) -> Vec<String> {
+        let (area, buf) = self.take(0);
+        let transcript = Some(Vec::new());
+        let mut reader = RowWriter { transcript, overflowed: true, ..RowWriter::new(area, buf) };
+        write(&mut reader);
+
+        let mut rows = reader.transcript.take().unwrap_or_default();
+        rows.resize(reader.rows_written(), String::new());
+        rows
+    }
+
     /// Skips ahead so that at most `rows` rows remain.
     pub(crate) fn skip_to_last(&mut self, rows: u16) {
         self.row = self.row.max(self.area.height.saturating_sub(rows));
@@ -120,6 +141,12 @@ impl<'a> RowWriter<'a> {
 
     /// Writes `line` at `column` without advancing to the next row.
     pub(crate) fn put<'l>(&mut self, column: u16, line: impl Into<Line<'l>>) {
+        if let Some(rows) = &mut self.transcript {
+            let row = usize::from(self.row);
+            rows.resize(rows.len().max(row + 1), String::new());
+            rows[row].push_str(&line.into().to_string());
+            return;
+        }
         if self.hidden > 0 || self.row >= self.area.height || column >= self.area.width {
             return;
         }

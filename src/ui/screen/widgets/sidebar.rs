@@ -60,7 +60,8 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     } else {
         content(&mut writer);
     }
-    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "w" }));
+    let key = if model.typing() { "F1" } else { "w" };
+    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { key }));
 }
 
 pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String]) {

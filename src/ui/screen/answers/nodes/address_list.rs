@@ -4,7 +4,7 @@ use super::{
     paste::MAX_ROWS,
     rows::{COLUMNS, default_name, is_untouched, row, rows},
 };
-use crate::ui::screen::input::{addresses, form::Form};
+use crate::ui::screen::input::{addresses, old_form::Form};
 
 /// The addresses in `text`, if it has several and nothing else. Mistyped addresses are included, so
 /// that their rows can report the typo.

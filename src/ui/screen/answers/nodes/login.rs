@@ -10,7 +10,7 @@ use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
     logic::survey::Facts,
     runtime::ssh::connect::{AuthMethod, RootAccess},
-    ui::screen::{Context, Effect, Job, LoginRequest, input::form::Field},
+    ui::screen::{Context, Effect, Job, LoginRequest, input::old_form::Field},
 };
 
 /// How ssh reaches a host, according to the user's own configuration.

@@ -6,7 +6,7 @@ use crate::{
         address::{AddressError, stray_loopback},
         fault_tolerance, quorum,
     },
-    ui::screen::input::form::{Field, Form},
+    ui::screen::input::old_form::{Field, Form},
 };
 
 /// Name and address.

@@ -6,7 +6,7 @@ use crate::{
     ui::screen::{
         Context,
         answers::etcd::{self, NAME_FIELD},
-        input::form::{Field, Form},
+        input::old_form::{Field, Form},
     },
 };
 

@@ -7,7 +7,7 @@ use crate::{
     ui::screen::{
         Context,
         answers::clients::{self, ADDRESSES_FIELD, THIS_COMPUTER_FIELD},
-        input::{addresses, form::Form, mouse::Target},
+        input::{addresses, mouse::Target, old_form::Form},
         widgets::{
             buttons::{append_values, buttons, inline_choice},
             field,

@@ -15,7 +15,7 @@ use crate::{
             COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, is_untouched, member,
             members, rows, touched_rows,
         },
-        input::{form::Form, keymap::Command, mouse::Target},
+        input::{keymap::Command, mouse::Target, old_form::Form},
         widgets::{
             buttons::buttons, field, names, panel::Panel, row_writer::RowWriter, text, theme::Theme,
         },

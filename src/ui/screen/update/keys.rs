@@ -1,0 +1,116 @@
+//! Sends each key to the topmost layer: the shell, a dialog, an overlay or the page's form.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyEventKind};
+use tui_input::InputRequest;
+
+use super::{on_command, pager, words};
+use crate::ui::screen::{
+    Effect, Model, dialog,
+    input::{
+        field::{edit_for, typed_char},
+        keymap::{command_for, is_kept_from_shell},
+        outline::Control,
+        word::Word,
+    },
+    pages, status_line,
+};
+
+pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
+    if key.kind == KeyEventKind::Release {
+        return Vec::new();
+    }
+    model.notice = None;
+    if model.shell_has_focus() && !is_kept_from_shell(key) {
+        return on_shell_key(model, key);
+    }
+    if let Some(effects) = super::on_old_form_key(model, key) {
+        return effects;
+    }
+
+    if let Some(edit) = edit_for(key)
+        && is_for_field(model, edit)
+    {
+        model.word = Word::default();
+        return apply_edits(model, &[edit]);
+    }
+    // Holding Enter down must not skip a page.
+    if key.kind == KeyEventKind::Repeat {
+        return Vec::new();
+    }
+
+    if let Some(ch) = typed_char(key)
+        && is_part_of_word(model, ch)
+    {
+        return words::on_char(model, ch);
+    }
+    let command = command_for(key, false);
+    if let Some(effects) = words::end(model, command) {
+        return effects;
+    }
+    if model.is_overlay_on_top() && pager::on_key(model, key) {
+        return Vec::new();
+    }
+
+    if let Some(command) = command {
+        return on_command(model, command);
+    }
+    model.notice = Some(status_line::unbound_key_message(model, None));
+    Vec::new()
+}
+
+fn on_shell_key(Model { cx, pages, .. }: &mut Model, key: &KeyEvent) -> Vec<Effect> {
+    let by_hand = &mut pages.by_hand;
+    if key.code == KeyCode::Enter && by_hand.continues_with_enter(cx) {
+        return by_hand.leave(cx);
+    }
+    let bytes = pages::by_hand::encode_key(key, by_hand.shell.screen().application_cursor());
+    by_hand.send_input(cx, bytes)
+}
+
+/// A field with the focus gets every edit. From a button or a list, only text goes back to it.
+fn is_for_field(model: &Model, edit: InputRequest) -> bool {
+    if !model.typing() {
+        return false;
+    }
+    if !model.dialogs.is_empty() || model.overlay.is_some() {
+        return true;
+    }
+    match model.outline().focused() {
+        Some(Control::Field { .. }) => true,
+        Some(Control::Options { .. }) => false,
+        _ => matches!(edit, InputRequest::InsertChar(ch) if ch != ' '),
+    }
+}
+
+/// In a replay or an overlay, each key stands alone, unless the word began on the page.
+fn is_part_of_word(model: &Model, ch: char) -> bool {
+    let may_begin = !model.is_overlay_on_top() && ch != ' ';
+    model.replay.is_none() && (may_begin || model.word.continues_with(ch, model.now))
+}
+
+/// Edits the field of the dialog, the search or the page.
+pub(super) fn apply_edits(model: &mut Model, edits: &[InputRequest]) -> Vec<Effect> {
+    if model.dialogs.is_empty() && model.overlay.is_none() {
+        let (page, cx) = model.current_page_mut();
+        return page.apply_edits(cx, edits);
+    }
+
+    for edit in edits {
+        if !model.dialogs.is_empty() {
+            dialog::edit(model, *edit);
+        } else if let Some(search) = &mut model.scroll.prompt {
+            search.edit(*edit);
+        }
+    }
+    Vec::new()
+}
+
+/// Moves the focus to a control of [`Model::outline`].
+pub(super) fn focus_at(model: &mut Model, index: usize) -> Vec<Effect> {
+    if let Some(dialog) = model.dialogs.front_mut() {
+        dialog.select(index);
+        return Vec::new();
+    }
+    let (page, cx) = model.current_page_mut();
+    page.focus_at(cx, index)
+}

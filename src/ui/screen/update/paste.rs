@@ -1,0 +1,55 @@
+//! Handles pasted text. In a field, it means the same as typed text.
+
+use tui_input::InputRequest;
+
+use super::keys;
+use crate::ui::screen::{Effect, Model, PageId, answers::nodes, dialog, input::word::Word, pages};
+
+pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
+    model.notice = None;
+    model.word = Word::default();
+    if model.shell_has_focus() {
+        let bracketed = model.pages.by_hand.shell.screen().bracketed_paste();
+        let bytes = pages::by_hand::encode_paste(text, bracketed);
+        return model.pages.by_hand.send_input(&model.cx, bytes);
+    }
+
+    // Terminals send a carriage return for each line end of pasted text.
+    let text = &text.replace("\r\n", "\n").replace('\r', "\n");
+    let size = nodes::check_paste_size(text);
+    // Host keys come in console logs of any size.
+    if (size.is_ok() || model.page == PageId::Access)
+        && let Some(effects) = offer(model, text)
+    {
+        return effects;
+    }
+    if size.is_err() || !model.typing() {
+        model.notice = size.err().or_else(|| Some("Nothing here takes pasted text.".to_owned()));
+        return Vec::new();
+    }
+
+    // A copied password often ends with a newline. Other lines must not run together.
+    let line = text.trim_end_matches('\n').replace(['\n', '\t'], " ");
+    let edits: Vec<_> =
+        line.chars().filter(|ch| !ch.is_control()).map(InputRequest::InsertChar).collect();
+    if model.dialogs.is_empty() && model.outline().controls.is_empty() {
+        edits.into_iter().for_each(|edit| super::type_in(model, edit));
+        return Vec::new();
+    }
+    keys::apply_edits(model, &edits)
+}
+
+/// Offers the text as a whole to the dialog or the page. Returns `None` if neither takes it.
+pub(super) fn offer(model: &mut Model, text: &str) -> Option<Vec<Effect>> {
+    if let Some(message) = dialog::compare_fingerprint(model, text) {
+        model.notice = Some(message);
+        return Some(Vec::new());
+    }
+
+    let is_for_page = match model.dialogs.front() {
+        Some(dialog) => dialog.presented_key().is_some(),
+        None => model.overlay.is_none() && model.replay.is_none(),
+    };
+    let (page, cx) = model.current_page_mut();
+    if is_for_page { page.on_paste(cx, text) } else { None }
+}
