@@ -228,7 +228,9 @@ fn reasons(
 ) -> Vec<Difference> {
     let only = |subject| vec![Difference::new(subject, None, None)];
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
-    let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
+    let has_package = facts.upstream.is_none()
+        && (facts.installed.is_some() || facts.has_server_package)
+        && !facts.is_foreign();
 
     match change.kind {
         ChangeKind::TakeOver | ChangeKind::MoveToTls => {

@@ -32,7 +32,9 @@ use crate::{
         script::{Script, Task, task_name},
         steps::{
             ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
-            configure::client_address, install::apt_cache, preflight,
+            configure::client_address,
+            install::{apt_cache, tarball},
+            preflight,
         },
         survey::Facts,
     },
@@ -84,6 +86,8 @@ pub struct PlanText<'a> {
     moved_aside: Vec<String>,
     /// The nodes where apt's package cache is cleaned.
     cache_cleanup_nodes: Vec<&'a str>,
+    /// The future members on which a release replaces the distribution's package.
+    package_removal_nodes: Vec<&'a str>,
     /// Each machine's operating system and etcd version.
     machines: Vec<(&'a Member, String)>,
     files: Vec<FileChange>,
@@ -135,6 +139,11 @@ impl<'a> PlanText<'a> {
             .filter(|(_, node)| apt_cache::cleaning_helps(node.facts))
             .map(|(member, _)| member.name.as_str())
             .collect();
+        let package_removal_nodes = nodes
+            .iter()
+            .filter(|(_, node)| tarball::replaces_package(node))
+            .map(|(member, _)| member.name.as_str())
+            .collect();
         let machines =
             nodes.iter().map(|(member, node)| (*member, describe_machine(node.facts))).collect();
         let client_urls = nodes
@@ -153,6 +162,7 @@ impl<'a> PlanText<'a> {
             steps: Step::BOOTSTRAP.map(|step| (step, setup_tasks(step, &nodes))).into(),
             moved_aside: contexts().flat_map(paths_moved_aside).collect(),
             cache_cleanup_nodes,
+            package_removal_nodes,
             machines,
             files: contexts().flat_map(files::changes).collect(),
             version,
@@ -382,6 +392,9 @@ impl<'a> PlanText<'a> {
     fn deleted(&self) -> String {
         let in_changes = self.changes.iter().flat_map(|changes| &changes.deletions);
         let mut deleted: Vec<_> = in_changes.map(|&what| what.to_owned()).collect();
+        if self.changes.is_none() && !self.package_removal_nodes.is_empty() {
+            deleted.push(format!("etcd's package, on {}", self.package_removal_nodes.join(", ")));
+        }
         if !self.cache_cleanup_nodes.is_empty() {
             let nodes = self.cache_cleanup_nodes.join(", ");
             deleted.push(format!("packages in apt's cache, on {nodes}"));

@@ -89,6 +89,8 @@ pub struct Facts {
     pub installed: Option<EtcdVersion>,
     /// The version of the distribution's package, if both server and client are installed.
     pub package: Option<EtcdVersion>,
+    /// Whether the distribution's `etcd-server` is installed, with or without the client.
+    pub has_server_package: bool,
     /// The upstream release that quorate installed.
     pub upstream: Option<EtcdVersion>,
     /// etcd's programs that someone else has put on the `PATH`.
@@ -359,6 +361,7 @@ impl Facts {
 
         let version =
             |wanted: &str| packages.iter().find(|(name, _)| *name == wanted).map(|(_, v)| *v);
+        facts.has_server_package = version("etcd-server").is_some();
         if version("etcd-client").is_some() {
             facts.package = version("etcd-server").and_then(|v| v.parse().ok());
         }

@@ -9,7 +9,7 @@ use crate::support::{
     members::Members,
     mirror::{CUT, mirror},
     releases::{self, PREVIOUS, VERSION, releases},
-    scenario::Scenario,
+    scenario::{N1, N2, N3, Scenario},
     user::output_of,
 };
 
@@ -79,6 +79,56 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
     up().assert_exit(0).assert_prints(&format!("etcd {VERSION}"));
     check().assert_healthy();
     reset().assert_exit(0);
+}
+
+/// The first command of many guides. It starts a cluster of one, in `/var/lib/etcd/default`.
+const INSTALL_PACKAGE: &str = "apt update -q && apt install -y -q etcd-server </dev/null\n";
+/// Passes if the release runs instead of the package, whose data etcd still owns.
+const IS_REPLACED: &str = "set -ex\n\
+    test ! -e /usr/bin/etcd\n\
+    test /proc/$(pidof etcd)/exe -ef /opt/etcd/current/etcd\n\
+    systemctl is-enabled etcd\n\
+    test $(stat -c %U:%G /var/lib/etcd/default/member/wal) = etcd:etcd\n";
+
+pub(crate) fn a_release_replaces_a_freshly_installed_package_in_one_run(lab: &Lab) {
+    // The second node also has the client, and the third has a disk for the data.
+    lab.run_on(N3, "mkdir /var/lib/etcd /srv/disk && mount --bind /srv/disk /var/lib/etcd\n");
+    lab.run_on_all(INSTALL_PACKAGE);
+    lab.run_on(N2, "apt install -y -q etcd-client </dev/null\n");
+    let mut cluster = Scenario::file_only(lab, 3);
+    cluster.version = Some(VERSION);
+
+    let plan = cluster.run_sparing(&cluster.nodes, &["plan", "--live"]);
+    plan.assert_exit(0)
+        .assert_prints(&format!("Deleted: only etcd's package, on {N1}, {N2}, {N3}"));
+    cluster
+        .run(&["up"])
+        .assert_exit(0)
+        .assert_prints(&format!("removes the package etcd-server from {N1}, {N2} and {N3}"))
+        .assert_prints("practice is healthy");
+
+    lab.run_on_all(IS_REPLACED);
+    cluster.run(&["check"]).assert_healthy();
+    cluster.run(&["up"]).assert_exit(0).assert_prints("No changes");
+}
+
+pub(crate) fn a_held_or_removed_package_and_that_of_a_new_member_are_replaced(lab: &Lab) {
+    lab.run_on_all(INSTALL_PACKAGE);
+    lab.run_on(N1, "apt-mark hold etcd-server\n");
+    lab.run_on(N2, "apt remove -y -q etcd-server </dev/null\n");
+    let mut cluster = Scenario::file_only(lab, 2);
+    cluster.version = Some(VERSION);
+
+    let remedy = "apt-mark unhold etcd-server";
+    cluster.refuses(&["up"]).assert_prints(remedy);
+    lab.run_on(N1, &format!("{remedy}\n"));
+    cluster.run(&["up"]).assert_exit(0);
+
+    cluster.nodes.push(N3);
+    let added = cluster.run(&["up"]);
+    added.assert_exit(0).assert_prints(&format!("removes the package etcd-server from {N3},"));
+    lab.run_on_all(IS_REPLACED);
+    cluster.run(&["check"]).assert_healthy();
 }
 
 /// Stands in for curl on this computer: etcd's release page is the folder `$RELEASE_PAGE`.

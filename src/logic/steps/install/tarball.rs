@@ -148,13 +148,9 @@ pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
         return tasks;
     }
     if node.inputs.assignment.is_some() {
-        tasks.extend([create_user(), link_current(version), retire_package(node)]);
+        tasks.extend([create_user(), link_current(version), purge_package(node)]);
     } else {
-        tasks.extend([
-            purge_package(node.cluster, node.member),
-            create_user(),
-            link_current(version),
-        ]);
+        tasks.extend([purge_package(node), create_user(), link_current(version)]);
     }
     tasks.extend([unit::task(node), pin(node.facts)]);
     tasks
@@ -184,25 +180,21 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     tasks
 }
 
-/// Purges the package from a running member without stopping etcd or touching its user and data.
-fn retire_package(node: &NodeContext<'_>) -> Task {
-    let task = purge_package(node.cluster, node.member);
-    let probe = Script::builder()
-        .include(&task.probe.text)
-        .line("[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }");
-    let change = drop_in::remove_function(node.cluster, node.member)
-        .include(include_str!("tarball/retire_package.sh"))
-        .line("remove_drop_in");
-    Task { probe: probe.build(), change: change.build().with_timeout(INSTALL_TIMEOUT), ..task }
+/// Whether the release replaces the distribution's package on a node that is not a member yet.
+pub fn replaces_package(node: &NodeContext<'_>) -> bool {
+    node.facts.has_server_package && node.release().is_some() && !node.is_member()
 }
 
-/// Removing the package stops etcd, and purging it deletes `/var/lib/etcd`, even much later. So the
-/// package is purged before the release starts, with the data moved out of the way meanwhile.
-fn purge_package(cluster: &Cluster, member: &Member) -> Task {
+/// Purges the package without touching etcd's user and data. Left installed, the package would
+/// delete both whenever someone purges it.
+fn purge_package(node: &NodeContext<'_>) -> Task {
     let probe = include_str!("tarball/probe_no_package.sh");
-    let change = drop_in::remove_function(cluster, member)
-        .include(DURABLE)
-        .include(include_str!("tarball/purge_package.sh"));
+    let mut change = drop_in::remove_function(node.cluster, node.member);
+    // In an existing cluster, only the planner stops etcd.
+    if node.inputs.assignment.is_none() {
+        change = change.line("{ systemctl stop etcd; systemctl disable etcd; } 2>/dev/null");
+    }
+    let change = change.include(include_str!("tarball/purge_package.sh")).line("remove_drop_in");
     Task::new(
         Step::Install,
         task_name::PACKAGE_AWAY,

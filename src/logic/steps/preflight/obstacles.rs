@@ -7,6 +7,7 @@ use crate::logic::{
     steps::{
         NodeContext,
         configure::{client_address, env_file},
+        install::tarball,
     },
     survey::obstacles::{LocalUnit, Override},
 };
@@ -30,9 +31,10 @@ pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         check_unit(node),
         check_localhost(node),
     ];
-    // Packages on hold (`apt-mark hold`) and `/usr/bin/etcd` do not affect an upstream release.
     if node.release().is_none() {
         found.extend([check_holds(node), check_executable(node)]);
+    } else {
+        found.push(check_held_server(node));
     }
     found.into_iter().flatten().chain(check_overrides(node)).collect()
 }
@@ -83,6 +85,13 @@ fn check_holds(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     let packages = held.replace(' ', " and ");
     Some(node_finding(node, Key::PACKAGE_ON_HOLD, values!(packages = packages, args = held)))
+}
+
+/// apt does not remove a package that is on hold (`apt-mark hold`).
+fn check_held_server(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let held = node.facts.obstacles.held.iter().find(|package| *package == "etcd-server")?;
+    tarball::replaces_package(node)
+        .then(|| node_finding(node, Key::PACKAGE_ON_HOLD, values!(packages = held, args = held)))
 }
 
 fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {

@@ -36,6 +36,7 @@ fn check_packages(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let reason = obstacles.restrictions.packages?;
     let key = match (facts.package.is_some(), installs_release(node)) {
         (true, true) => Key::PACKAGES_BLOCKED_REMOVAL,
+        (false, true) if facts.has_server_package => Key::PACKAGES_BLOCKED_REMOVAL,
         (false, false) if node.release().is_none() => Key::PACKAGES_BLOCKED,
         _ => return None,
     };

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{architecture, archive_name, missing_release};
+use super::{architecture, archive_name, missing_release, replaces_package};
 use crate::{
     cluster::{Cluster, EtcdVersion, MemberName, etcd::Source, releases::Feature},
+    event::words,
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
-        steps::{NodeFiles, NodeInputs, SurveyedNode},
+        steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},
         survey::{Facts, restrictions::ClosedFolder},
     },
 };
@@ -22,7 +23,16 @@ pub fn findings(
         surveys.iter().filter_map(|(name, node)| Some((name, files_by_node.get(name)?, node)));
     let per_node =
         nodes.filter_map(|(name, files, node)| check_archive(cluster, name, files, node));
-    per_node.chain(kept_release(cluster, surveys)).collect()
+    let replaced = replaced_package(NodeContext::all(cluster, files_by_node, surveys));
+    per_node.chain(replaced).chain(kept_release(cluster, surveys)).collect()
+}
+
+/// Names the future members that lose the distribution's package.
+fn replaced_package<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Option<Diagnosis> {
+    let names: Vec<_> =
+        nodes.filter(replaces_package).map(|node| node.member.name.as_str()).collect();
+    (!names.is_empty())
+        .then(|| found(Key::PACKAGE_REPLACED, None, values!(nodes = words::list(&names))))
 }
 
 /// Reports a node whose archive is missing, or cannot be downloaded or installed.
