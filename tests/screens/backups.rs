@@ -72,7 +72,7 @@ fn cluster_page() -> Model {
 pub(super) fn backups() -> Model {
     let mut model = cluster_page();
     assert!(choices(&model).contains(&ClusterAction::Backups));
-    model.pages.cluster.choice = Some(ClusterAction::Backups);
+    model.pages.cluster.choose(ClusterAction::Backups);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::List))]));
     key(&mut model, KeyCode::Down);
     model

@@ -14,7 +14,7 @@ pub(super) fn changes() -> Model {
     let mut model = model_at(HEALTHY, u64::MAX);
     model.capabilities.rerun = true;
     assert!(choices(&model).contains(&ClusterAction::Change));
-    model.pages.cluster.choice = Some(ClusterAction::Change);
+    model.pages.cluster.choose(ClusterAction::Change);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Changes);
     model

@@ -31,7 +31,7 @@ fn starts_check(effects: &[Effect]) -> bool {
 
 fn open(model: &mut Model, action: ClusterAction) {
     assert!(choices(model).contains(&action), "{action:?}");
-    model.pages.cluster.choice = Some(action);
+    model.pages.cluster.choose(action);
     key(model, KeyCode::Enter);
 }
 

@@ -140,7 +140,7 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
 fn fault_menu(drill: bool) -> Model {
     let mut model = result();
     (model.capabilities.exercises, model.capabilities.drill) = (true, drill);
-    model.pages.cluster.choice = Some(ClusterAction::InjectFault);
+    model.pages.cluster.choose(ClusterAction::InjectFault);
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     model
 }

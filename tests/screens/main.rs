@@ -96,7 +96,7 @@ fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
     let now = std::time::Duration::from_millis(model.run.ms);
     update(&mut model, Msg::Tick(now));
     // Tests add their capabilities only now, and expect the first entry of the resulting menu.
-    (model.pages.cluster.choice, model.pages.cluster.failure.choice) = (None, None);
+    model.pages.cluster.focus.reset();
     model
 }
 

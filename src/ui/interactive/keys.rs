@@ -49,8 +49,12 @@ impl<'a> KeyOffer<'a> {
         loop {
             let missing =
                 keys::missing(loaded).iter().map(|key| sanitize::text(&key.sentence())).collect();
-            let model =
-                self.model(Keys { stage, missing, obstacles: std::mem::take(&mut obstacles) });
+            let model = self.model(Keys {
+                stage,
+                missing,
+                obstacles: std::mem::take(&mut obstacles),
+                ..Keys::default()
+            });
             let exit = if stage == Stage::Copying {
                 self.copy(terminal, model, loaded, &mut obstacles)?
             } else {

@@ -47,6 +47,7 @@ fn describe(error: &Error, path: &Path) -> Unreadable {
         error: sanitize::text(&error.to_string()),
         file: text.map(lines),
         line: error.file_line(),
+        ..Unreadable::default()
     }
 }
 

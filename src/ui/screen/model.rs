@@ -68,7 +68,7 @@ impl Model {
         if let Some(replay) = &self.replay {
             return replay.redraw_after();
         }
-        if let Some(time) = self.word.quits_at {
+        if let Some((_, time)) = self.word.pending {
             return Some(time.saturating_sub(self.now));
         }
         if let Some(delay) = self.pages.by_hand.recording_due_in(&self.cx) {

@@ -39,7 +39,6 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let records_view = may_change_view(&msg);
     let view_before = if records_view { recorded_view(model) } else { None };
 
-    model.pages.cluster.pin_selection(&model.cx);
     if model.replay.is_none() {
         model.current_page().pin_focus(model);
     }

@@ -19,7 +19,7 @@ use crossterm::{
 };
 use rustix::{
     process::{Signal, getpid, kill_process},
-    termios::{LocalModes, tcgetattr},
+    termios::{LocalModes, QueueSelector, tcflush, tcgetattr},
 };
 
 static TAKEN: AtomicBool = AtomicBool::new(false);
@@ -65,6 +65,8 @@ pub(crate) fn restore() {
     if TAKEN.swap(false, Ordering::SeqCst) {
         report_mouse(false);
         let _ = execute!(stdout(), DisableBracketedPaste, LeaveAlternateScreen, cursor::Show);
+        // Keys that were typed for quorate, such as a password, must not reach the user's shell.
+        let _ = tcflush(rustix::stdio::stdin(), QueueSelector::IFlush);
         let _ = disable_raw_mode();
     }
 }

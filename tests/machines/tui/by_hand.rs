@@ -26,7 +26,8 @@ pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
 const F4: &str = "\x1bOS";
-const UP: &str = "\x1b[A";
+const LEFT: &str = "\x1b[D";
+const RIGHT: &str = "\x1b[C";
 pub(super) const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
@@ -58,7 +59,7 @@ pub(super) fn select(session: &mut Session, label: &str) {
     session.wait_longer(&format!(" {label}"), STEP_TIMEOUT_FACTOR);
     let screen = session.text();
     let is_before = screen.rfind(&format!(" {label}")) < screen.rfind('▸');
-    session.choose(if is_before { UP } else { DOWN }, &format!("▸ {label}"));
+    session.choose(if is_before { LEFT } else { RIGHT }, &format!("▸ {label}"));
 }
 
 /// Gives the first answer to a question that is open.

@@ -4,7 +4,7 @@ use quorate::logic::training::course::Course;
 use serde_json::Value;
 
 use super::{
-    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, leave_shell, open_shell, run_step, start_guided},
+    by_hand::{F2, STEP_TIMEOUT_FACTOR, leave_shell, open_shell, run_step, start_guided},
     checklist::{ETCDCTL, Inspect, follow_checklist, type_next_command},
     exercises::shell_node,
     faults::break_with,
@@ -40,7 +40,7 @@ pub(super) fn take(session: &mut Session, choice: &str) {
         let is_hidden = choice == "Run all remaining steps" && menu.contains("  More");
         screen.contains("←→ choose") && (menu.contains(&format!(" {choice}")) || is_hidden)
     });
-    session.choose(DOWN, &format!("▸ {choice}"));
+    session.choose(RIGHT, &format!("▸ {choice}"));
     session.press("\r");
 }
 

@@ -21,7 +21,7 @@ use super::{
 fn for_patroni() -> Scene {
     let mut scene = Scene::new(3, SHORT);
     (scene.model.mode, scene.model.used_for) = (RunMode::default(), Some(Application::Patroni));
-    scene.model.pages.cluster.choice = None;
+    scene.model.pages.cluster.focus.reset();
     assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
     scene
 }

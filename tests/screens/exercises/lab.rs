@@ -175,7 +175,7 @@ impl Lab {
 
     pub(super) fn choose(&mut self, action: ClusterAction) {
         assert!(choices(&self.model).contains(&action), "{action:?}");
-        self.model.pages.cluster.choice = Some(action);
+        self.model.pages.cluster.choose(action);
         self.press(&[Enter]);
     }
 

@@ -12,12 +12,20 @@ pub(crate) struct Controls<Id> {
     /// One for each of the outline's controls.
     slots: Vec<Slot<Id>>,
     initial: Option<Id>,
+    entry: Option<Id>,
+    pub(super) is_stepwise: bool,
     pub(crate) outline: Outline,
 }
 
 impl<Id: Clone + PartialEq> Controls<Id> {
     pub(crate) fn new() -> Self {
-        Self { slots: Vec::new(), initial: None, outline: Outline::default() }
+        Self {
+            slots: Vec::new(),
+            initial: None,
+            entry: None,
+            is_stepwise: false,
+            outline: Outline::default(),
+        }
     }
 
     pub(crate) fn field(self, id: Id) -> Self {
@@ -72,6 +80,17 @@ impl<Id: Clone + PartialEq> Controls<Id> {
         Self { initial: Some(id), ..self }
     }
 
+    /// The entry at which the focus enters the list, if the page keeps track of that itself.
+    pub(crate) fn entering_at(self, id: Id) -> Self {
+        Self { entry: Some(id), ..self }
+    }
+
+    /// For a page that offers the next step whenever one is done: the focus stays on the initial
+    /// control, whichever that is, until the user moves it.
+    pub(crate) fn stepwise(self) -> Self {
+        Self { is_stepwise: true, ..self }
+    }
+
     /// Lets `y` or `yes`, and `n` or `no`, select two of the controls added so far.
     pub(crate) fn yes_no(mut self, yes: Id, no: Id) -> Self {
         self.outline.yes_no = self.position(&Slot::Own(yes)).zip(self.position(&Slot::Own(no)));
@@ -107,7 +126,8 @@ impl<Id: Clone + PartialEq> Controls<Id> {
                 None => initial.filter(fits).or_else(|| first(is_kind)),
             })
         };
-        let entry = among(Control::is_entry, &state.entry);
+        let last_entry = self.entry.clone().map(Slot::Own).or_else(|| state.entry.clone());
+        let entry = among(Control::is_entry, &last_entry);
         let field = among(Control::is_field, &state.field).or_else(|| first(Control::is_field));
 
         let is_on_more = state.is_on_more;

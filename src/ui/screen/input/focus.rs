@@ -49,6 +49,14 @@ impl<Id> Focus<Id> {
         self.0.swap(&Self::default().0);
     }
 
+    /// The stored control, even if it has left the page.
+    pub(crate) fn get(&self) -> Option<Id>
+    where
+        Id: Clone,
+    {
+        self.state().current.as_ref()?.id().cloned()
+    }
+
     pub(super) fn set_slot(&self, slot: Slot<Id>) {
         let mut state = self.state_mut();
         state.current = Some(slot);

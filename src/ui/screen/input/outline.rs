@@ -89,12 +89,13 @@ impl Outline {
     }
 
     /// The picker's next position, if `command` is for the picker. It takes the arrows that are
-    /// free: Left and Right beside a list, and otherwise Up and Down.
+    /// free: Left and Right in a list, and otherwise Up and Down.
     pub(crate) fn picked(&self, command: Command) -> Option<usize> {
         let Picker { len, current } = self.picker?;
         let last = len.checked_sub(1)?;
         let has_list = self.entries().next().is_some();
         match (command, has_list) {
+            _ if has_list && self.focused().is_some_and(Control::is_button) => None,
             (Command::Up, false) | (Command::Left, true) => Some(current.saturating_sub(1)),
             (Command::Down, false) | (Command::Right, true) => Some(last.min(current + 1)),
             _ if !self.controls.is_empty() => None,

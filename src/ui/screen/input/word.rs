@@ -3,6 +3,8 @@
 
 use std::{fmt, time::Duration};
 
+use super::keymap::Command;
+
 /// After a pause this long, the next character begins a new word.
 const PAUSE: Duration = Duration::from_millis(1500);
 
@@ -14,8 +16,8 @@ pub struct Word {
     pub(crate) is_text: bool,
     /// The selection before the first character, which returns if the word names no choice.
     pub(crate) selection_before: Option<usize>,
-    /// When the `q` at the word's start quits, unless more characters follow.
-    pub(crate) quits_at: Option<Duration>,
+    /// The last character's command, and when it runs unless more characters follow.
+    pub(crate) pending: Option<(Command, Duration)>,
 }
 
 impl Word {

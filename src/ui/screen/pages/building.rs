@@ -9,7 +9,7 @@ use ratatui::buffer::Buffer;
 use crate::cluster::quorum;
 use crate::ui::screen::{
     Context, Effect, Exit, JobError, Page, StepStatus,
-    input::{key_hints::KeyHint, keymap::Command},
+    input::{controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command},
     widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
@@ -27,6 +27,7 @@ pub struct Building {
     pub members_up: Vec<bool>,
     /// The machines exist, and only have to be started.
     pub machines_exist: bool,
+    pub focus: Focus<Exit>,
 }
 
 impl Default for Building {
@@ -38,6 +39,7 @@ impl Default for Building {
             ended: None,
             members_up: vec![true; 5],
             machines_exist: false,
+            focus: Focus::default(),
         }
     }
 }
@@ -87,7 +89,25 @@ impl Building {
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Building);
+impl Form for Building {
+    type Id = Exit;
+
+    fn controls(&self, _: &Context) -> Controls<Exit> {
+        match self.ended {
+            Some(Ok(())) => Controls::new().button(Exit::MenuChoice, "Continue"),
+            Some(Err(_)) => Controls::new().back(),
+            None => Controls::new(),
+        }
+    }
+
+    fn activate(&mut self, _: &mut Context, exit: &Exit) -> Vec<Effect> {
+        vec![Effect::Exit(*exit)]
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Building {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
@@ -104,10 +124,7 @@ impl Page for Building {
         match &self.ended {
             Some(Ok(())) => key_hints.insert(0, KeyHint::new(&[Command::Enter], "continue")),
             Some(Err(_)) => {
-                key_hints = vec![
-                    KeyHint::new(&[Command::Enter], "back to the start"),
-                    KeyHint::new(&[Command::Back], "back"),
-                ];
+                key_hints = vec![KeyHint::new(&[Command::Back], "back")];
             }
             None => {}
         }
@@ -126,10 +143,7 @@ impl Page for Building {
                 }
                 Vec::new()
             }
-            Command::Enter if self.ended == Some(Ok(())) => {
-                vec![Effect::Exit(Exit::MenuChoice)]
-            }
-            Command::Enter | Command::Back => vec![Effect::Exit(Exit::Back)],
+            Command::Back => vec![Effect::Exit(Exit::Back)],
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }

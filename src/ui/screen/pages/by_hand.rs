@@ -18,6 +18,8 @@ pub use self::{
     emulator::Emulator,
     keys::{encode_key, encode_paste},
 };
+use std::convert::Infallible;
+
 use ratatui::{buffer::Buffer, layout::Rect};
 
 use self::emulator::InputState;
@@ -38,7 +40,9 @@ use crate::{
     runtime::ssh::shell::ShellAccount,
     ui::screen::{
         Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         live::{RepairShell, exercise::help as exercise_help, repair_shell},
         problems::{Problem, problems},
         widgets::{
@@ -65,6 +69,7 @@ const MIN_LESSON_ROWS: u16 = 2;
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct ByHand {
+    focus: Focus<Infallible>,
     /// `None` while the page is closed.
     pub node: Option<MemberName>,
     /// `None` in a shell for a repair.
@@ -614,7 +619,22 @@ impl ByHand {
     }
 }
 
-crate::ui::screen::input::form::without_controls!(ByHand);
+impl Form for ByHand {
+    type Id = Infallible;
+
+    /// The page is a terminal, and has no controls.
+    fn controls(&self, _: &Context) -> Controls<Infallible> {
+        Controls::new()
+    }
+
+    fn activate(&mut self, _: &mut Context, id: &Infallible) -> Vec<Effect> {
+        match *id {}
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {

@@ -14,40 +14,48 @@ use ratatui::{buffer::Buffer, text::Line};
 pub use self::choices::{ClusterAction, choices};
 use self::{
     choices::{can_drill, remedy},
-    failure::FailurePanel,
+    failure::{FailureAction, FailurePanel},
 };
 use crate::{
     app::report_file::SavedReport,
     event::{Step, words::count},
-    logic::findings::FixKind,
+    logic::{findings::FixKind, steps::Operation},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
         fixes,
         health::shows_failure,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         live::{
             self, Status,
             exercise::{self, help},
             repair_options::{self, RepairOptions},
         },
         predictions::Topic,
-        widgets::{layout::Parts, menu, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            frame::Question, layout::Parts, menu, row_writer::RowWriter, sidebar, theme::Theme,
+        },
     },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
-    /// The selected action. If `choices` no longer offers it, nothing is selected. `None` stands
-    /// for the first choice, until `pin_selection` stores that action here.
-    pub choice: Option<ClusterAction>,
-    /// The user has moved to `choice`, so a repair does not take the selection from it.
+    pub focus: Focus<ClusterControl>,
+    /// The user has moved the focus, so a repair does not take it away.
     is_picked: bool,
-    /// The pointer is in the member table.
-    pub in_table: bool,
-    /// Used instead of `choice` while the page shows a failed run.
     pub failure: FailurePanel,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClusterControl {
+    /// A row of the member table, by its index into the run's nodes.
+    Member(usize),
+    Action(ClusterAction),
+    /// Replaces the others while the page shows a failed run.
+    Recovery(FailureAction),
 }
 
 /// Whether a shell opened now is for a repair or an exercise, and not for a step of the run.
@@ -60,20 +68,27 @@ pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
 impl Cluster {
     /// The selected choice, if the menu has it.
     pub fn selected(&self, cx: &Context) -> Option<ClusterAction> {
-        menu::selected(&choices(cx), self.choice)
+        match self.focused(cx)? {
+            ClusterControl::Action(action) => Some(action),
+            _ => None,
+        }
     }
 
-    /// Stores the action that is shown as selected. Called before each message, so that a change of
-    /// the menu cannot move the selection to another action.
-    pub(crate) fn pin_selection(&mut self, cx: &Context) {
-        if cx.page != PageId::Cluster {
-            return;
+    /// Moves the focus to an action of the menu.
+    pub fn choose(&self, action: ClusterAction) {
+        self.focus.set(ClusterControl::Action(action));
+    }
+
+    fn selected_recovery(&self, cx: &Context) -> Option<FailureAction> {
+        match self.focused(cx)? {
+            ClusterControl::Recovery(action) => Some(action),
+            _ => None,
         }
-        if shows_failure(cx) {
-            self.failure.choice = self.failure.choice.or_else(|| self.failure.selected(cx));
-        } else {
-            self.choice = self.choice.or_else(|| self.selected(cx));
-        }
+    }
+
+    /// Whether the control with the focus has left the page.
+    fn has_lost_focus(&self, cx: &Context) -> bool {
+        self.located(cx).outline.focus.is_none()
     }
 
     /// Applies a polled status.
@@ -85,22 +100,29 @@ impl Cluster {
 
         let was_failure = shows_failure(cx);
         let was_unhealthy = live::if_unhealthy(cx).is_some();
-        let had_selection = self.selected(cx).is_some();
+        let had_selection = !self.has_lost_focus(cx);
         let had_fault = cx.live.fault().is_some();
 
         let effects = live::on_status(cx, status);
         let is_unhealthy = live::if_unhealthy(cx).is_some();
         let recovered = (was_failure || was_unhealthy) && !shows_failure(cx) && !is_unhealthy;
 
+        if was_failure != shows_failure(cx) {
+            self.focus.reset();
+            self.is_picked = false;
+        }
         if is_unhealthy && !was_unhealthy {
             cx.notice = None;
             self.reset_choice_for_fault(cx);
         }
 
         if recovered && had_fault {
-            self.choice = Some(ClusterAction::Exercises).filter(|next| choices(cx).contains(next));
+            self.focus.reset();
+            if choices(cx).contains(&ClusterAction::Exercises) {
+                self.choose(ClusterAction::Exercises);
+            }
         } else if was_failure && !shows_failure(cx) && cx.live.fault().is_none() {
-            self.choice = Some(if recovered {
+            self.choose(if recovered {
                 ClusterAction::CheckAgain
             } else {
                 ClusterAction::Fix(FixKind::Up)
@@ -117,15 +139,16 @@ impl Cluster {
     /// Selects the fix that the findings advise, unless the user has picked another. This
     /// is safe, because none of these actions changes a machine before the user has seen a plan.
     fn select_remedy(&mut self, cx: &Context) {
-        if self.selected(cx).is_none() || !self.is_picked {
-            self.choice = remedy(cx).or(self.choice);
+        let may_move = !shows_failure(cx) && (self.has_lost_focus(cx) || !self.is_picked);
+        if may_move && let Some(action) = remedy(cx) {
+            self.choose(action);
         }
     }
 
     /// Selects a member that is down, unless the user is in the member table, in an overlay or on
     /// another page.
     pub(crate) fn follow_down_member(&self, cx: &mut Context) {
-        if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.in_table {
+        if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.is_on_member(cx) {
             live::select_down_member(cx);
         }
     }
@@ -133,13 +156,13 @@ impl Cluster {
     /// Selects the first choice during an exercise's fault, which has a menu of its own.
     fn reset_choice_for_fault(&mut self, cx: &Context) {
         if cx.live.fault().is_some() {
-            self.choice = None;
+            self.focus.reset();
         }
     }
 
     /// Stores the result of the background check of whether quorate can repair the fault.
     pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: RepairOptions) {
-        let had_selection = self.selected(cx).is_some();
+        let had_selection = !self.has_lost_focus(cx);
         repair_options::on_checked(cx, result);
         if !had_selection || !self.is_picked {
             self.select_remedy(cx);
@@ -151,7 +174,7 @@ impl Cluster {
     fn give_help(&mut self, cx: &mut Context) -> Vec<Effect> {
         let effects = help::give(cx);
         if !choices(cx).contains(&ClusterAction::Help) {
-            self.choice = None;
+            self.focus.reset();
         }
         effects
     }
@@ -159,8 +182,11 @@ impl Cluster {
     /// Selects the advised fix, if there is one. Otherwise keeps the selection if it is still
     /// offered, or falls back to the first choice, which is harmless on real machines.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
-        let choice = remedy(cx).or(self.choice);
-        self.choice = choice.filter(|action| choices(cx).contains(action));
+        match remedy(cx) {
+            Some(action) if !shows_failure(cx) => self.choose(action),
+            _ if self.selected(cx).is_none() && !self.is_on_member(cx) => self.focus.reset(),
+            _ => {}
+        }
     }
 
     /// Carries out the choice that Enter was pressed on.
@@ -214,7 +240,58 @@ fn ask_to_start_over(cx: &mut Context) {
     cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
 }
 
-crate::ui::screen::input::form::without_controls!(Cluster);
+impl Form for Cluster {
+    type Id = ClusterControl;
+
+    fn controls(&self, cx: &Context) -> Controls<ClusterControl> {
+        if shows_failure(cx) {
+            return self.failure.controls(cx);
+        }
+
+        let actions = choices(cx);
+        let fold = actions.iter().take_while(|action| !action.is_behind_more(cx)).count();
+        let mut controls = selection::member_rows(cx).fold(fold);
+        if let Some(first) = actions.first() {
+            controls = controls.initial(ClusterControl::Action(*first));
+        }
+        for action in actions {
+            controls = controls.button(ClusterControl::Action(action), action.title(cx));
+        }
+        controls
+    }
+
+    fn activate(&mut self, cx: &mut Context, id: &ClusterControl) -> Vec<Effect> {
+        match *id {
+            ClusterControl::Member(_) => {
+                let name = cx.selected().map(|node| node.plan.name.clone());
+                name.map_or_else(Vec::new, |name| cx.start(Operation::Replace(name)))
+            }
+            ClusterControl::Action(action) => self.run_action(cx, action),
+            ClusterControl::Recovery(action) => self.failure.run(cx, action),
+        }
+    }
+
+    fn on_select(&mut self, cx: &mut Context, id: &ClusterControl) -> Vec<Effect> {
+        self.is_picked = true;
+        if let ClusterControl::Member(index) = id {
+            cx.pick_node(*index);
+        }
+        Vec::new()
+    }
+
+    fn on_pick(&mut self, cx: &mut Context, index: usize) {
+        self.failure.problem = index;
+        self.failure.select_node(cx);
+        // Another problem can have other actions.
+        if self.has_lost_focus(cx) {
+            self.focus.reset();
+        }
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Cluster {
     fn status_line(&self, cx: &Context) -> String {
@@ -241,7 +318,7 @@ impl Page for Cluster {
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         if shows_failure(cx) {
-            return self.failure.key_hints(cx);
+            return self.failure.key_hints(cx, self.selected_recovery(cx));
         }
         if self.is_on_member(cx) {
             return Self::member_hints(cx);
@@ -278,59 +355,44 @@ impl Page for Cluster {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         if shows_failure(cx) {
-            return self.failure.handle_command(cx, command);
+            return failure::handle_command(command);
         }
-        if let Some(effects) = self.handle_member_command(cx, command) {
-            return effects;
-        }
-
-        let choices = choices(cx);
-        let selected = self.selected(cx);
-        self.is_picked |= matches!(command, Command::Left | Command::Right | Command::Down);
         match command {
-            Command::Left => self.choice = menu::previous(&choices, selected),
-            Command::Right | Command::Down => self.choice = menu::next(&choices, selected),
+            Command::Back if self.is_on_member(cx) => self.focus.reset(),
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Hint => return self.give_help(cx),
             Command::Retry => return vec![Effect::Exit(Exit::Check)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            Command::Enter => match selected {
-                Some(action) => return self.run_action(cx, action),
-                None => self.choice = None,
-            },
             _ => {}
         }
         Vec::new()
     }
 
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        if shows_failure(cx) {
-            let clicked = self.failure.actions(cx).get(index).copied();
-            return mouse::select(&mut self.failure.choice, clicked);
-        }
-        self.is_picked = true;
-        let was_in_table = std::mem::take(&mut self.in_table);
-        mouse::select(&mut self.choice, choices(cx).get(index).copied()) && !was_in_table
-    }
-
     fn enter_changes_machines(&self, cx: &Context) -> bool {
         if shows_failure(cx) {
-            return self.failure.enter_changes_machines(cx);
+            return self.selected_recovery(cx).is_some_and(FailureAction::changes_machines);
         }
         matches!(self.selected(cx), Some(ClusterAction::Fix(kind)) if fixes::writes_files(kind))
     }
 
     fn select_node(&mut self, cx: &mut Context, index: usize) {
         cx.pick_node(index);
-        self.in_table = !shows_failure(cx);
+        if !shows_failure(cx) {
+            self.is_picked = true;
+            self.focus.set(ClusterControl::Member(cx.node));
+        }
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         if shows_failure(cx) {
-            return failure::view::draw(&self.failure, cx, theme, RowWriter::new(parts.body, buf));
+            return failure::view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
         }
         view::draw(self, cx, theme, parts.body, buf);
+    }
+
+    fn question(&self, cx: &Context) -> Option<Question> {
+        shows_failure(cx).then(Question::from_headline)
     }
 
     fn headline(&self, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
@@ -371,7 +433,7 @@ impl Page for Cluster {
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.failure = FailurePanel::default();
-        self.is_picked = false;
+        self.is_picked = self.is_on_member(cx);
         self.reset_choice_for_fault(cx);
         if shows_failure(cx) {
             self.failure.select_node(cx);

@@ -6,14 +6,34 @@ use ratatui::buffer::Buffer;
 use crate::app::confirmation::Confirmation;
 use crate::ui::screen::{
     Choice, Context, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
-    input::{key_hints::KeyHint, keymap::Command},
+    input::{controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command},
     widgets::{layout::Parts, panel::Panel, row_writer::RowWriter, sidebar, text, theme::Theme},
 };
 
 #[derive(Debug, Default)]
-pub struct Disposable;
+pub struct Disposable {
+    focus: Focus<()>,
+}
 
-crate::ui::screen::input::form::without_controls!(Disposable);
+impl Form for Disposable {
+    type Id = ();
+
+    fn controls(&self, _: &Context) -> Controls<()> {
+        Controls::new().button((), "Confirm").key_button("Quit", Command::Quit)
+    }
+
+    fn activate(&mut self, cx: &mut Context, (): &()) -> Vec<Effect> {
+        if let Some(spec) = &cx.spec {
+            let name = spec.cluster.name.to_string();
+            cx.dialogs.push_front(Dialog::confirm(Confirmation::Disposable, name));
+        }
+        Vec::new()
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Disposable {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
@@ -24,14 +44,7 @@ impl Page for Disposable {
         "If these are your course's machines, press Enter.".to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        if command == Command::Enter
-            && let Some(spec) = &cx.spec
-        {
-            let name = spec.cluster.name.to_string();
-            cx.dialogs.push_front(Dialog::confirm(Confirmation::Disposable, name));
-            return Vec::new();
-        }
+    fn handle_command(&mut self, _: &mut Context, _: Command) -> Vec<Effect> {
         vec![Effect::Exit(Exit::Quit)]
     }
 

@@ -19,18 +19,19 @@ use crate::{
     },
     ui::screen::{
         Context, Destination, Dialog, DrillStep, Effect, Exit, Page, RunCommand, StepStatus,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         live,
         predictions::Topic,
-        widgets::{layout::Parts, menu, prose, row_writer::RowWriter, theme::Theme},
+        widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
 };
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Drill {
-    /// The kind of the selected action; `None` for the first. Elections and timers change the menu,
-    /// so an index could end up on another action.
-    choice: Option<Discriminant<DrillAction>>,
+    /// Elections change the member that an action names, so only its kind identifies it.
+    focus: Focus<Discriminant<DrillAction>>,
     /// The user has asked to end the drill.
     pub is_ending: bool,
     /// Whether the user opened the drill to lose the quorum on purpose.
@@ -127,18 +128,10 @@ fn choices_during(drill: &DrillState, cx: &Context) -> Vec<DrillAction> {
     choices
 }
 
-fn kinds(cx: &Context) -> Vec<Discriminant<DrillAction>> {
-    choices(cx).iter().map(discriminant).collect()
-}
-
 impl Drill {
-    /// `None` if the menu no longer offers the selected action.
-    fn selected_index(&self, cx: &Context) -> Option<usize> {
-        kinds(cx).into_iter().position(|kind| self.choice.is_none_or(|choice| choice == kind))
-    }
-
     fn selected(&self, cx: &Context) -> Option<DrillAction> {
-        choices(cx).into_iter().nth(self.selected_index(cx)?)
+        let kind = self.focused(cx)?;
+        choices(cx).into_iter().find(|action| discriminant(action) == kind)
     }
 
     /// Ends a running drill, whose result then stays on the page. Otherwise, leaves the page.
@@ -151,7 +144,7 @@ impl Drill {
     }
 
     pub(crate) fn on_ended(&mut self) {
-        self.choice = None;
+        self.focus.reset();
         self.is_ending = false;
     }
 
@@ -169,7 +162,27 @@ impl Drill {
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Drill);
+impl Form for Drill {
+    type Id = Discriminant<DrillAction>;
+
+    fn controls(&self, cx: &Context) -> Controls<Self::Id> {
+        let mut controls = Controls::new().stepwise();
+        for action in choices(cx) {
+            controls = controls.button(discriminant(&action), action.title());
+        }
+        controls
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Self::Id) -> Vec<Effect> {
+        let action = self.selected(cx);
+        self.focus.reset();
+        action.map_or_else(Vec::new, |action| self.run_action(cx, action))
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Drill {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -188,31 +201,13 @@ impl Page for Drill {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let kinds = kinds(cx);
-        let selected = menu::selected(&kinds, self.choice);
         match command {
-            Command::Left | Command::Up => self.choice = menu::previous(&kinds, selected),
-            Command::Right | Command::Down => self.choice = menu::next(&kinds, selected),
             Command::Quit | Command::Interrupt if active_drill(cx).is_none() => {
-                return vec![Effect::Exit(Exit::Quit)];
+                vec![Effect::Exit(Exit::Quit)]
             }
-            Command::Back | Command::Quit | Command::Interrupt => return self.end(cx),
-            Command::Enter => {
-                let action = self.selected(cx);
-                self.choice = None;
-                if let Some(action) = action {
-                    return self.run_action(cx, action);
-                }
-            }
-            _ => {}
+            Command::Back | Command::Quit | Command::Interrupt => self.end(cx),
+            _ => Vec::new(),
         }
-        Vec::new()
-    }
-
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        let was_selected = self.selected_index(cx) == Some(index);
-        self.choice = kinds(cx).get(index).copied();
-        was_selected
     }
 
     fn enter_changes_machines(&self, cx: &Context) -> bool {
@@ -255,7 +250,7 @@ impl Page for Drill {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, parts.body, buf);
+        view::draw(cx, theme, parts.body, buf);
     }
 
     fn headline(&self, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {

@@ -11,7 +11,9 @@ use crate::{
     logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, Page, PageId,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         live::exercise::{
             self,
             exam::{self, ExamChoice},
@@ -23,19 +25,14 @@ use crate::{
 
 #[derive(Debug, Default)]
 pub struct Exercises {
-    /// The row that the user has selected. If `None`, the pointer is on the next entry to do.
-    choice: Option<usize>,
+    focus: Focus<Entry>,
     /// The explanation of the question that the user has just answered here.
     reason: Option<&'static str>,
 }
 
 impl Exercises {
     fn selected(&self, cx: &Context) -> Entry {
-        self.choice.and_then(|index| entries(cx).get(index).copied()).unwrap_or_else(|| next(cx))
-    }
-
-    fn selected_index(&self, cx: &Context) -> usize {
-        entries(cx).iter().position(|entry| *entry == self.selected(cx)).unwrap_or_default()
+        self.focused(cx).unwrap_or_else(|| next(cx))
     }
 
     /// The question that the number keys answer.
@@ -49,7 +46,7 @@ impl Exercises {
 
     fn answer(&mut self, cx: &Context, number: u8) -> Option<Effect> {
         let question = self.open_question(cx)?;
-        self.choice = Some(self.selected_index(cx));
+        self.focus.set(self.selected(cx));
         self.reason = cx.course.prediction(question.step, question.down)?.reason.as_deref();
         missing_predictions::answer(question, number)
     }
@@ -79,7 +76,7 @@ impl Exercises {
                 if entry.attempt(cx).is_none() {
                     effects = exercise::begin(cx, entry.exercise());
                 }
-                self.choice = None;
+                self.focus.reset();
                 effects.extend(exercise::resume(cx));
                 effects
             }
@@ -140,7 +137,23 @@ fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
     Vec::new()
 }
 
-crate::ui::screen::input::form::without_controls!(Exercises);
+impl Form for Exercises {
+    type Id = Entry;
+
+    /// The view draws the rows itself, in sections.
+    fn controls(&self, cx: &Context) -> Controls<Entry> {
+        let controls = Controls::new().stepwise().initial(next(cx));
+        entries(cx).into_iter().fold(controls, |controls, entry| controls.entry(entry, "", ""))
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Entry) -> Vec<Effect> {
+        self.enter(cx)
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Exercises {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -182,20 +195,14 @@ impl Page for Exercises {
             }
             (Some(_), ..) => "You can quit, and continue another day.",
             (None, Some(obstacle), _) if entry != Entry::Report || cx.live.awaits_check => obstacle,
-            (None, None, Some(result)) if self.choice.is_none() => result,
+            (None, None, Some(result)) if self.focus.get().is_none() => result,
             _ => return idle_status(entry, cx),
         };
         line.to_owned()
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let index = self.selected_index(cx);
-        let last = entries(cx).len() - 1;
         match command {
-            Command::Up => self.choice = Some(index.saturating_sub(1)),
-            Command::Down => self.choice = Some((index + 1).min(last)),
-            Command::Last => self.choice = Some(last),
-            Command::Enter => return self.enter(cx),
             Command::Member(number) => return Vec::from_iter(self.answer(cx, number)),
             Command::Undo => return exercise::give_up(cx),
             Command::Back if cx.live.awaits_check => return vec![Effect::Exit(Exit::Check)],
@@ -206,18 +213,12 @@ impl Page for Exercises {
         Vec::new()
     }
 
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        let was_selected = self.selected_index(cx) == index;
-        self.choice = Some(index);
-        was_selected
-    }
-
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
         let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx).exercise()) else {
             return Vec::new();
         };
         // The pointer stays on the exam, whose result is shown there.
-        self.choice = Some(self.selected_index(cx));
+        self.focus.set(self.selected(cx));
         match choice {
             ExamChoice::Start => exercise::begin(cx, Some(exercise)),
             ExamChoice::Shell(index) => {

@@ -3,6 +3,8 @@
 mod change;
 pub(crate) mod view;
 
+use std::mem::{Discriminant, discriminant};
+
 use ratatui::buffer::Buffer;
 
 use super::PageId;
@@ -16,7 +18,9 @@ use crate::{
     logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         navigation::breadcrumbs,
         predictions::{self, Topic},
         widgets::{
@@ -29,12 +33,11 @@ use crate::{
     },
 };
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Guided {
     /// The step shown; `None` for the current one.
     pub step: Option<Step>,
-    /// Index into [`Guided::choices`].
-    pub choice: usize,
+    pub focus: Focus<Discriminant<GuidedChoice>>,
     /// The user has begun a change by hand, and waits for the engine to report its first part: the
     /// step to do, and on which nodes.
     awaits_part: bool,
@@ -110,6 +113,11 @@ impl Guided {
         } else {
             choices_before(cx, step, &pending)
         }
+    }
+
+    fn selected(&self, cx: &Context) -> Option<GuidedChoice> {
+        let kind = self.focused(cx)?;
+        self.choices(cx).into_iter().find(|choice| discriminant(choice) == kind)
     }
 
     /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
@@ -250,17 +258,46 @@ impl Guided {
             return if meaning.is_empty() || full.len() > 78 { status } else { full };
         }
 
-        let choice = self.choices(cx).into_iter().nth(self.choice);
+        let choice = self.selected(cx);
         choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default()
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Guided);
+impl Form for Guided {
+    type Id = Discriminant<GuidedChoice>;
+
+    fn controls(&self, cx: &Context) -> Controls<Self::Id> {
+        let mut controls = Controls::new().stepwise().picker(cx.run.nodes.len(), cx.node);
+        for choice in self.choices(cx) {
+            let label =
+                if is_change(cx) { change::label(cx, &choice) } else { view::label(&choice) };
+            controls = controls.button(discriminant(&choice), label);
+        }
+        controls
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Self::Id) -> Vec<Effect> {
+        let Some(choice) = self.selected(cx) else { return Vec::new() };
+        let is_first = self.choices(cx).first() == Some(&choice);
+        if is_first && predictions::is_required(cx, self.step(cx)) {
+            let notice = "Your course requires predictions. Press the number of your answer first.";
+            cx.notice = Some(notice.to_owned());
+            return Vec::new();
+        }
+
+        self.focus.reset();
+        self.run_choice(cx, choice)
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Guided {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let choices = self.choices(cx);
-        let mut key_hints = navigation_hints(choices.get(self.choice));
+        let mut key_hints = navigation_hints(self.selected(cx).as_ref());
 
         if self.undo_node(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
@@ -292,27 +329,7 @@ impl Page for Guided {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let choices = self.choices(cx);
-        let last = choices.len().saturating_sub(1);
-
         match command {
-            Command::Previous => cx.select_previous_node(),
-            Command::Next => cx.select_next_node(),
-            // A running step has no menu, so the arrows select a node.
-            Command::Left | Command::Up if choices.is_empty() => cx.select_previous_node(),
-            Command::Right | Command::Down if choices.is_empty() => cx.select_next_node(),
-            Command::Left | Command::Up => self.choice = self.choice.saturating_sub(1),
-            Command::Right | Command::Down => self.choice = (self.choice + 1).min(last),
-            Command::Enter if self.choice == 0 && predictions::is_required(cx, self.step(cx)) => {
-                let notice =
-                    "Your course requires predictions. Press the number of your answer first.";
-                cx.notice = Some(notice.to_owned());
-            }
-            Command::Enter => {
-                let choice = choices.into_iter().nth(self.choice);
-                self.choice = 0;
-                return choice.map(|choice| self.run_choice(cx, choice)).unwrap_or_default();
-            }
             Command::Shell => return self.shell(cx).into_iter().collect(),
             Command::Hint => {
                 let choice = Detail::CommandsChosen { are_hidden: !cx.hides_commands() };
@@ -332,12 +349,8 @@ impl Page for Guided {
         Vec::new()
     }
 
-    fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        mouse::select(&mut self.choice, index)
-    }
-
     fn enter_changes_machines(&self, cx: &Context) -> bool {
-        let choice = self.choices(cx).into_iter().nth(self.choice);
+        let choice = self.selected(cx);
         !matches!(choice, None | Some(GuidedChoice::Next(_)))
     }
 
@@ -351,7 +364,7 @@ impl Page for Guided {
         }
 
         if is_change(cx) {
-            return change::status_line(cx, self.choices(cx).get(self.choice));
+            return change::status_line(cx, self.selected(cx).as_ref());
         }
         if self.is_checking(cx) {
             return "Checking what is done already.".to_owned();
@@ -361,7 +374,7 @@ impl Page for Guided {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         if is_change(cx) {
-            change::draw(self, cx, theme, parts.body, buf);
+            change::draw(cx, theme, parts.body, buf);
         } else {
             view::draw(self, cx, theme, parts.body, buf);
         }
@@ -433,15 +446,13 @@ impl Page for Guided {
     }
 }
 
-/// The hints for Enter and the arrows. Without a `selected` choice, the arrows select a node.
+/// The hints for Enter and the arrows. A running step has no `selected` choice.
 fn navigation_hints(selected: Option<&GuidedChoice>) -> Vec<KeyHint> {
     match selected {
         Some(choice) => vec![
             KeyHint::new(&[Command::Enter], choice.enter_label()),
             KeyHint::new(&[Command::Left, Command::Right], "choose"),
-            KeyHint::arrows_up_down(""),
-            KeyHint::new(&[Command::Next, Command::Previous], "")
-                .with_help(&["next node", "previous node"]),
+            KeyHint::arrows_up_down("").with_help(&["previous node", "next node"]),
         ],
         None => vec![
             KeyHint::arrows_up_down("node"),

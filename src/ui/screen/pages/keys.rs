@@ -6,7 +6,9 @@ use crate::{
     app::keys::WARNING,
     ui::screen::{
         Context, Effect, Exit, Page, StepStatus,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         widgets::{layout::Parts, panel::Panel, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -14,6 +16,7 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct Keys {
     pub stage: Stage,
+    pub focus: Focus<Exit>,
     /// A sentence for each missing key.
     pub missing: Vec<String>,
     /// Why they could not be copied, in sentences.
@@ -30,19 +33,42 @@ pub enum Stage {
     Failed,
 }
 
-crate::ui::screen::input::form::without_controls!(Keys);
+impl Stage {
+    /// The label of the first button.
+    fn action(self) -> Option<&'static str> {
+        match self {
+            Self::Offer => Some("Copy keys"),
+            Self::Copying => None,
+            Self::Incomplete => Some("Continue"),
+            Self::Failed => Some("Try again"),
+        }
+    }
+}
+
+impl Form for Keys {
+    type Id = Exit;
+
+    fn controls(&self, cx: &Context) -> Controls<Exit> {
+        let Some(label) = self.stage.action() else { return Controls::new() };
+        let controls = Controls::new().button(Exit::Rerun, label);
+        if cx.capabilities.back.is_some() { controls.back() } else { controls }
+    }
+
+    fn activate(&mut self, _: &mut Context, exit: &Exit) -> Vec<Effect> {
+        vec![Effect::Exit(*exit)]
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Keys {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let quit = KeyHint::new(&[Command::Quit], "quit");
-        let action = match self.stage {
-            Stage::Offer => "copy keys",
-            Stage::Copying => return vec![quit],
-            Stage::Incomplete => "continue",
-            Stage::Failed => "try again",
-        };
+        let Some(action) = self.stage.action() else { return vec![quit] };
 
-        let mut hints = vec![KeyHint::new(&[Command::Enter], action)];
+        let mut hints = vec![KeyHint::new(&[Command::Enter], action.to_lowercase())];
         if cx.capabilities.back.is_some() {
             hints.push(KeyHint::new(&[Command::Back], "back"));
         }
@@ -64,7 +90,6 @@ impl Page for Keys {
 
     fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         vec![Effect::Exit(match command {
-            Command::Enter => Exit::Rerun,
             Command::Back => Exit::Back,
             _ => Exit::Quit,
         })]

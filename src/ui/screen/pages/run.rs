@@ -1,5 +1,7 @@
 //! The Run page, which shows the progress of all nodes.
 
+use std::convert::Infallible;
+
 use ratatui::buffer::Buffer;
 
 use super::PageId;
@@ -7,7 +9,9 @@ use crate::{
     event::{Step, state::Link},
     ui::screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         widgets::{
             layout::Parts, lesson, progress, row_writer::RowWriter, step_words, text, theme::Theme,
         },
@@ -18,9 +22,25 @@ const CHECKING: &str = "Checking every machine. Nothing is changed.";
 
 /// The Run page. Its state is in [`Context::run`].
 #[derive(Debug, Default)]
-pub struct Run;
+pub struct Run {
+    focus: Focus<Infallible>,
+}
 
-crate::ui::screen::input::form::without_controls!(Run);
+impl Form for Run {
+    type Id = Infallible;
+
+    fn controls(&self, cx: &Context) -> Controls<Infallible> {
+        Controls::new().picker(cx.run.nodes.len(), cx.node)
+    }
+
+    fn activate(&mut self, _: &mut Context, id: &Infallible) -> Vec<Effect> {
+        match *id {}
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Run {
     fn status_line(&self, cx: &Context) -> String {
@@ -86,8 +106,6 @@ impl Page for Run {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Up => cx.select_previous_node(),
-            Command::Down => cx.select_next_node(),
             Command::Back => {
                 cx.is_node_picked = false;
                 cx.select_busy_node();

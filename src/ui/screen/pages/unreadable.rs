@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
     Context, Effect, Exit, Page, StepStatus,
-    input::{key_hints::KeyHint, keymap::Command},
+    input::{controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command},
     widgets::{
         cluster_file,
         layout::Parts,
@@ -23,9 +23,24 @@ pub struct Unreadable {
     pub file: Option<String>,
     /// The line of the cluster file that has the problem, from 1.
     pub line: Option<usize>,
+    pub focus: Focus<Exit>,
 }
 
-crate::ui::screen::input::form::without_controls!(Unreadable);
+impl Form for Unreadable {
+    type Id = Exit;
+
+    fn controls(&self, _: &Context) -> Controls<Exit> {
+        Controls::new().button(Exit::Rerun, "Read again").key_button("Quit", Command::Quit)
+    }
+
+    fn activate(&mut self, _: &mut Context, exit: &Exit) -> Vec<Effect> {
+        vec![Effect::Exit(*exit)]
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
 
 impl Page for Unreadable {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
@@ -36,8 +51,8 @@ impl Page for Unreadable {
         "Correct the file, then press Enter.".to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
-        vec![Effect::Exit(if command == Command::Enter { Exit::Rerun } else { Exit::Quit })]
+    fn handle_command(&mut self, _: &mut Context, _: Command) -> Vec<Effect> {
+        vec![Effect::Exit(Exit::Quit)]
     }
 
     fn draw(&self, _: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

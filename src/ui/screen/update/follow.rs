@@ -24,8 +24,7 @@ pub fn follow_replay(model: &mut Model) {
         drop(model.pages.review.on_open(&mut model.cx));
     }
 
-    model.pages.cluster.choice = None;
-    model.pages.cluster.failure.choice = None;
+    model.pages.cluster.focus.reset();
     model.pages.cluster.select_default(&mut model.cx);
     if !model.is_node_picked {
         select_recorded_node(model, view.as_ref());

@@ -55,7 +55,7 @@ fn return_to(Model { cx, pages, .. }: &mut Model, page: PageId, step: Option<Ste
     cx.page = page;
     if page == PageId::Guided {
         pages.guided.step = step.or(pages.guided.step);
-        pages.guided.choice = 0;
+        pages.guided.focus.reset();
     } else if page == PageId::Cluster {
         pages.cluster.follow_down_member(cx);
     }

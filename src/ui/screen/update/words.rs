@@ -5,7 +5,7 @@ use std::{mem::take, time::Duration};
 
 use super::{keys, on_command, pager, paste};
 use crate::ui::screen::{
-    Effect, Model,
+    Effect, Model, PageId,
     input::{
         keymap::{Command, command_for_char},
         outline::{Control, Outline},
@@ -15,24 +15,26 @@ use crate::ui::screen::{
     status_line,
 };
 
-/// How long `q` waits for a second character, on pages that users expect a field on. Otherwise, the
-/// rest of a password would go to their shell.
-const QUIT_DELAY: Duration = Duration::from_millis(400);
+/// How long a letter such as `q` waits for a second character, where users expect a field.
+/// Otherwise, the rest of a password would go to a shell.
+const COMMAND_DELAY: Duration = Duration::from_millis(400);
 const NO_FIELD: &str = "There is no text field here. Choose with the arrow keys.";
 
 pub(super) fn on_char(model: &mut Model, ch: char) -> Vec<Effect> {
     let outline = model.outline();
+    if ch == 'q'
+        && model.word.text == "q"
+        && let Some(effects) = end(model, None)
+    {
+        return effects;
+    }
     if !model.word.continues_with(ch, model.now) {
         model.word = Word { selection_before: selection(&outline), ..Word::default() };
     }
-    let follows_q = model.word.quits_at.take().is_some();
-    if follows_q && ch == 'q' {
-        return on_command(model, Command::Quit);
-    }
-
+    let was_pending = model.word.pending.take().is_some();
     model.word.text.push(ch);
     model.word.typed_at = model.now;
-    model.word.is_text |= follows_q || outline.has_fields();
+    model.word.is_text |= was_pending || outline.has_fields();
 
     let is_help = ch == '?' && !outline.has_fields();
     if (!model.word.is_text || is_help)
@@ -52,12 +54,15 @@ pub(super) fn on_char(model: &mut Model, ch: char) -> Vec<Effect> {
 /// Returns `None` if `ch` is no command here.
 fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<Effect>> {
     if model.is_overlay_on_top() && pager::on_char(model, ch) {
-        model.word = Word::default();
+        if model.overlay.is_none() {
+            model.word = Word::default();
+        }
         return Some(Vec::new());
     }
 
     let Some(command) = command_for_char(ch).filter(|command| model.accepts(*command)) else {
-        if !model.dialogs.is_empty() || model.overlay.is_some() {
+        let is_in_list = outline.focused().is_some_and(Control::is_entry);
+        if !is_in_list || !model.dialogs.is_empty() || model.overlay.is_some() {
             return None;
         }
         let position = usize::try_from(ch.to_digit(10)?).ok()?.checked_sub(1)?;
@@ -65,9 +70,8 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
         return Some(keys::focus_at(model, index));
     };
 
-    let is_near_fields = wizard::is_open(model) || model.current_page().question(model).is_some();
-    if command == Command::Quit && is_near_fields {
-        model.word.quits_at = Some(model.now + QUIT_DELAY);
+    if is_delayed(model, command) {
+        model.word.pending = Some((command, model.now + COMMAND_DELAY));
         return Some(Vec::new());
     }
 
@@ -77,6 +81,15 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
         model.word = Word::default();
     }
     Some(effects)
+}
+
+/// Whether `command` has to wait: it cannot be undone, and its letter may well begin a word.
+fn is_delayed(model: &Model, command: Command) -> bool {
+    let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
+    let has_question = wizard::is_open(model) || model.current_page().question(model).is_some();
+    let is_final =
+        matches!(command, Command::Quit | Command::Shell | Command::Bookmark | Command::Bundle);
+    is_final && (is_connecting || has_question)
 }
 
 /// Selects the choice that the word names, or else what was selected before the word.
@@ -124,8 +137,8 @@ fn is_single_key(word: &Word) -> bool {
 /// Ends the word with a key that types nothing. Returns the effects if that key is used up.
 pub(super) fn end(model: &mut Model, command: Option<Command>) -> Option<Vec<Effect>> {
     let word = take(&mut model.word);
-    if word.quits_at.is_some() {
-        return Some(on_command(model, Command::Quit));
+    if let Some((pending, _)) = word.pending {
+        return Some(on_command(model, pending));
     }
 
     let is_entered = command == Some(Command::Enter) && word.is_text && !is_single_key(&word);
@@ -139,11 +152,8 @@ pub(super) fn end(model: &mut Model, command: Option<Command>) -> Option<Vec<Eff
     }))
 }
 
-/// Quits if no character has followed a `q` in time.
+/// Runs a delayed command if no character has followed it in time.
 pub(super) fn tick(model: &mut Model) -> Vec<Effect> {
-    if model.word.quits_at.is_none_or(|time| model.now < time) {
-        return Vec::new();
-    }
-    model.word = Word::default();
-    on_command(model, Command::Quit)
+    let is_due = model.word.pending.is_some_and(|(_, time)| model.now >= time);
+    if is_due { end(model, None).unwrap_or_default() } else { Vec::new() }
 }

@@ -20,6 +20,8 @@ const CONTENT_WIDTH: u16 = 78;
 const MAX_WHY_WIDTH: u16 = 60;
 /// A lower page has no blank rows around its question.
 const MIN_ROWS_FOR_SPACING: u16 = 16;
+/// The same for a page that needs all of an 80×24 window.
+const MIN_ROWS_FOR_SPACING_IF_FULL: u16 = 24;
 
 /// The one question or headline of a page.
 pub(crate) struct Question {
@@ -30,6 +32,11 @@ pub(crate) struct Question {
 impl Question {
     pub(crate) fn new(title: impl Into<String>) -> Self {
         Self { title: title.into(), detail: String::new() }
+    }
+
+    /// Shows the page's own headline in the question's place.
+    pub(crate) fn from_headline() -> Self {
+        Self::new("")
     }
 
     /// Adds a dim line below the question.
@@ -45,10 +52,17 @@ pub(crate) fn draw(
     parts: &Parts,
     buf: &mut Buffer,
 ) {
-    let spacing = usize::from(parts.body.height >= MIN_ROWS_FOR_SPACING);
+    let page = model.current_page();
+    let min_rows =
+        if page.fills_window(model) { MIN_ROWS_FOR_SPACING_IF_FULL } else { MIN_ROWS_FOR_SPACING };
+    let spacing = usize::from(parts.body.height >= min_rows);
     let mut writer = RowWriter::new(parts.body.inner(Margin::new(1, 0)), buf);
     writer.take(spacing);
-    writer.wrapped("", "", &question.title, theme.strong);
+    if question.title.is_empty() {
+        writer.lines(page.headline(model, theme, writer.width()));
+    } else {
+        writer.wrapped("", "", &question.title, theme.strong);
+    }
     if !question.detail.is_empty() {
         writer.wrapped("", "", &question.detail, theme.dim);
     }
@@ -58,10 +72,11 @@ pub(crate) fn draw(
     // A replay lacks the answers that *Why* is about.
     let has_why = parts.body.width >= MIN_WIDTH_FOR_SIDEBAR
         && model.replay.is_none()
-        && parts.sidebar.is_none();
+        && parts.sidebar.is_none()
+        && !page.fills_window(model);
     let why_width = if has_why { (area.width - CONTENT_WIDTH).min(MAX_WHY_WIDTH) } else { 0 };
     let (body, why) = split_right(area, why_width);
-    model.current_page().draw(model, theme, &Parts { body, ..*parts }, buf);
+    page.draw(model, theme, &Parts { body, ..*parts }, buf);
     if has_why {
         draw_why(model, theme, used_rows(body, buf), why, buf);
     }

@@ -51,6 +51,9 @@ impl<F: Form> FormDriver for F {
 
     fn pin_focus(&self, cx: &Context) {
         let controls = self.located(cx);
+        if controls.is_stepwise {
+            return;
+        }
         let Outline { focus, entry, field, .. } = controls.outline;
         let mut state = self.focus().state_mut();
         state.current = controls.slot(focus).or(state.current.take());

@@ -2,6 +2,7 @@
 
 pub(super) mod view;
 
+use super::ClusterControl;
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen},
@@ -13,21 +14,17 @@ use crate::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError,
         ReplaySource, RunCommand,
         fixes::{self, FixOffer},
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{controls::Controls, key_hints::KeyHint, keymap::Command},
         live,
         problems::{Problem, problems},
-        widgets::menu,
     },
 };
 
-/// The selected problem and choice.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// The selected problem.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FailurePanel {
     /// Index into the list of problems.
     pub problem: usize,
-    /// The selected action; `None` stands for the first. If [`FailurePanel::actions`] no longer
-    /// offers it, nothing is selected.
-    pub choice: Option<FailureAction>,
 }
 
 /// The recovery actions, in display order.
@@ -47,6 +44,15 @@ pub enum FailureAction {
     Leave,
     /// Undo the run's changes on all nodes.
     UndoAll,
+}
+
+impl FailureAction {
+    pub(super) fn changes_machines(self) -> bool {
+        match self {
+            Self::Fix(kind) => fixes::writes_files(kind),
+            other => matches!(other, Self::Retry | Self::Remedy(_)),
+        }
+    }
 }
 
 impl FailurePanel {
@@ -99,15 +105,20 @@ impl FailurePanel {
         actions
     }
 
-    /// The selected action, if it is still offered.
-    pub(super) fn selected(&self, cx: &Context) -> Option<FailureAction> {
-        menu::selected(&self.actions(cx), self.choice)
-    }
+    /// The ways to a working cluster are a list, and all other actions are buttons.
+    pub(super) fn controls(&self, cx: &Context) -> Controls<ClusterControl> {
+        let mut controls = Controls::new();
+        for action in self.actions(cx) {
+            let id = ClusterControl::Recovery(action);
+            controls = match view::describe_action(self, action, cx) {
+                (title, Some(description)) => controls.entry(id, title, description),
+                (title, None) => controls.button(id, title),
+            };
+        }
 
-    pub(super) fn enter_changes_machines(&self, cx: &Context) -> bool {
-        match self.selected(cx) {
-            Some(FailureAction::Fix(kind)) => fixes::writes_files(kind),
-            other => matches!(other, Some(FailureAction::Retry | FailureAction::Remedy(_))),
+        match problems(cx).len() {
+            0 | 1 => controls,
+            count => controls.picker(count, self.problem),
         }
     }
 
@@ -118,24 +129,24 @@ impl FailurePanel {
         cx.node = index.unwrap_or(cx.node);
     }
 
-    fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
-        match &self.selected(cx) {
-            Some(FailureAction::Fix(kind)) => fixes::start(cx, *kind),
-            Some(FailureAction::Retry) => retry(cx),
-            Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
-            Some(FailureAction::Shell) => {
+    pub(super) fn run(&mut self, cx: &mut Context, action: FailureAction) -> Vec<Effect> {
+        match action {
+            FailureAction::Fix(kind) => fixes::start(cx, kind),
+            FailureAction::Retry => retry(cx),
+            FailureAction::Remedy(index) => self.remedy(cx, index),
+            FailureAction::Shell => {
                 self.select_node(cx);
                 vec![Effect::Open(Destination::Shell)]
             }
-            Some(FailureAction::Watch(step)) => {
-                vec![Effect::OpenReplay(ReplaySource::Recorded(*step))]
+            FailureAction::Watch(step) => {
+                vec![Effect::OpenReplay(ReplaySource::Recorded(step))]
             }
-            Some(FailureAction::UndoAll) => {
+            FailureAction::UndoAll => {
                 let name = cx.run.started.as_ref().map(|s| s.cluster.to_string());
                 cx.dialogs.push_front(Dialog::undo_all(name.unwrap_or_default()));
                 Vec::new()
             }
-            Some(FailureAction::Leave) | None => vec![Effect::Exit(Exit::Quit)],
+            FailureAction::Leave => vec![Effect::Exit(Exit::Quit)],
         }
     }
 
@@ -204,8 +215,8 @@ impl FailurePanel {
         format!("{activity} You have all the time you want.")
     }
 
-    fn enter_label(&self, cx: &Context) -> &'static str {
-        match &self.selected(cx) {
+    fn enter_label(&self, cx: &Context, selected: Option<FailureAction>) -> &'static str {
+        match &selected {
             Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
@@ -220,9 +231,9 @@ impl FailurePanel {
         }
     }
 
-    pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    pub(super) fn key_hints(&self, cx: &Context, selected: Option<FailureAction>) -> Vec<KeyHint> {
         let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+            KeyHint::new(&[Command::Enter], self.enter_label(cx, selected)),
             KeyHint::arrows_up_down("choose"),
         ];
         if problems(cx).len() > 1 {
@@ -245,36 +256,22 @@ impl FailurePanel {
         key_hints
     }
 
-    pub(super) fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        match command {
-            Command::Up => self.choice = menu::previous(&self.actions(cx), self.selected(cx)),
-            Command::Down => self.choice = menu::next(&self.actions(cx), self.selected(cx)),
-            Command::Left => self.problem = self.problem.saturating_sub(1),
-            Command::Right => {
-                let last = problems(cx).len().saturating_sub(1);
-                self.problem = (self.problem + 1).min(last);
-            }
-            Command::Enter if self.selected(cx).is_none() => self.choice = None,
-            Command::Enter => return self.run_selected(cx),
-            Command::Shell => return vec![Effect::Open(Destination::Shell)],
-            Command::Bundle => return vec![Effect::Job(Job::SaveArtifact(Artifact::Bundle))],
-            Command::Back => return vec![Effect::Exit(Exit::Back)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            _ => {}
-        }
-
-        // Another problem can have other actions.
-        self.choice = self.selected(cx);
-        self.select_node(cx);
-        Vec::new()
-    }
-
     /// Applies a remedy once the user has approved the file.
     pub(super) fn on_answer(&mut self, kind: DialogKind) -> Vec<Effect> {
         match kind {
             DialogKind::Remedy { node, remedy } => self.apply_remedy(node, remedy),
             _ => Vec::new(),
         }
+    }
+}
+
+pub(super) fn handle_command(command: Command) -> Vec<Effect> {
+    match command {
+        Command::Shell => vec![Effect::Open(Destination::Shell)],
+        Command::Bundle => vec![Effect::Job(Job::SaveArtifact(Artifact::Bundle))],
+        Command::Back => vec![Effect::Exit(Exit::Back)],
+        Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+        _ => Vec::new(),
     }
 }
 

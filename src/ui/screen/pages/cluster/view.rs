@@ -10,7 +10,7 @@ use ratatui::{
 use super::{
     Cluster,
     charts::{self, Chart},
-    choices, problem,
+    problem,
 };
 use crate::{
     logic::{
@@ -28,7 +28,7 @@ use crate::{
             header::cells,
             history,
             layout::{split_right, split_top},
-            member_table, menu,
+            member_table,
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
             sidebar,
@@ -74,9 +74,9 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf:
     // Measured with the menu's row, so that an export has the same margins.
     let margin = Margin::new(
         (area.width >= MIN_WIDTH_FOR_MARGIN).into(),
-        (area.height >= MIN_ROWS_FOR_MARGIN).into(),
+        (area.height + u16::from(theme.has_keys) >= MIN_ROWS_FOR_MARGIN).into(),
     );
-    let area = dashboard.menu(area).inner(margin);
+    let area = area.inner(margin);
 
     // In the smallest windows, the problem matters more than the last members.
     let problem_rows = dashboard.problem_rows(area.width);
@@ -92,17 +92,6 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf:
 }
 
 impl Dashboard<'_> {
-    /// Draws the menu, and returns the area above it.
-    fn menu(&mut self, area: Rect) -> Rect {
-        let choices = choices(self.cx);
-        let titles: Vec<_> = choices.iter().map(|action| action.title(self.cx)).collect();
-        let selected =
-            if self.page.is_on_member(self.cx) { None } else { self.page.selected(self.cx) };
-        let selected = choices.iter().position(|action| Some(*action) == selected);
-        let fold = choices.iter().take_while(|action| !action.is_behind_more(self.cx)).count();
-        menu::draw_folded(self.cx, self.theme, &titles, fold, selected, area, self.buf)
-    }
-
     /// Draws the details and the picture side by side, and the history below them.
     fn lower_panels(&mut self, area: Rect) {
         let whole = facts::panel_rows(self.cx, self.theme);

@@ -18,14 +18,14 @@ use crate::{
     ui::screen::{
         Context,
         live::{self, leader},
-        pages::drill::{Drill, DrillAction, choices, has_lost_quorum},
+        pages::drill::{Drill, has_lost_quorum},
         predictions,
         widgets::{
             cluster_panel,
             header::cells,
             history, journal,
             layout::{split_right, split_top},
-            menu, names,
+            names,
             panel::{FRAME_ROWS, Panel},
             progress,
             row_writer::RowWriter,
@@ -47,22 +47,19 @@ const MIN_CLIENT_ROWS: u16 = 5;
 /// The height at which the picture has room for its lines, in rows.
 const MIN_PICTURE_ROWS: u16 = 7;
 
-pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let titles: Vec<_> = choices(cx).iter().map(DrillAction::title).collect();
-    let rest = menu::draw(cx, theme, &titles, page.selected_index(cx), area, buf);
-
+pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
     let side_width = progress::side_width(area.width);
     let is_tall = progress::is_tall(area);
     let top_rows = if is_tall {
         (member_rows + history::lane_rows(cx))
             .max(cluster_panel::rows(side_width))
-            .min(rest.height / 2)
+            .min(area.height / 2)
     } else {
-        member_rows.max(MIN_PICTURE_ROWS).min(rest.height.saturating_sub(MIN_CLIENT_ROWS))
+        member_rows.max(MIN_PICTURE_ROWS).min(area.height.saturating_sub(MIN_CLIENT_ROWS))
     };
 
-    let (top, rest) = split_top(rest, top_rows);
+    let (top, rest) = split_top(area, top_rows);
     let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
     let has_lanes = is_tall && members.height >= member_rows + history::lane_rows(cx);
     let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });

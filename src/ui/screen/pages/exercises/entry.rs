@@ -10,8 +10,8 @@ use crate::{
     },
 };
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Entry {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Entry {
     Setup(Step),
     Predictions,
     Drill,
@@ -21,7 +21,7 @@ pub(super) enum Entry {
 }
 
 /// The sections of the list, in their order.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Section {
     Setup,
     Tutorials,

@@ -2,7 +2,7 @@
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
-use super::{Guided, GuidedChoice};
+use super::GuidedChoice;
 use crate::{
     cluster::MemberName,
     event::{Step, words::number},
@@ -18,7 +18,7 @@ use crate::{
         widgets::{
             activity, change_list, cluster_panel,
             layout::{split_bottom, split_right, split_top},
-            lesson, member_table, menu,
+            lesson, member_table,
             panel::Panel,
             progress,
             row_writer::RowWriter,
@@ -112,7 +112,7 @@ fn describe_nodes(nodes: &[MemberName], is_rest: bool) -> String {
     }
 }
 
-fn label(cx: &Context, choice: &GuidedChoice) -> String {
+pub(super) fn label(cx: &Context, choice: &GuidedChoice) -> String {
     let title = current(cx).map_or("", |(_, change)| &change.title);
     match (choice, cx.run.guidance.part()) {
         (GuidedChoice::Run(nodes), Some(part)) => {
@@ -133,15 +133,13 @@ fn label(cx: &Context, choice: &GuidedChoice) -> String {
     }
 }
 
-pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let labels: Vec<_> = choices(cx).iter().map(|choice| label(cx, choice)).collect();
-    if labels.is_empty() {
+pub(super) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    if choices(cx).is_empty() {
         let step = progress::step_of_change(cx);
         return progress::draw_changes(cx, theme, step, area, buf);
     }
 
-    let above_menu = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
-    let (headline, body) = split_top(above_menu, 1);
+    let (headline, body) = split_top(area, 1);
     RowWriter::new(headline, buf).put(1, progress::describe_cluster(&cx.cluster(), theme));
 
     let side_width = progress::side_width(area.width);

@@ -14,7 +14,7 @@ use crate::{
         widgets::{
             cluster_panel,
             layout::{split_right, split_top},
-            lesson, menu, progress,
+            lesson, progress,
             row_writer::RowWriter,
             step_panels,
             theme::Theme,
@@ -33,13 +33,10 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         return progress::draw_setup(cx, theme, step, Some(step), area, buf);
     }
 
-    let labels: Vec<_> = choices.iter().map(label).collect();
-    let above = menu::draw(cx, theme, &labels, Some(page.choice), area, buf);
-
     // The blank rows around the panels give way to the lesson.
-    let panel_rows = step_panels::rows_within(cx, above.height / 2);
-    let spare_rows = above.height.saturating_sub(panel_rows + LESSON_ROWS);
-    let (_, rest) = split_top(above, u16::from(spare_rows > 2));
+    let panel_rows = step_panels::rows_within(cx, area.height / 2);
+    let spare_rows = area.height.saturating_sub(panel_rows + LESSON_ROWS);
+    let (_, rest) = split_top(area, u16::from(spare_rows > 2));
     let (panels, rest) = split_top(rest, panel_rows);
     let (_, rest) = split_top(rest, u16::from(spare_rows > 0));
     step_panels::draw(cx, theme, Some(step), panels, buf);
@@ -62,7 +59,7 @@ fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Bu
     lesson::summary(&lesson::of(cx, step), theme, &mut writer);
 }
 
-fn label(choice: &GuidedChoice) -> String {
+pub(super) fn label(choice: &GuidedChoice) -> String {
     match choice {
         GuidedChoice::Run(_) => "Let quorate do it".to_owned(),
         GuidedChoice::TryOn(_) => "One node first".to_owned(),

@@ -5,18 +5,17 @@ use ratatui::text::Line;
 
 use super::{FailureAction, FailurePanel};
 use crate::{
-    event::{Intent, Step},
+    event::Intent,
     logic::findings::{FindingId, Fix},
     ui::screen::{
         Context, fixes,
-        input::mouse::Target,
+        input::form::Form,
         live, operations,
-        pages::cluster::headline as cluster_headline,
+        pages::cluster::{Cluster, headline as cluster_headline},
         problems::{Problem, describe_changes, headline, problems},
         widgets::{
-            buttons::choice,
             cluster_overview,
-            layout::split_left,
+            form::FormView,
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
@@ -47,17 +46,18 @@ pub(crate) fn headline_lines(
     cluster_headline::wrap(theme, symbol, [&message, ""], width)
 }
 
-pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if live::awaits_first_poll(cx) {
         return writer.line("   Asking the members for their current state.");
     }
 
-    let actions = if theme.has_keys { page.actions(cx) } else { Vec::new() };
-    let max_rows = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
-    draw_problem(page, cx, theme, max_rows, &mut writer);
-    draw_actions(page, &actions, cx, theme, &mut writer);
-
-    writer.blank();
+    let entries = if theme.has_keys { page.controls(cx).outline.entries().count() } else { 0 };
+    let list_rows = if entries == 0 { 0 } else { entries + usize::from(FRAME_ROWS) };
+    let max_rows = writer.rows_left().saturating_sub(list_rows + usize::from(FRAME_ROWS));
+    draw_problem(&page.failure, cx, theme, max_rows, &mut writer);
+    if entries > 0 {
+        FormView::new(page, cx, theme).list_panel(&mut writer, "What to do");
+    }
     cluster_overview::draw(cx, theme, &mut writer);
 }
 
@@ -112,23 +112,6 @@ fn panel_summary(
         summary.push_span(theme.muted(theme.key_hint(" · b: save logs to one file")));
     }
     summary
-}
-
-fn draw_actions(
-    page: &FailurePanel,
-    actions: &[FailureAction],
-    cx: &Context,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-) {
-    let selected = page.selected(cx);
-    for (index, action) in actions.iter().copied().enumerate() {
-        cx.add_target(writer.next_row(), Target::Entry(index));
-
-        let (area, buf) = writer.take(1);
-        let mut row = RowWriter::new(split_left(area, 1).1, buf);
-        choice(&mut row, theme, selected == Some(action), describe_action(page, action, cx), 34);
-    }
 }
 
 /// A padded label, and the text beside it.
@@ -256,36 +239,31 @@ fn fit_entry(entry: &str, cells: usize, used_rows: usize, max_rows: usize) -> Ve
     rows
 }
 
-fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
-    let (title, text) = match action {
-        FailureAction::Fix(kind) => {
-            fixes::find(cx, kind).map(|offer| (offer.title(cx), offer.note())).unwrap_or_default()
-        }
-        FailureAction::Retry if cx.was_stopped() => {
-            ("Continue".to_owned(), "from where you stopped")
-        }
-        FailureAction::Retry => ("Try again".to_owned(), "once you have fixed it"),
+/// The action's title, and its description if it is an entry of the list.
+pub(super) fn describe_action(
+    page: &FailurePanel,
+    action: FailureAction,
+    cx: &Context,
+) -> (String, Option<String>) {
+    let entry = |title: &str, description: &str| (title.to_owned(), Some(description.to_owned()));
+    match action {
+        FailureAction::Fix(kind) => fixes::find(cx, kind)
+            .map(|offer| entry(&offer.title(cx), offer.note()))
+            .unwrap_or_default(),
+        FailureAction::Retry if cx.was_stopped() => entry("Continue", "from where you stopped"),
+        FailureAction::Retry => entry("Try again", "once you have fixed it"),
         FailureAction::Remedy(index) => {
             let remedy = page.remedies(cx).get(index);
-            return remedy.map(|remedy| (remedy.title(), remedy.cost())).unwrap_or_default();
+            remedy.map(|remedy| entry(&remedy.title(), &remedy.cost())).unwrap_or_default()
         }
         FailureAction::Shell => {
             let node = cx.selected().map(|n| n.plan.name.to_string()).unwrap_or_default();
-            (format!("Shell on {node}"), "with a checklist above the shell")
+            (format!("Shell on {node}"), None)
         }
-        FailureAction::Watch(step) => {
-            let text = match step {
-                Step::Preflight => "in a recorded run",
-                _ => "in a recorded run, from here",
-            };
-            ("See this step succeed".to_owned(), text)
-        }
-        FailureAction::Leave => ("Leave".to_owned(), "nothing changes; you can come back here"),
-        FailureAction::UndoAll => {
-            ("Undo everything".to_owned(), "confirm by typing the cluster's name")
-        }
-    };
-    (title, text.to_owned())
+        FailureAction::Watch(_) => ("See this step succeed".to_owned(), None),
+        FailureAction::Leave => ("Leave".to_owned(), None),
+        FailureAction::UndoAll => ("Undo everything".to_owned(), None),
+    }
 }
 
 /// Text to paste into a support ticket.
