@@ -4,8 +4,10 @@
 pub(crate) mod atomic_file;
 pub(crate) mod bolt;
 pub(crate) mod columns;
+pub(crate) mod glob;
 #[expect(clippy::disallowed_methods, reason = "reads files")]
 pub(crate) mod input_file;
+pub mod numeric_name;
 #[expect(clippy::disallowed_methods, reason = "spawns threads")]
 pub mod parallel;
 pub mod platform;

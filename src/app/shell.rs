@@ -10,6 +10,7 @@ use super::{
     machines::{lab_dir, program},
 };
 use crate::{
+    base::numeric_name::is_numeric_name,
     cluster::Member,
     event::Finding,
     logic::render::ssh_arguments::ssh_arguments,
@@ -18,10 +19,7 @@ use crate::{
             connector::ssh::SshConnector,
             observe::{self, ObservedStep},
         },
-        ssh::{
-            connect::ConnectError, network::Network, numeric_name::is_numeric_name,
-            ssh_config::Settings,
-        },
+        ssh::{connect::ConnectError, network::Network, ssh_config::Settings},
     },
 };
 

@@ -16,7 +16,6 @@ mod login;
 mod login_log;
 mod metered;
 pub mod network;
-pub mod numeric_name;
 pub mod prompt;
 mod proxy;
 mod script_runner;

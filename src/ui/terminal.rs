@@ -12,6 +12,7 @@ mod login;
 mod main_loop;
 mod prompter;
 mod replay;
+pub mod route;
 mod services;
 mod session;
 mod signals;

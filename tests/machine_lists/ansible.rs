@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs, net::IpAddr, path::PathBuf, process::Command};
 
-use quorate::ui::screen::answers::nodes::parse_paste;
+use quorate::logic::machine_list::{Machine, parse_machines};
 use serde_json::Value;
 
 use crate::{
@@ -76,21 +76,21 @@ fn expected_row(listing: &Value, name: &str) -> Row {
 fn compare(listing: &Value, Inventory { text, etcd_group, .. }: &Inventory) -> bool {
     let hosts = hosts_in(listing, etcd_group).into_iter();
     let mut expected: Vec<_> = hosts.map(|name| expected_row(listing, name)).collect();
-    let pasted = parse_paste(text);
+    let pasted = parse_machines(text);
     if expected.iter().filter_map(|row| row.login.user.as_ref()).any(|user| user.contains("{{")) {
-        assert!(pasted.rows.is_empty() && pasted.summary.contains("Jinja"), "{text}\n{pasted:?}");
+        assert!(pasted.as_ref().is_err_and(|cause| cause.contains("Jinja")), "{text}\n{pasted:?}");
         return false;
     }
 
-    let row = |index: usize| Row {
-        address: pasted.rows[index].1.clone(),
-        login: login(&pasted, index),
-        key: pasted.targets.get(&index).and_then(|target| target.login.identity.clone()),
+    let row = |machine: &Machine| Row {
+        address: machine.address.map(String::from).unwrap_or_default(),
+        login: login(machine),
+        key: machine.login.identity.clone(),
     };
-    let mut rows: Vec<_> = (0..pasted.rows.len()).map(row).collect();
+    let mut rows: Vec<_> = pasted.iter().flatten().map(row).collect();
     rows.sort();
     expected.sort();
-    assert_eq!(rows, expected, "{text}\n{}", pasted.summary);
+    assert_eq!(rows, expected, "{text}\n{pasted:?}");
     !rows.is_empty()
 }
 

@@ -1,16 +1,8 @@
 //! Layouts that are easy to misread, and mistakes that need a clear refusal.
 
-use quorate::ui::screen::answers::nodes::parse_paste;
+use quorate::logic::machine_list::{parse, parse_lists, parse_machines};
 
-/// Each row with its login, and then the cluster's user.
-fn rows(text: &str) -> String {
-    let pasted = parse_paste(text).with_valid_names();
-    let rows = pasted.rows.iter().enumerate().map(|(row, (name, address))| {
-        let target = pasted.targets.get(&row).map(|target| format!(" {target}"));
-        format!("{name}={address}{}", target.unwrap_or_default())
-    });
-    rows.chain(pasted.users.iter().cloned()).collect::<Vec<_>>().join(", ")
-}
+use crate::rows;
 
 #[test]
 fn no_row_is_named_after_a_group_or_a_variable() {
@@ -25,29 +17,26 @@ fn no_row_is_named_after_a_group_or_a_variable() {
          vars:\n        pg_users: [{ name: dbuser_shop }]\n        pg_vip_address: 192.0.2.2/24",
         r#"{"_meta": {"hostvars": {}}, "etcd": {"hosts": ["192.0.2.11", "192.0.2.12"]}, "web": {"hosts": ["w"]}}"#,
     ] {
-        assert_eq!(rows(text), "member-1=192.0.2.11, member-2=192.0.2.12", "{text}");
+        assert_eq!(rows(text), "192.0.2.11, 192.0.2.12", "{text}");
     }
 }
 
 #[test]
 fn rows_have_their_logins() {
     for (text, expected) in [
-        ("[etcd]\nn[1:2].example ansible_user=jo", "n1=, n2=, jo"),
-        ("[etcd]\nn1 ansible_host=a.example", "n1= ssh a.example"),
-        ("[etcd]\n192.0.2.1:2222", "member-1=192.0.2.1 ssh -p 2222"),
-        (
-            "[etcd_cluster]\n192.0.2.1 ansible_host=203.0.113.1",
-            "member-1=192.0.2.1 ssh 203.0.113.1",
-        ),
-        ("n1 ansible_host=203.0.113.1 private_ip=192.0.2.1", "n1=192.0.2.1 ssh 203.0.113.1"),
+        ("[etcd]\nn[1:2].example ansible_user=jo", "jo@n1.example, jo@n2.example"),
+        ("[etcd]\nn1 ansible_host=a.example", "n1=a.example"),
+        ("[etcd]\n192.0.2.1:2222", "192.0.2.1:2222"),
+        ("[etcd_cluster]\n192.0.2.1 ansible_host=203.0.113.1", "203.0.113.1 [192.0.2.1]"),
+        ("n1 ansible_host=203.0.113.1 private_ip=192.0.2.1", "n1=203.0.113.1 [192.0.2.1]"),
         ("n1 ansible_host=192.0.2.1 bmc_ip=203.0.113.1", "n1=192.0.2.1"),
-        ("[etcd]\netcd.a.example\netcd.b.example", "etcd-1=, etcd-2="),
+        ("[etcd]\netcd.a.example\netcd.b.example", "etcd.a.example, etcd.b.example"),
         (
             "[etcd]\nn1\n[etcd:vars]\nansible_user=jo\n[cluster:children]\netcd\n[cluster:vars]\nansible_user=kim",
-            "n1=, jo",
+            "jo@n1",
         ),
-        ("User jo\nHost n1 nx\n HostName 192.0.2.1\nHost n?\n Port 2", "n1=192.0.2.1 ssh -p 2, jo"),
-        ("Host a b\n HostName %h.example", "a= ssh a.example, b= ssh b.example"),
+        ("User jo\nHost n1 nx\n HostName 192.0.2.1\nHost n?\n Port 2", "n1=jo@192.0.2.1:2"),
+        ("Host a b\n HostName %h.example", "a=a.example, b=b.example"),
         ("Host github.com\n User git\nHost n1\n HostName 192.0.2.1", "n1=192.0.2.1"),
     ] {
         assert_eq!(rows(text), expected, "{text}");
@@ -70,9 +59,9 @@ fn text_that_only_resembles_an_inventory_is_still_read() {
 #[test]
 fn a_bastion_gets_no_row_but_the_lines_for_ssh() {
     let pasted =
-        parse_paste("192.0.2.[1:2]\n[bastion]\ngate ansible_host=203.0.113.1 ansible_user=jo");
+        parse("192.0.2.[1:2]\n[bastion]\ngate ansible_host=203.0.113.1 ansible_user=jo").unwrap();
     let advice = "`Host 192.0.2.1 192.0.2.2` and `ProxyJump jo@203.0.113.1`";
-    assert!(pasted.rows.len() == 2 && pasted.notes[0].contains(advice), "{pasted:?}");
+    assert!(pasted.entries.len() == 2 && pasted.notes[0].contains(advice), "{pasted:?}");
 }
 
 #[test]
@@ -85,7 +74,7 @@ fn a_refusal_names_its_cause() {
         ("[etcd]\n198.19.30", "198.19.30 has no valid address"),
         ("n1 ansible_host=11", "n1 has no valid address"),
         ("Host n1\n HostName 192.0.2.010", "not a valid address"),
-        ("198\n11\n13", "No members found"),
+        ("198\n11\n13", "No machine found"),
         ("[etcd]\n192.0.2.[1-3]", "Line 2: 192.0.2.[1-3] needs a range"),
         ("n[0:99999999999]", "over 10000 hosts"),
         ("n1 ansible_host='{{ public }}'", "ansible_host is a Jinja template"),
@@ -101,7 +90,107 @@ fn a_refusal_names_its_cause() {
         (nested.as_str(), "nested too deeply"),
         ("Host n*\n User jo", "only patterns"),
     ] {
-        let pasted = parse_paste(text);
-        assert!(pasted.rows.is_empty() && pasted.summary.contains(cause), "{cause}: {pasted:?}");
+        let pasted = parse(text);
+        assert!(pasted.as_ref().is_err_and(|error| error.contains(cause)), "{cause}: {pasted:?}");
+    }
+}
+
+#[test]
+fn vagrants_ssh_configuration_keeps_its_ports_and_keys_and_leaves_the_addresses_open() {
+    let host = |(name, port)| {
+        format!(
+            "Host {name}\n  HostName 127.0.0.1\n  User vagrant\n  Port {port}\n  \
+             UserKnownHostsFile /dev/null\n  StrictHostKeyChecking no\n  \
+             IdentityFile \"/my vms/{name}/private_key\"\n  IdentitiesOnly yes\n\n"
+        )
+    };
+    let text = [("n1", 2222), ("n2", 2200)].map(host).concat();
+    let expected = [
+        "n1=vagrant@127.0.0.1:2222 -i '/my vms/n1/private_key' -o UserKnownHostsFile=/dev/null",
+        "n2=vagrant@127.0.0.1:2200 -i '/my vms/n2/private_key' -o UserKnownHostsFile=/dev/null",
+    ];
+    assert_eq!(rows(&text), expected.join(", "));
+    assert_eq!(notes(&text), "");
+    assert!(parse_machines(&text).unwrap().iter().all(|machine| machine.address.is_none()));
+}
+
+fn notes(text: &str) -> String {
+    parse(text).unwrap().notes.join(" ")
+}
+
+#[test]
+fn an_inventory_keeps_its_logins_and_only_the_group_for_etcd() {
+    let ini = "[kube_control_plane]\n\
+        n1 ansible_host=203.0.113.1 ip=192.0.2.1\n\
+        n2 ansible_host=203.0.113.2 ip=192.0.2.2 ansible_port=2222\n\
+        [etcd:children]\nkube_control_plane\n\
+        [kube_node]\nw1 ansible_host=203.0.113.4 ip=192.0.2.4\n\
+        [all:vars]\nansible_user=ubuntu\n";
+    let yaml = "all:\n  vars:\n    ansible_user: ubuntu\n  hosts:\n    \
+        n1:\n      ansible_host: 203.0.113.1\n      ip: 192.0.2.1\n    \
+        n2:\n      ansible_host: 203.0.113.2\n      ip: 192.0.2.2\n      ansible_port: 2222\n    \
+        w1:\n      ansible_host: 203.0.113.4\n      ip: 192.0.2.4\n  \
+        children:\n    etcd:\n      hosts:\n        n1:\n        n2:\n";
+    for text in [ini, yaml] {
+        assert_eq!(
+            rows(text),
+            "n1=ubuntu@203.0.113.1 [192.0.2.1], n2=ubuntu@203.0.113.2:2222 [192.0.2.2]"
+        );
+        assert_eq!(notes(text), "Skipped w1 (not in the group etcd).");
+    }
+}
+
+#[test]
+fn all_lists_together_have_every_address() {
+    let text = "Outputs:\n\ncontrol_ips = [\n  \"192.0.2.1\",\n  \"192.0.2.2\",\n  \"192.0.2.3\",\n]\n\
+        worker_ips = [\n  \"192.0.2.4\",\n  \"192.0.2.5\",\n]\n";
+    let (title, list) = parse_lists(text, 4).pop().unwrap();
+    assert_eq!((title.as_str(), list.entries.len()), ("All lists together", 5));
+}
+
+#[test]
+fn the_values_of_an_inventory_plugin_are_unwrapped() {
+    let text = r#"{"_meta": {"hostvars": {"n1": {"ansible_host": {"__ansible_unsafe": "192.0.2.1"}}}},
+        "etcd": {"hosts": [{"__ansible_unsafe": "n1"}]}}"#;
+    assert_eq!(rows(text), "n1=192.0.2.1");
+}
+
+#[test]
+fn jump_hosts_and_git_servers_are_no_members() {
+    for jump in [
+        "ProxyJump gate",
+        "ProxyJump outer,jo@gate:2222",
+        "ProxyJump gate.example",
+        "ProxyCommand ssh -W %h:%p gate",
+    ] {
+        let text = format!(
+            "Host gate\n HostName gate.example\nHost github.com\n IdentityFile key\n\
+             Host n1\n HostName n1.example\n {jump}"
+        );
+        assert_eq!(rows(&text), "n1=n1.example", "{jump}");
+        assert!(notes(&text).ends_with("gate (the jump host). Skipped github.com (a Git server)."));
+    }
+}
+
+#[test]
+fn terraforms_outputs_give_one_row_for_each_machine() {
+    for (other, reason) in [("bastion_ip", "the jump host"), ("lb_ip", "not part of the list")] {
+        for list in ["192.0.2.11 192.0.2.12", "tolist([\n  \"192.0.2.11\",\n  \"192.0.2.12\",\n])"]
+        {
+            let text = format!("Outputs:\n{other} = 203.0.113.9\netcd_ip = {list}\n");
+            assert_eq!(rows(&text), "192.0.2.11, 192.0.2.12", "{text}");
+            assert_eq!(notes(&text), format!("Skipped 203.0.113.9 ({reason})."));
+        }
+    }
+
+    for (public, private) in [
+        ("external_ip_address_db#", "internal_ip_address_db#"),
+        ("db#_public_ip", "db#_private_ip"),
+    ] {
+        let lines =
+            [format!("{public} = \"203.0.113.#\"\n"), format!("{private} = \"192.0.2.#\"\n")];
+        let text = lines.map(|line| line.replace('#', "1") + &line.replace('#', "2")).concat();
+        assert_eq!(rows(&text), "db1=203.0.113.1 [192.0.2.1], db2=203.0.113.2 [192.0.2.2]");
+        assert_eq!(notes(&text), "");
     }
 }

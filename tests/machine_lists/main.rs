@@ -1,4 +1,4 @@
-//! Tests the rows from pasted inventories and SSH configurations, also against their own programs.
+//! Tests typed and pasted machines, also against the programs whose formats they have.
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 mod ansible;
@@ -6,8 +6,9 @@ mod examples;
 mod generator;
 mod openssh;
 mod random;
+mod typed;
 
-use quorate::ui::screen::answers::nodes::PastedMembers;
+use quorate::logic::machine_list::{Entry, Machine, parse};
 
 /// Where a row leads, and as whom.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -17,19 +18,21 @@ struct Login {
     user: Option<String>,
 }
 
-/// The row's name in the pasted text.
-fn alias(pasted: &PastedMembers, row: usize) -> &str {
-    let name = &pasted.rows[row].0;
-    let alias = pasted.aliases.iter().find(|(member, _)| member.as_str() == name);
-    alias.map_or(name, |(_, alias)| alias)
+fn login(machine: &Machine) -> Login {
+    Login {
+        host: machine.host.clone(),
+        port: machine.login.port.unwrap_or(22),
+        user: machine.login.user.clone(),
+    }
 }
 
-fn login(pasted: &PastedMembers, row: usize) -> Login {
-    let target = pasted.targets.get(&row).cloned().unwrap_or_default();
-    let address = Some(pasted.rows[row].1.clone()).filter(|address| !address.is_empty());
-    Login {
-        host: target.host.or(address).unwrap_or_else(|| alias(pasted, row).to_owned()),
-        port: target.login.port.unwrap_or(22),
-        user: target.login.user.or_else(|| pasted.users.first().cloned()),
-    }
+/// Each entry as `NAME=LINE [ADDRESS]`, without the empty parts. Every entry has to be valid.
+fn rows(text: &str) -> String {
+    let list = parse(text).unwrap_or_default();
+    let row = |entry: &Entry| {
+        assert_eq!(entry.machine().err(), None, "{text}");
+        let Entry { line, name, address } = entry;
+        format!("{name}={line} [{address}]").trim_start_matches('=').replace(" []", "")
+    };
+    list.entries.iter().map(row).collect::<Vec<_>>().join(", ")
 }

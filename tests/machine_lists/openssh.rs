@@ -2,9 +2,9 @@
 
 use std::{fs, path::Path, process::Command};
 
-use quorate::ui::screen::answers::nodes::parse_paste;
+use quorate::logic::machine_list::parse_machines;
 
-use crate::{Login, alias, login, random::Random};
+use crate::{Login, login, random::Random};
 
 const NAMES: [&str; 3] = ["n1", "n22", "db.example"];
 const CONDITIONS: [&str; 9] = [
@@ -65,10 +65,14 @@ fn rows_agree_with_ssh() {
         let text = configuration(&mut random);
         fs::write(&file, &text).unwrap();
 
-        let pasted = parse_paste(&text);
-        assert_eq!(pasted.rows.len(), NAMES.len(), "{text}\n{pasted:?}");
-        for row in 0..NAMES.len() {
-            assert_eq!(login(&pasted, row), ask_ssh(file.path(), alias(&pasted, row)), "{text}");
+        let pasted = parse_machines(&text).unwrap();
+        assert_eq!(pasted.len(), NAMES.len(), "{text}\n{pasted:?}");
+        for machine in &pasted {
+            assert_eq!(
+                login(machine),
+                ask_ssh(file.path(), machine.alias.as_ref().unwrap()),
+                "{text}"
+            );
         }
     }
 }

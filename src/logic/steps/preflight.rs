@@ -20,6 +20,7 @@ use crate::{
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values},
+        machine_list,
         script::layout::{
             self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
         },
@@ -128,7 +129,16 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
             values!(host = host, other = other.name),
         ));
     }
-    Some(node_finding(node, Key::OTHER_HOSTNAME, values!(hostname = node.facts.hostname)))
+    (!has_derived_name(node))
+        .then(|| node_finding(node, Key::OTHER_HOSTNAME, values!(hostname = node.facts.hostname)))
+}
+
+/// Whether the name is one that the wizard chooses if the host name is invalid or not unique.
+fn has_derived_name(node: &NodeContext<'_>) -> bool {
+    let name = &node.member.name;
+    let mut hosts = node.member.ssh_host.iter().chain([&node.facts.hostname]);
+    machine_list::is_neutral_name(name)
+        || hosts.any(|host| machine_list::member_name(host).as_ref() == Some(name))
 }
 
 fn check_address(node: &NodeContext<'_>) -> Option<Diagnosis> {

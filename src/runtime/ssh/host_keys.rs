@@ -13,7 +13,10 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use crate::base::input_file::{self, FileKind};
+use crate::base::{
+    glob::glob,
+    input_file::{self, FileKind},
+};
 use itertools::Itertools;
 use openssl::{hash::MessageDigest, pkey::PKey, sign::Signer};
 use ssh_key::{
@@ -112,6 +115,10 @@ impl KnownHosts {
         Ok(Self(all))
     }
 
+    pub fn has_key(&self, name: &str) -> bool {
+        self.key_types(name).next().is_some()
+    }
+
     /// The host key algorithms to request, known ones first. All are listed, so that a changed key
     /// is reported as such instead of failing the negotiation.
     pub fn preference(&self, name: &str) -> String {
@@ -204,29 +211,6 @@ fn matches(patterns: &HostPatterns, name: &str) -> bool {
             !negated && patterns.iter().filter(|p| !p.starts_with('!')).any(|p| hit(p))
         }
         HostPatterns::HashedName { salt, hash } => hash_name(salt, name).is_ok_and(|h| h == hash),
-    }
-}
-
-/// Matches `*` (any string) and `?` (any character). The time is linear in each input, even for a
-/// hostile pattern.
-pub(crate) fn glob(pattern: &[u8], name: &[u8]) -> bool {
-    let mut p = pattern;
-    let mut n = name;
-    let mut star: Option<(&[u8], &[u8])> = None;
-    loop {
-        match (p, n) {
-            ([], []) => return true,
-            ([b'*', rest @ ..], _) => {
-                star = Some((rest, n));
-                p = rest;
-            }
-            ([a, ps @ ..], [b, ns @ ..]) if a == b || *a == b'?' => (p, n) = (ps, ns),
-            _ => {
-                let Some((after, [_, rest @ ..])) = star else { return false };
-                star = Some((after, rest));
-                (p, n) = (after, rest);
-            }
-        }
     }
 }
 

@@ -22,7 +22,6 @@ use super::{
     login_log::{self, printable},
     metered::MeteredSocket,
     network::Network,
-    numeric_name::is_numeric_name,
     prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
     proxy::Proxy,
     script_runner::REQUEST_TIMEOUT,
@@ -31,7 +30,10 @@ use super::{
     ssh_config::{self, Settings, UserSource},
     tunnel,
 };
-use crate::{base::sanitize, cluster::Secret};
+use crate::{
+    base::{numeric_name::is_numeric_name, sanitize},
+    cluster::Secret,
+};
 
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The limit on chained jump hosts; a longer chain is treated as a loop.

@@ -13,7 +13,8 @@ use std::{
 use openssl::hash::MessageDigest;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{Cancel, host_keys, numeric_name};
+use super::{Cancel, host_keys};
+use crate::base::numeric_name;
 
 /// `ssh -G` can hang in a `Match exec` or a DNS lookup.
 const SSH_CONFIG_TIMEOUT: Duration = Duration::from_secs(15);
@@ -173,7 +174,7 @@ impl Settings {
     /// If ssh cannot read its own configuration.
     pub fn for_alias(host: &str) -> Result<Option<Self>, ConfigError> {
         let settings = Self::for_host(host, None, None)?;
-        if settings.host != host {
+        if !settings.host.eq_ignore_ascii_case(host) {
             return Ok(Some(settings));
         }
         // A reserved name (RFC 2606) shows which settings come from `Host *`.

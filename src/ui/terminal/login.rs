@@ -9,13 +9,13 @@ use std::{
 };
 
 use crate::{
+    base::numeric_name::is_numeric_name,
     cluster::{Address, Login, Member},
     logic::findings::FindingId,
     runtime::{
         engine::{ConnectFailure, Connection, Connector, observe},
         ssh::{
             Cancel,
-            numeric_name::is_numeric_name,
             ssh_config::{Settings, expand_tilde},
         },
     },

@@ -8,7 +8,7 @@ mod rows;
 mod ssh_target;
 mod suggestions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use self::rows::default_name;
 pub(crate) use self::{
@@ -68,6 +68,57 @@ impl Default for State {
 }
 
 impl State {
+    /// The members, if every row is valid.
+    ///
+    /// # Errors
+    /// A sentence about the first row that is wrong.
+    pub fn members(&self) -> Result<Vec<(MemberName, Address)>, String> {
+        members(&self.form)
+    }
+
+    pub fn valid_members(&self) -> Vec<(MemberName, Address)> {
+        (0..rows(&self.form)).filter_map(|row| member(&self.form, row).ok()).collect()
+    }
+
+    fn name_at(&self, address: Address) -> Option<MemberName> {
+        self.valid_members().into_iter().find(|member| member.1 == address).map(|member| member.0)
+    }
+
+    /// What the user calls the machine.
+    pub fn label(&self, address: Address) -> String {
+        self.name_at(address).map_or_else(|| address.to_string(), |name| name.to_string())
+    }
+
+    pub fn route(&self, address: Address) -> Option<&SshRoute> {
+        self.routes.get(&self.name_at(address)?)
+    }
+
+    pub fn set_route(&mut self, address: Address, route: SshRoute) {
+        self.routes.extend(self.name_at(address).map(|name| (name, route)));
+    }
+
+    pub fn routes(&self) -> impl Iterator<Item = &SshRoute> {
+        self.routes.values()
+    }
+
+    /// The SSH users that rows name for themselves.
+    pub fn users(&self) -> BTreeSet<String> {
+        self.targets.values().filter_map(|target| target.login.user.clone()).collect()
+    }
+
+    pub fn clear_users(&mut self) {
+        for target in self.targets.values_mut() {
+            target.login.user = None;
+        }
+        self.targets.retain(|_, target| !target.is_empty());
+    }
+
+    /// Lets every login and every unfinished lookup start again, after they were canceled.
+    pub fn forget_logins(&mut self) {
+        self.logins.clear();
+        self.routes.retain(|_, route| route.target.is_some());
+    }
+
     /// The SSH destination and settings for the cluster file.
     pub(crate) fn ssh_target(&self, name: &MemberName) -> SshTarget {
         match self.routes.get(name) {

@@ -1,23 +1,19 @@
 //! Lists of addresses, as the user types them.
 
-use std::{collections::BTreeSet, net::Ipv4Addr};
+use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
-use crate::cluster::{file::edit::list_items, firewall::Network};
+use crate::{
+    cluster::{file::edit::list_items, firewall::Network},
+    logic::machine_list::range,
+};
 
 /// The items of a list, with each range replaced by its addresses.
 pub(crate) fn expand(list: &str) -> Vec<String> {
-    list_items(list).flat_map(|item| range(item).unwrap_or_else(|| vec![item.to_owned()])).collect()
-}
-
-/// Reads `192.0.2.1-3` and `192.0.2.1-192.0.2.3`. Only the last number can differ.
-fn range(item: &str) -> Option<Vec<String>> {
-    let (start, end) = item.split_once('-')?;
-    let [.., first] = start.parse::<Ipv4Addr>().ok()?.octets();
-    let prefix = start.trim_end_matches(|c: char| c.is_ascii_digit());
-    let last: u8 = end.strip_prefix(prefix).unwrap_or(end).parse().ok()?;
-    (first <= last).then(|| (first..=last).map(|number| format!("{prefix}{number}")).collect())
+    list_items(list)
+        .flat_map(|item| range::addresses(item).unwrap_or_else(|| vec![item.to_owned()]))
+        .collect()
 }
 
 /// The addresses and subnets in a list. The error is a sentence.

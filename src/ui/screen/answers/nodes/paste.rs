@@ -29,9 +29,9 @@ use self::{
 };
 use super::{SshTarget, rows::default_name};
 use crate::{
+    base::numeric_name::is_numeric_name,
     cluster::{Login, MemberName},
     event::words::count,
-    runtime::ssh::numeric_name::is_numeric_name,
 };
 
 /// The members found in a paste.

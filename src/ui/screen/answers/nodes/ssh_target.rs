@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::split_user;
 use crate::{
+    base::numeric_name::is_numeric_name,
     cluster::{Login, member::check_host},
     logic::script::quote,
-    runtime::ssh::numeric_name::is_numeric_name,
 };
 
 /// A part of a saved draft: add fields, but never rename them.

@@ -9,8 +9,7 @@ use super::{
     short_name, split_comments, ssh_hosts,
 };
 use crate::{
-    runtime::ssh::numeric_name::is_numeric_name,
-    ui::screen::answers::nodes::suggestions::neutral_name,
+    base::numeric_name::is_numeric_name, ui::screen::answers::nodes::suggestions::neutral_name,
 };
 
 /// A range can name thousands of hosts; the rest are only counted.

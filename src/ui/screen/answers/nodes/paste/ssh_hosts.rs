@@ -12,7 +12,7 @@ use super::{
     described::{DescribedHost, HostList, is_address},
     vocabulary::{self, Field},
 };
-use crate::runtime::ssh::host_keys::{NO_FILE, glob};
+use crate::{base::glob::glob, runtime::ssh::host_keys::NO_FILE};
 
 const SETTINGS: [&str; 7] =
     ["hostname", "port", "user", "identityfile", "userknownhostsfile", "proxyjump", "proxycommand"];

@@ -12,7 +12,7 @@ pub fn is_numeric_name(host: &str) -> bool {
 }
 
 /// Whether `address` is what the C library makes of the numbers in `host`.
-pub(super) fn is_made_up(host: &str, address: &str) -> bool {
+pub(crate) fn is_made_up(host: &str, address: &str) -> bool {
     let numbers: Option<Vec<_>> = host.split('.').map(number).collect();
     let Some((last, octets)) = numbers.as_deref().and_then(<[u32]>::split_last) else {
         return false;

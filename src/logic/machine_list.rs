@@ -1,0 +1,132 @@
+//! Finds the machines in typed or pasted text. Errors and notes are sentences.
+//!
+//! `plain` reads hosts as ssh takes them, `described` an inventory or an SSH configuration, and
+//! `outputs` Terraform's outputs. Any other text is left to `guess`. The result is an [`Entry`] for
+//! each machine: text that the user can correct, and that parses as a [`Machine`].
+
+mod builder;
+mod described;
+mod entry;
+mod guess;
+mod inventory;
+mod lists;
+mod machine;
+mod names;
+mod outputs;
+mod pattern;
+mod plain;
+pub(crate) mod range;
+mod records;
+mod ssh_hosts;
+mod ssh_target;
+#[cfg(test)]
+mod tests;
+mod vocabulary;
+mod words;
+
+pub use self::{
+    entry::{Entry, EntryError, Part},
+    machine::{Machine, is_neutral_name, member_name, neutral_name},
+    ssh_target::SshTarget,
+};
+
+/// The limit for one list, since each machine starts a login.
+pub const MAX_MACHINES: usize = 15;
+/// Text is parsed between two frames, so a huge paste would freeze the screen.
+const MAX_PASTE_KIB: usize = 64;
+
+/// The machines found in a text, possibly with typos.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MachineList {
+    pub entries: Vec<Entry>,
+    /// A sentence for each choice between addresses, and for each skipped address or name.
+    pub notes: Vec<String>,
+}
+
+/// Finds at least one machine in `text`.
+///
+/// # Errors
+/// If there is none, or if an inventory or an SSH configuration has a mistake.
+pub fn parse(text: &str) -> Result<MachineList, String> {
+    check_paste_size(text)?;
+    let text = normalize(text);
+    let list = if let Some(list) = plain::parse(&text)? {
+        list
+    } else if let Some(list) = described::parse(&text)? {
+        list
+    } else {
+        outputs::parse(&text).unwrap_or_else(|| guess::parse(&text))
+    };
+
+    if !list.entries.is_empty() {
+        Ok(list)
+    } else if list.notes.is_empty() {
+        Err("No machine found. Give a host as for ssh, or a name and an address.".to_owned())
+    } else {
+        Err(format!("No machine found. {}", list.notes.join(" ")))
+    }
+}
+
+/// Like [`parse`], for a field that has no rows in which to correct a typo.
+///
+/// # Errors
+/// The first mistake.
+pub fn parse_machines(text: &str) -> Result<Vec<Machine>, String> {
+    let entries = parse(text)?.entries;
+    entries.iter().map(|entry| entry.machine().map_err(|error| error.message)).collect()
+}
+
+/// Reads exactly one machine.
+///
+/// # Errors
+/// The first mistake.
+pub fn parse_machine(text: &str) -> Result<Machine, String> {
+    let [machine] = <[Machine; 1]>::try_from(parse_machines(text)?)
+        .map_err(|all| format!("This is a list of {} machines; give one.", all.len()))?;
+    Ok(machine)
+}
+
+/// At most `limit` lists to choose from, each with its title; the last has all of them together.
+/// Empty unless the text has several.
+pub fn parse_lists(text: &str, limit: usize) -> Vec<(String, MachineList)> {
+    let text = normalize(text);
+    let (content, _) = split_comments(&text);
+    let mut found = lists::find(&content);
+    if found.is_empty() || described::parse(&text) != Ok(None) {
+        return Vec::new();
+    }
+
+    let mut in_text_order: Vec<_> = found.iter().map(|(_, list)| *list).collect();
+    in_text_order.sort_by_cached_key(|list| content.find(list));
+    let together = in_text_order.join("\n");
+    found.truncate(limit.saturating_sub(1));
+    found.push(("All lists together", &together));
+
+    found.into_iter().map(|(title, list)| (title.to_owned(), guess::parse_list(list))).collect()
+}
+
+/// Returns the refusal for a paste above the size limit.
+pub(crate) fn check_paste_size(text: &str) -> Result<(), String> {
+    match text.len().div_ceil(1024) {
+        0..=MAX_PASTE_KIB => Ok(()),
+        size => Err(format!(
+            "Nothing pasted: the text is {size} KiB, and the limit is {MAX_PASTE_KIB} KiB."
+        )),
+    }
+}
+
+/// Word processors and web pages add invisible characters and their own hyphens.
+fn normalize(text: &str) -> String {
+    text.replace(['\u{ad}', '\u{200b}', '\u{200e}', '\u{2060}', '\u{feff}'], "")
+        .replace(['\u{2010}', '\u{2011}'], "-")
+        .replace('\u{a0}', " ")
+        .replace("\r\n", "\n")
+        .replace('\r', "\n")
+}
+
+/// The text without its comments, and the comments.
+fn split_comments(text: &str) -> (String, String) {
+    let (content, comments): (Vec<_>, Vec<_>) =
+        text.lines().map(|line| line.split_once('#').unwrap_or((line, ""))).unzip();
+    (content.join("\n"), comments.join("\n"))
+}
