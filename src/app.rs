@@ -12,6 +12,7 @@ pub mod artifacts;
 pub mod backups;
 pub mod certificates;
 pub mod cluster_file;
+pub mod cluster_list;
 pub mod confirmation;
 pub mod connector;
 pub mod course;

@@ -4,20 +4,22 @@ mod args;
 mod commands;
 mod error;
 mod help;
+mod hint;
 mod keys;
 mod logging;
 mod machines;
 mod output;
+mod parse;
 mod plain_run;
+mod stream;
 #[cfg(test)]
 mod tests;
 
 use std::io::{self, Write as _};
 
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use color_eyre::eyre::Result;
 
-pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
@@ -25,22 +27,26 @@ use self::{
         man, members, plan, practice, replay, report, reset, restore, shell, status, up,
     },
 };
+pub use self::{error::exit_code_for, parse::parse};
 use crate::{
-    app::{Exit, course::ChosenCourse},
-    logic::steps::Request,
+    app::{Exit, cluster_file, course::ChosenCourse},
+    logic::{script::quote, steps::Request},
     runtime::practice::{Options, default_dir},
-    ui::interactive,
+    ui::interactive::wizard::{self, Start},
 };
 
 /// Turns bare machines into a highly available, TLS-secured etcd cluster, and shows every step.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, propagate_version = true, max_term_width = 100)]
-#[command(after_help = help::EXAMPLES)]
+#[command(override_usage = help::USAGE, after_help = help::EXAMPLES)]
 pub struct Cli {
     #[command(flatten)]
     global: GlobalArgs,
     #[command(subcommand)]
     command: Option<Command>,
+    /// The cluster to open, in `quorate CLUSTER`.
+    #[arg(skip)]
+    cluster: Option<String>,
 }
 
 const NO_TERMINAL_MESSAGE: &str = "\
@@ -113,58 +119,49 @@ enum Command {
     Man,
 }
 
-/// Parses this process's arguments. Exits after printing the help, the version or a mistake.
-pub fn parse() -> Cli {
-    let mut command = help::with_groups(help::hide_course(Cli::command()));
-    let matches = command.get_matches_mut();
-    Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut command).exit())
-}
-
 /// Runs the parsed command and returns its exit code.
 ///
 /// # Errors
 /// If the command fails. The message is written for the user.
 pub fn run(cli: Cli) -> Result<Exit> {
     logging::init()?;
-    dispatch(cli).map_err(error::with_findings)
+    dispatch(cli).map_err(error::with_findings).map_err(error::with_hint)
 }
 
-fn dispatch(Cli { global, command }: Cli) -> Result<Exit> {
-    let Some(command) = command else { return run_without_command(&global) };
+fn dispatch(Cli { global, command, cluster }: Cli) -> Result<Exit> {
+    let Some(command) = command else { return run_without_command(&global, cluster.as_deref()) };
     match command {
         Command::Up(args) => up::up(&global, &args, Request::default()),
         Command::Import(args) => import::import(&global, &args),
         Command::EnableTls(args) => enable_tls::enable_tls(&global, &args),
         Command::Check(args) => check::check(&global, &args),
-        Command::Status(args) => ignore_broken_pipe(status::status(&global, &args)),
+        Command::Status(args) => status::status(&global, &args),
         Command::Members(target) => members::members(&global, &target),
         Command::Restart(target) => up::restart(&global, target),
         Command::Replace(args) => up::replace(&global, args),
         Command::Recover(args) => up::recover(&global, args),
-        Command::Backup(args) => ignore_broken_pipe(backup::backup(&global, &args)),
+        Command::Backup(args) => backup::backup(&global, &args),
         Command::Restore(args) => restore::restore(&global, &args),
         Command::Defrag(args) => up::defrag(&global, args),
         Command::Reset(args) => reset::reset(&global, &args),
-        Command::Plan(args) => ignore_broken_pipe(plan::plan(&global, &args)),
+        Command::Plan(args) => plan::plan(&global, &args),
         Command::Practice(args) => practice::practice(&global, &args),
         Command::Course(command) => course::course(&global, &command),
-        Command::Certs(args) => ignore_broken_pipe(certs::certs(&global, &args)),
-        Command::Connect(args) => ignore_broken_pipe(connect::connect(&global, args)),
-        Command::Kubernetes(args) => ignore_broken_pipe(connect::kubernetes(&global, args)),
+        Command::Certs(args) => certs::certs(&global, &args),
+        Command::Connect(args) => connect::connect(&global, args),
+        Command::Kubernetes(args) => connect::kubernetes(&global, args),
         Command::Shell(args) => shell::shell(&global, &args),
         Command::Replay(args) => ignore_broken_pipe(replay::replay(&global, &args)),
         Command::Demo(pace) => ignore_broken_pipe(replay::demo(&global, &pace)),
         Command::Export(args) => export::export(&global, &args),
-        Command::Report(args) => ignore_broken_pipe(report::report(&global, &args)),
-        Command::Explain(args) => ignore_broken_pipe(explain::explain(&args)),
-        Command::Completions(args) => {
-            ignore_broken_pipe(completions::completions(Cli::command(), &args))
-        }
-        Command::Man => ignore_broken_pipe(man::man(Cli::command())),
+        Command::Report(args) => report::report(&global, &args),
+        Command::Explain(args) => explain::explain(&args),
+        Command::Completions(args) => completions::completions(Cli::command(), &args),
+        Command::Man => man::man(Cli::command()),
     }
 }
 
-/// Treats a broken pipe as success, as in `quorate plan | head`.
+/// Ends a replay when its reader leaves. Other commands print through [`stream`], and finish.
 fn ignore_broken_pipe(result: Result<Exit>) -> Result<Exit> {
     let is_broken_pipe = |error: &(dyn std::error::Error + 'static)| {
         let error = error.downcast_ref::<io::Error>();
@@ -175,17 +172,27 @@ fn ignore_broken_pipe(result: Result<Exit>) -> Result<Exit> {
     )
 }
 
-/// Opens the wizard, or prints the help if the TUI is unavailable.
-fn run_without_command(global: &GlobalArgs) -> Result<Exit> {
+/// Opens the wizard or a cluster, or prints what works instead if the TUI is unavailable.
+fn run_without_command(global: &GlobalArgs, cluster: Option<&str>) -> Result<Exit> {
     if global.wants_tui() {
-        let dir =
-            crate::app::cluster_file::practice_dir_override().unwrap_or_else(|| default_dir(false));
+        let start = match cluster {
+            Some(cluster) => Start::Cluster(cluster_file::find(Some(cluster))?.file),
+            None => Start::Welcome,
+        };
+        let dir = cluster_file::practice_dir_override().unwrap_or_else(|| default_dir(false));
         let chosen = global.chosen_course()?;
         let course = chosen.as_ref().and_then(ChosenCourse::for_new_machines);
         let options = Options { dir, course, ..Options::default() };
-        return Ok(interactive::wizard::open(&options, chosen.as_ref(), false)?);
+        return Ok(wizard::open(&options, chosen.as_ref(), &start)?);
+    }
+
+    if let Some(cluster) = cluster {
+        return Err(error::usage_error(format!(
+            "a cluster opens only on the screen; to print its health: quorate status {}",
+            quote(cluster)
+        )));
     }
     let help = help::with_groups(Cli::command()).render_help();
-    writeln!(io::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;
+    writeln!(stream::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;
     Ok(Exit::Usage)
 }

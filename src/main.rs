@@ -1,7 +1,9 @@
 //! The quorate binary: parses the command line, runs the command, and prints any error.
-#![expect(clippy::print_stderr, reason = "fatal errors go to stderr")]
 
-use std::process::ExitCode;
+use std::{
+    io::{self, Write},
+    process::ExitCode,
+};
 
 use quorate::cli;
 
@@ -18,7 +20,8 @@ fn main() -> ExitCode {
     match cli::run(cli::parse()) {
         Ok(exit) => exit.into(),
         Err(error) => {
-            eprintln!("quorate: {error:#}");
+            // If standard error is closed, the exit code still reports the failure.
+            let _ = writeln!(io::stderr(), "quorate: {error:#}");
             cli::exit_code_for(&error).into()
         }
     }

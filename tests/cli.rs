@@ -1,6 +1,9 @@
 //! End-to-end tests of the commands that need no machines.
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
+#[path = "cli/habits.rs"]
+mod habits;
+
 use std::{
     env, fs, net::TcpListener, os::unix::fs::PermissionsExt, process::Command, time::Duration,
 };

@@ -24,10 +24,7 @@ use crate::{
 pub(crate) enum ClusterFileError {
     #[error("no practice machines yet; create them with `quorate practice up`")]
     NoPracticeMachines,
-    #[error(
-        "no ./{CLUSTER_FILE} and no practice machines; name a cluster, or create practice \
-         machines with `quorate practice up`"
-    )]
+    #[error("no ./{CLUSTER_FILE}; name a cluster's folder, or run `quorate` to set one up")]
     NoDefault,
     #[error("no ./{CLUSTER_FILE}{}", rename_hint(.0))]
     MisnamedDefault(String),
@@ -84,6 +81,12 @@ pub(crate) fn find(argument: Option<&str>) -> Result<LoadedCluster> {
         LoadedCluster { practice, note, typed: argument.map(str::to_owned), ..read(&file)? };
     super::keys::ignore::complete(&loaded);
     Ok(loaded)
+}
+
+/// The file that `argument` names, if it exists.
+pub(crate) fn file_of(argument: &str) -> Option<PathBuf> {
+    let (file, _) = locate(Some(argument)).ok()?;
+    file.exists().then_some(file)
 }
 
 fn default_practice_file() -> PathBuf {

@@ -155,7 +155,8 @@ impl Confirmation {
         }
     }
 
-    fn word(self, name: &ClusterName) -> &str {
+    /// The answer that agrees.
+    pub(crate) fn word(self, name: &ClusterName) -> &str {
         if self.is_dangerous() { name.as_str() } else { "go" }
     }
 

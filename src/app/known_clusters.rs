@@ -1,5 +1,5 @@
-//! Summarizes previously used clusters for the Welcome page, from their cluster files, local
-//! certificates and last run logs. Clusters that were up are also queried for their live status.
+//! Summarizes clusters for the Welcome page, from their cluster files, local certificates and last
+//! run logs. Known clusters that were up are also queried for their live status.
 
 use std::{
     path::{Path, PathBuf},
@@ -11,7 +11,8 @@ use jiff::{Timestamp, Zoned};
 
 use super::{
     certificates::expiry_warning,
-    cluster_file::{CLUSTER_FILE, LoadedCluster, find_file},
+    cluster_file::{self, CLUSTER_FILE, LoadedCluster, find_file},
+    cluster_list::{self, Folder, ListedCluster},
     connector::status_reader,
     course, keys,
     launch::open_vault,
@@ -29,29 +30,31 @@ use crate::{
     pki::Verdict,
     runtime::{
         history::{
-            cluster_lock, known,
+            cluster_lock,
             last::{last_run, open_exercise},
         },
         practice::{Options, is_practice_dir},
     },
 };
 
-/// A cluster known from an earlier run.
+const UNREADABLE: &str = "its cluster file cannot be read";
+
+/// A row of the Welcome page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSummary {
     pub name: ClusterName,
     /// Runs on practice machines.
     pub practice: bool,
-    /// The severity of the cluster's problems.
-    pub verdict: Verdict,
+    /// The severity of the cluster's problems; `None` if its state is unknown.
+    pub verdict: Option<Verdict>,
     /// A short description of the cluster's state.
     pub summary: String,
     /// When the state was observed, formatted for display.
     pub time_label: String,
-    /// When the state was observed, in RFC 3339 for sorting.
-    pub timestamp: String,
-    /// Path of the cluster file.
-    pub file: String,
+    pub file: PathBuf,
+    pub folder: Folder,
+    /// Names the cluster in a command.
+    pub argument: String,
     /// The setup is not finished; opening the cluster continues it.
     pub unfinished: bool,
     /// All of its practice machines are off.
@@ -59,8 +62,32 @@ pub struct ClusterSummary {
 }
 
 impl ClusterSummary {
+    /// What is known without the cluster's log, which is slow to read.
+    fn placeholder(listed: &ListedCluster) -> Self {
+        let (verdict, summary) = match listed.folder {
+            Folder::Known => (None, "reading its last run"),
+            Folder::New if cluster_file::read(&listed.file).is_err() => {
+                (Some(Verdict::Look), UNREADABLE)
+            }
+            Folder::New => (None, "not checked from this folder yet"),
+            Folder::Deleted => (Some(Verdict::Look), "its cluster file is missing"),
+        };
+        Self {
+            name: listed.name.clone(),
+            practice: listed.file.parent().is_some_and(is_practice_dir),
+            verdict,
+            summary: summary.to_owned(),
+            time_label: String::new(),
+            file: listed.file.clone(),
+            folder: listed.folder,
+            argument: listed.argument(),
+            unfinished: listed.folder == Folder::New && !has_lock(&listed.file),
+            is_switched_off: false,
+        }
+    }
+
     fn with_verdict(self, verdict: Verdict, summary: impl Into<String>) -> Self {
-        Self { verdict, summary: summary.into(), ..self }
+        Self { verdict: Some(verdict), summary: summary.into(), ..self }
     }
 }
 
@@ -71,35 +98,48 @@ struct LiveQuery {
     was_up: bool,
 }
 
-/// Emits each cluster's last recorded status, then its live status as the responses arrive.
+/// Emits each known cluster's last recorded status, then its live status as the responses arrive.
 pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
     let mut queries = Vec::new();
-    for (name, file) in list_clusters(options) {
-        let run = last_run(&name);
-        let was_up = match &run {
-            Some(run) => !is_unfinished(run) && !was_reset(run),
-            None => is_imported(&file),
-        };
-        // A run that was refused says nothing about the cluster.
-        let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
-
-        let loaded = find_file(&file).ok();
-        let recorded = recorded_status(name, run.as_ref(), &file, loaded.as_ref(), &Zoned::now());
-        // Any member that answers is the student's own.
-        if !recorded.is_switched_off && loaded.as_ref().is_some_and(is_in_exam) {
-            let in_exam = recorded.with_verdict(Verdict::Look, "exam in progress");
-            emit(ClusterSummary { unfinished: false, ..in_exam });
-            continue;
-        }
-
-        emit(recorded.clone());
-        if let Some(loaded) = loaded
-            && (was_up || may_be_up)
-        {
-            queries.push(LiveQuery { recorded, loaded, was_up });
-        }
+    for listed in list_clusters(options) {
+        let (recorded, query) = read_records(&listed);
+        emit(recorded);
+        queries.extend(query);
     }
     emit_live_statuses(queries, emit);
+}
+
+/// The last recorded status of a cluster that the user opens.
+pub(crate) fn recorded(options: &Options, loaded: &LoadedCluster) -> ClusterSummary {
+    let listed = list_clusters(options).into_iter().find(|listed| listed.file == loaded.file);
+    let unlisted = || ListedCluster::new(loaded.cluster.name.clone(), loaded.file.clone());
+    read_records(&listed.unwrap_or_else(unlisted)).0
+}
+
+fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
+    // Logs are kept by name, so those of a new folder's name are about another folder.
+    if listed.folder != Folder::Known {
+        return (ClusterSummary::placeholder(listed), None);
+    }
+
+    let run = last_run(&listed.name);
+    let was_up = match &run {
+        Some(run) => !is_unfinished(run) && !was_reset(run),
+        None => has_lock(&listed.file),
+    };
+    // A run that was refused says nothing about the cluster.
+    let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
+
+    let loaded = find_file(&listed.file).ok();
+    let recorded = recorded_status(listed, run.as_ref(), loaded.as_ref(), &Zoned::now());
+    // Any member that answers is the student's own.
+    if !recorded.is_switched_off && loaded.as_ref().is_some_and(is_in_exam) {
+        let in_exam = recorded.with_verdict(Verdict::Look, "exam in progress");
+        return (ClusterSummary { unfinished: false, ..in_exam }, None);
+    }
+
+    let loaded = loaded.filter(|_| was_up || may_be_up);
+    (recorded.clone(), loaded.map(|loaded| LiveQuery { recorded, loaded, was_up }))
 }
 
 /// Queries all clusters at once.
@@ -112,7 +152,10 @@ fn emit_live_statuses(queries: Vec<LiveQuery>, emit: &mut dyn FnMut(ClusterSumma
                 if let Some((verdict, summary)) = live_verdict(&loaded, was_up) {
                     let time_label = "now".to_owned();
                     // The receiver outlives all senders, so this cannot fail.
-                    drop(sender.send(ClusterSummary { verdict, summary, time_label, ..recorded }));
+                    drop(sender.send(ClusterSummary {
+                        time_label,
+                        ..recorded.with_verdict(verdict, summary)
+                    }));
                 }
             });
         }
@@ -158,60 +201,47 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
     })
 }
 
-/// Emits a placeholder for each cluster, without reading its log or cluster file.
-pub(crate) fn emit_placeholders(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
-    for (name, file) in list_clusters(options) {
-        emit(ClusterSummary {
-            name,
-            practice: file.parent().is_some_and(is_practice_dir),
-            verdict: Verdict::Ok,
-            summary: "reading its last run".to_owned(),
-            time_label: String::new(),
-            timestamp: String::new(),
-            file: file.display().to_string(),
-            unfinished: true,
-            is_switched_off: false,
-        });
-    }
+/// A placeholder for each cluster, in the order of the Welcome page.
+pub(crate) fn placeholders(options: &Options) -> Vec<ClusterSummary> {
+    list_clusters(options).iter().map(ClusterSummary::placeholder).collect()
 }
 
-/// Lists previously used clusters, plus practice machines that have had no run yet.
-fn list_clusters(options: &Options) -> Vec<(ClusterName, PathBuf)> {
-    let mut clusters = known::all();
+/// Adds practice machines that have had no run yet to the user's clusters. Deleted ones come last.
+fn list_clusters(options: &Options) -> Vec<ListedCluster> {
+    let mut clusters = cluster_list::all();
     // `practice delete` removes the file on purpose. It may run as root, with another state folder.
     let was_practice = |name: &ClusterName| {
         last_run(name)
             .is_some_and(|run| run.started.as_ref().is_some_and(|started| started.practice))
     };
-    clusters.retain(|(name, file)| file.exists() || !was_practice(name));
+    clusters.retain(|cluster| cluster.folder != Folder::Deleted || !was_practice(&cluster.name));
 
-    let practice_file = options.dir.join(CLUSTER_FILE);
-    if practice_file.exists()
-        && !clusters
-            .iter()
-            .any(|(name, file)| *file == practice_file || name.as_str() == "practice")
+    let file = cluster_list::canonical(options.dir.join(CLUSTER_FILE));
+    let is_listed = |cluster: &ListedCluster| {
+        cluster.folder == Folder::Known
+            && (cluster.file == file || cluster.name.as_str() == "practice")
+    };
+    if file.exists()
+        && !clusters.iter().any(is_listed)
+        && let Ok(name) = "practice".parse()
     {
-        clusters.extend("practice".parse().ok().map(|name| (name, practice_file)));
+        clusters.retain(|cluster| cluster.file != file);
+        clusters.push(ListedCluster { name, file, folder: Folder::Known });
     }
+
+    clusters.sort_by_key(|cluster| cluster.folder == Folder::Deleted);
     clusters
 }
 
 /// Summarizes a cluster from local files. `loaded` is `None` if its cluster file is unreadable.
 fn recorded_status(
-    name: ClusterName,
+    listed: &ListedCluster,
     run: Option<&RunView>,
-    file: &Path,
     loaded: Option<&LoadedCluster>,
     now: &Zoned,
 ) -> ClusterSummary {
-    let mut cluster = summarize_run(name, run, file, now);
-    let Some(loaded) = loaded else {
-        if file.exists() {
-            return cluster.with_verdict(Verdict::Look, "its cluster file cannot be read");
-        }
-        cluster.unfinished = false;
-        return cluster.with_verdict(Verdict::Look, "its cluster file is missing");
-    };
+    let mut cluster = summarize_run(listed, run, now);
+    let Some(loaded) = loaded else { return cluster.with_verdict(Verdict::Look, UNREADABLE) };
 
     cluster.practice |= loaded.practice;
     if run.is_none() && loaded.practice {
@@ -225,7 +255,7 @@ fn recorded_status(
 
     let is_half_changed = run.is_some_and(|run| is_unfinished(run) && run.may_have_changed_nodes());
     if is_half_changed || run.is_some_and(failed_check) {
-        ClusterSummary { verdict: Verdict::Look, ..cluster }
+        ClusterSummary { verdict: Some(Verdict::Look), ..cluster }
     } else if let Some((verdict, message)) = expiry_warning(loaded, now.timestamp()) {
         cluster.with_verdict(verdict, message)
     } else {
@@ -234,40 +264,31 @@ fn recorded_status(
 }
 
 /// Summarizes a cluster from its last run alone.
-fn summarize_run(
-    name: ClusterName,
-    run: Option<&RunView>,
-    file: &Path,
-    now: &Zoned,
-) -> ClusterSummary {
+fn summarize_run(listed: &ListedCluster, run: Option<&RunView>, now: &Zoned) -> ClusterSummary {
     let started = run.and_then(|run| run.started.as_ref());
-    let timestamp = started.map(|started| started.at.clone()).unwrap_or_default();
-    let time_label = timestamp
-        .parse::<Timestamp>()
+    let time_label = started
+        .and_then(|started| started.at.parse::<Timestamp>().ok())
         .map(|timestamp| relative_time(timestamp, now))
         .unwrap_or_default();
 
     let summary = match run {
         Some(run) => describe_outcome(run),
-        None if is_imported(file) => "imported".to_owned(),
+        // Without a run, only an import can have written the lock.
+        None if has_lock(&listed.file) => "imported".to_owned(),
         None => "not set up yet".to_owned(),
     };
 
     ClusterSummary {
-        name,
         practice: started.is_some_and(|started| started.practice),
-        verdict: Verdict::Ok,
+        verdict: Some(Verdict::Ok),
         summary,
         time_label,
-        timestamp,
-        file: file.display().to_string(),
         unfinished: run.is_some_and(|run| is_unfinished(run)),
-        is_switched_off: false,
+        ..ClusterSummary::placeholder(listed)
     }
 }
 
-/// Without a run, only an import can have written the lock.
-fn is_imported(file: &Path) -> bool {
+fn has_lock(file: &Path) -> bool {
     cluster_lock::lock_path(file).exists()
 }
 

@@ -28,7 +28,7 @@ pub(crate) struct GlobalArgs {
     #[arg(long, global = true, display_order = 100)]
     pub json: bool,
     /// Run the plan, install missing tools or delete practice machines, without asking
-    #[arg(long, global = true, display_order = 100)]
+    #[arg(short, long, global = true, display_order = 100)]
     pub yes: bool,
     /// When to use color
     #[arg(long, global = true, display_order = 100, default_value = "auto", value_name = "WHEN")]

@@ -2,8 +2,16 @@
 
 use color_eyre::eyre::Report;
 
+use super::{
+    hint::{self, Hint},
+    parse::typed_words,
+};
 use crate::{
-    app::{self, Exit},
+    app::{
+        self, Exit,
+        cluster_file::{CLUSTER_FILE, ClusterFileError},
+        cluster_list,
+    },
     logic::findings::Diagnosis,
     runtime::practice,
     ui::plain::lines::{Paint, format_finding},
@@ -41,6 +49,25 @@ pub(super) fn with_findings(report: Report) -> Report {
     };
     let message = format!("{error}\n{}", finding_lines(findings).join("\n"));
     CliError { message, exit: error.exit() }.into()
+}
+
+/// Adds the right line, or the clusters to choose from, if the command has found no cluster.
+pub(super) fn with_hint(report: Report) -> Report {
+    let Some(app::Error::ClusterFile(error)) = report.downcast_ref() else { return report };
+    let words = typed_words();
+    let hint = || Hint::find(&words).map(|hint| hint.to_string());
+
+    let message = match error {
+        ClusterFileError::NoDefault => hint::for_each_cluster(&words)
+            .map(|lines| format!("no ./{CLUSTER_FILE}; name one of your clusters:\n{lines}")),
+        ClusterFileError::UnknownName(_) => hint().or_else(|| {
+            let clusters = cluster_list::arguments().join(", ");
+            (!clusters.is_empty()).then(|| format!("{error}\nYour clusters: {clusters}"))
+        }),
+        ClusterFileError::Missing(_) | ClusterFileError::Misnamed { .. } => hint(),
+        _ => None,
+    };
+    message.map_or(report, usage_error)
 }
 
 /// The findings in full, without color.

@@ -16,11 +16,14 @@ const GROUPS: [(&str, &[&str]); 7] = [
 /// The commands whose help lists `--course`. The others accept it too.
 const WITH_COURSE: [&str; 2] = ["practice", "report"];
 
+pub(super) const USAGE: &str = "quorate [OPTIONS] [COMMAND]\n       quorate CLUSTER";
+
 pub(super) const EXAMPLES: &str = "\
 Examples:
   quorate                       start the wizard, which guides you all the way
   quorate plan icc-etcd/        show what `up` would do; connects to no machine
   quorate up icc-etcd/          set up the cluster
+  quorate icc-etcd              open the cluster on the screen
   quorate check icc-etcd        check the cluster; changes nothing
   quorate practice              create five practice machines, and a cluster
 

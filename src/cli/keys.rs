@@ -102,7 +102,7 @@ fn agrees(global: &GlobalArgs, missing: &[MissingKey]) -> bool {
     let sentences = missing.iter().map(MissingKey::sentence).join("\n");
     let question =
         format!("{sentences}\n{}\nCopy the keys from the nodes? (yes or no) ", keys::WARNING);
-    ask::line(&question).is_some_and(|answer| answer.trim() == "yes")
+    ask::confirm(&question, "yes") == Some(true)
 }
 
 fn command_with_flag() -> String {

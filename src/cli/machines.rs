@@ -10,7 +10,7 @@ use color_eyre::eyre::{Result, WrapErr};
 use indicatif::{ProgressBar, ProgressStyle};
 use itertools::Itertools;
 
-use super::{args::GlobalArgs, output::print_note};
+use super::{args::GlobalArgs, output::print_note, stream};
 use crate::{
     app::{
         self,
@@ -108,9 +108,8 @@ fn install_missing_tools(
     for tool in &missing {
         print_note(global, &format!("missing: {} ({})", tool.name, tool.purpose))?;
     }
-    let agreed = global.yes
-        || ask::line("Install them with apt-get? (yes or no) ")
-            .is_some_and(|answer| answer.trim() == "yes");
+    let agreed =
+        global.yes || ask::confirm("Install them with apt-get? (yes or no) ", "yes") == Some(true);
     if !agreed {
         return Err(app::Error::from(MachinesError::PackagesDeclined).into());
     }
@@ -129,9 +128,9 @@ pub(crate) fn confirm_deletion(global: &GlobalArgs, options: &Options) -> Result
         return Ok(false);
     }
     let Some(losses) = deletion::describe(options)? else { return Ok(false) };
-    match ask::line(&format!("{losses}\nDelete all of it? (yes or no) ")) {
-        Some(answer) if answer.trim() == "yes" => Ok(true),
-        Some(_) => Err(app::Error::from(MachinesError::DeletionDeclined).into()),
+    match ask::confirm(&format!("{losses}\nDelete all of it? (yes or no) "), "yes") {
+        Some(true) => Ok(true),
+        Some(false) => Err(app::Error::from(MachinesError::DeletionDeclined).into()),
         // The process has no controlling terminal.
         None => Ok(false),
     }
@@ -175,7 +174,7 @@ fn progress_bar(global: &GlobalArgs) -> ProgressBar {
 pub(crate) fn explained_root_command(global: &GlobalArgs, options: &Options) -> Result<Command> {
     let command = privileged_command(options)?;
     if Mode::of(options) == Mode::Sudo && !global.quiet {
-        write!(io::stderr(), "{}", sudo_notice(options))?;
+        write!(stream::stderr(), "{}", sudo_notice(options))?;
     }
     Ok(command)
 }

@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal, Write};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::args::GlobalArgs;
+use super::{args::GlobalArgs, stream};
 use crate::{event::RunState, runtime::backup::Progress, ui::screen::widgets::member_table};
 
 /// The columns of standard output. A pipe or a file has no limit.
@@ -26,7 +26,7 @@ pub(crate) fn terminal_table(state: &RunState) -> String {
 
 pub(crate) fn print_note(global: &GlobalArgs, text: &str) -> io::Result<()> {
     if !global.quiet {
-        writeln!(io::stderr(), "{text}")?;
+        writeln!(stream::stderr(), "{text}")?;
     }
     Ok(())
 }

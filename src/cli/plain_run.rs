@@ -21,6 +21,7 @@ use signal_hook::{
 use super::{
     args::{GlobalArgs, Target},
     output::{print_note, terminal_table},
+    stream,
 };
 use crate::{
     app::{
@@ -49,7 +50,7 @@ pub(crate) fn load_cluster(global: &GlobalArgs, target: &Target) -> Result<Loade
     }
     if !global.quiet && !global.json {
         for line in loaded.note.iter().chain(&loaded.warnings) {
-            writeln!(io::stderr(), "quorate: {line}")?;
+            writeln!(stream::stderr(), "quorate: {line}")?;
         }
     }
     Ok(loaded)
@@ -62,7 +63,7 @@ pub(crate) fn run_plain(
     config: RunConfig,
     connector: SshConnector,
 ) -> Result<Exit> {
-    let mut reporter = Reporter::new(io::stdout(), global.output_options());
+    let mut reporter = Reporter::new(stream::stdout(), global.output_options());
     let connector = connector.with_replaced(config.request.operation.replaced().cloned());
     let ended = run_engine(global, loaded, config, Arc::new(connector), &mut reporter)?;
     reporter.finish(ended, &terminal_table(reporter.state()))?;
@@ -167,9 +168,9 @@ fn confirm_in_background(
     commands: Sender<RunCommand>,
 ) -> Result<()> {
     thread::Builder::new().name("go".to_owned()).spawn(move || {
-        let command = match asked.require(&name, None, |question| ask::line(&(hint + question))) {
-            Ok(()) => RunCommand::Go,
-            Err(_) => RunCommand::Stop { at_once: false },
+        let command = match ask::confirm(&(hint + &asked.prompt(&name)), asked.word(&name)) {
+            Some(true) => RunCommand::Go,
+            Some(false) | None => RunCommand::Stop { at_once: false },
         };
         // The send fails if the run has already ended.
         let _ = commands.send(command);

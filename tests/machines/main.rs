@@ -149,6 +149,7 @@ mod tui {
     pub(crate) mod by_hand;
     pub(crate) mod checklist;
     pub(crate) mod clients;
+    pub(crate) mod clone;
     pub(crate) mod common_mistakes;
     pub(crate) mod confirmation;
     pub(crate) mod continuing;

@@ -36,7 +36,7 @@ fn delete(dir: &str, flags: &[&str]) -> Session {
 #[test]
 fn the_question_names_the_machines_and_backups_and_only_yes_deletes() {
     let (_parent, dir) = machines();
-    for answer in ["no\r", "\r", "\x04"] {
+    for answer in ["no\r", "\r", "\x04", "y\rno\r"] {
         let mut session = delete(&dir, &[]);
         session.wait_for("(yes or no)");
         session.press(answer);

@@ -38,6 +38,7 @@ mod sizes;
 mod stops;
 mod terms;
 mod warnings;
+mod welcome;
 mod wizard;
 
 #[path = "../shared"]

@@ -26,7 +26,7 @@ use super::{
     replay::{BY_HAND, replayed},
     review::review_diffs,
     shared::sweep::sweep,
-    wizard::{building, etcd, nodes, welcome},
+    wizard::{building, etcd, nodes},
 };
 
 /// Returns the next page to test. The match is exhaustive, so a new page cannot be forgotten.
@@ -66,7 +66,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
     let end = u64::MAX;
     let enter: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter])];
     match page {
-        PageId::Welcome => vec![welcome()],
+        PageId::Welcome => super::welcome::states(),
         PageId::Building => building().into(),
         PageId::Nodes => vec![nodes(), address_lists::long_error()],
         PageId::Access => vec![access(), password()],

@@ -5,13 +5,9 @@ mod pages;
 use crossterm::event::KeyCode;
 use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
-    base::platform,
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
     logic::{spec::Application, survey::Facts},
-    runtime::{
-        practice::{self, Check, Verdict},
-        ssh::connect::RootAccess,
-    },
+    runtime::ssh::connect::RootAccess,
     ui::screen::{
         Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, MenuItem, Model, Msg,
         OpenedFrom, PageId,
@@ -78,69 +74,10 @@ fn without_apt_no_key_chooses_the_package() {
     assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
 }
 
-/// The Welcome page of a new user, with two long remedies.
-fn without_root_or_prerequisites() -> Model {
-    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    model.capabilities.watch = true;
-    let checks = [
-        (
-            "user IDs",
-            "you need 65536 IDs in /etc/subuid and /etc/subgid",
-            "ask an administrator to run: usermod --add-subuids 100000-165535 --add-subgids \
-             100000-165535 jo",
-        ),
-        (
-            "packages",
-            "not installed: mmdebstrap, debian-archive-keyring, iproute2, uidmap",
-            "ask an administrator to run: apt-get install mmdebstrap debian-archive-keyring \
-             iproute2 uidmap",
-        ),
-    ];
-    let check = |(label, message, remedy): (&'static str, &str, &str)| Check {
-        to_install: Vec::new(),
-        label: String::from(label),
-        verdict: Verdict::Wrong,
-        message: message.to_owned(),
-        remedy: remedy.to_owned(),
-    };
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
-    model
-}
-
 #[test]
 fn the_wizard() {
-    snapshot("welcome", welcome());
-    let mut model = welcome();
-    model.pages.welcome.checks.clear();
-    let check = Check {
-        to_install: Vec::new(),
-        label: "addresses".to_owned(),
-        verdict: Verdict::Wrong,
-        message: "198.18.30.0/24 is already in use on wg0".to_owned(),
-        remedy: "use another network, such as --subnet 10.99.30.0".to_owned(),
-    };
-    update(&mut model, Msg::Done(JobResult::HostChecked(vec![check])));
-    key(&mut model, KeyCode::Enter);
-    snapshot("welcome-not-here", model);
-    snapshot("welcome-ask-administrator", without_root_or_prerequisites());
-    let mut model = welcome();
-    (0..2).for_each(|_| key(&mut model, KeyCode::Down));
-    snapshot("welcome-known", model);
-    let mut model = welcome();
-    key(&mut model, KeyCode::Enter);
-    snapshot("welcome-install", model);
     snapshot("nodes", nodes());
     snapshot("etcd", etcd());
-}
-
-#[test]
-fn without_linux_welcome_names_a_virtual_machine_and_starts_no_practice() {
-    assert_eq!(practice::check_platform(platform::CURRENT), None);
-    let mut model = welcome();
-    let checks = Vec::from_iter(practice::check_platform(&platform::Posix));
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks)));
-    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
-    snapshot("welcome-macos", model);
 }
 
 #[test]
@@ -157,121 +94,6 @@ fn the_waiting_game_has_as_many_members_as_there_will_be_machines() {
     model.pages.building.members_up = vec![true; model.practice_machines.unwrap_or_default()];
     let screen = super::ui_text(&model);
     assert!(screen.contains("1-3 switch members") && screen.contains("3 of 3 up"), "{screen}");
-}
-
-/// Building machines is not preselected if the user has a cluster, even an unfinished one.
-#[test]
-fn what_needs_the_person_most_is_marked_until_they_choose() {
-    let full = self::welcome().pages.welcome;
-    let open = || Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    let with = |mut model: Model, names: &[&str]| {
-        for known in full.known.iter().filter(|known| names.contains(&known.name.as_str())) {
-            update(&mut model, Msg::Progress(JobProgress::ClusterFound(known.clone())));
-        }
-        model.pages.welcome.select_most_urgent(&model.cx);
-        model.pages.welcome.selected(&model).expect("one")
-    };
-    let cluster =
-        |name: &str, goes_on| MenuItem::KnownCluster(name.parse().expect("a name"), goes_on);
-    let left = || {
-        let mut model = open();
-        model.pages.welcome.unfinished = Some(Draft { done: 2, ..Draft::default() });
-        model
-    };
-    assert_eq!(with(open(), &[]), MenuItem::Practice);
-    assert_eq!(with(open(), &["old"]), cluster("old", false));
-    assert_eq!(with(open(), &["old", "practice"]), cluster("practice", true));
-    assert_eq!(with(open(), &["old", "icc-etcd"]), cluster("icc-etcd", false));
-    assert_eq!(with(left(), &["old"]), MenuItem::ResumeDraft);
-    assert_eq!(with(left(), &["old", "icc-etcd"]), cluster("icc-etcd", false));
-}
-
-/// Building machines always needs a confirmation. Existing machines are just started.
-#[test]
-fn nothing_is_built_before_the_question() {
-    let check = |what: &str, verdict| Check {
-        to_install: Vec::from_iter(
-            (what == "packages" && verdict == Verdict::Look).then_some("mmdebstrap"),
-        ),
-        label: what.to_owned(),
-        verdict,
-        message: String::new(),
-        remedy: String::new(),
-    };
-    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    update(&mut model, Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok)])));
-    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
-    assert!(ui_text(&model).contains("Build practice machines?"), "{}", ui_text(&model));
-    key(&mut model, KeyCode::Enter);
-    assert!(ui_text(&model).contains("Enter continue without a name"), "{}", ui_text(&model));
-    "Ada|".chars().for_each(|letter| key(&mut model, KeyCode::Char(letter)));
-    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
-    super::save_pictures("welcome-name", &model);
-    key(&mut model, KeyCode::Backspace);
-    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!(model.student, "Ada".parse().ok());
-
-    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    let there = check(practice::MACHINES_LABEL, Verdict::Ok);
-    update(
-        &mut model,
-        Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok), there])),
-    );
-    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-}
-
-/// Status updates sort the worst cluster first, but keep the selection.
-#[test]
-fn news_do_not_move_what_is_marked() {
-    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    key(&mut model, KeyCode::Down);
-    assert_eq!(model.pages.welcome.selected(&model), Some(MenuItem::OwnServers));
-    let full = self::welcome();
-    for known in full.pages.welcome.known.iter().rev() {
-        update(&mut model, Msg::Progress(JobProgress::ClusterFound(known.clone())));
-    }
-    assert_eq!(model.pages.welcome.selected(&model), Some(MenuItem::OwnServers));
-    let names: Vec<_> = model.pages.welcome.known.iter().map(|known| known.name.as_str()).collect();
-    assert_eq!(names, ["icc-etcd", "practice", "old"]);
-    (0..9).for_each(|_| key(&mut model, KeyCode::Down));
-    assert_eq!(
-        model.pages.welcome.selected(&model),
-        Some(MenuItem::KnownCluster("old".parse().expect("one"), false))
-    );
-    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-}
-
-/// An early Enter waits for the checks of this computer, and then prompts if needed.
-#[test]
-fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
-    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
-    assert!(ui_text(&model).contains("Practice starts right after"));
-    let checks = self::welcome().pages.welcome.checks;
-    assert!(
-        update(&mut model, Msg::Done(JobResult::HostChecked(checks.clone()))).is_empty(),
-        "packages are asked for"
-    );
-    key(&mut model, KeyCode::Esc);
-    assert!(model.menu_choice.is_none() && model.dialogs.is_empty());
-    key(&mut model, KeyCode::Enter);
-    key(&mut model, KeyCode::Enter);
-    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!((&model.menu_choice, &model.student), (&Some(MenuItem::Practice), &None));
-    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    let wrong = |mut check: Check| {
-        check.verdict = Verdict::Wrong;
-        check.remedy = "the way out".to_owned();
-        check
-    };
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks.into_iter().map(wrong).collect())));
-    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
-    assert!(ui_text(&model).contains("the way out"), "{}", ui_text(&model));
-    assert!(model.dialogs.is_empty() && model.menu_choice.is_none());
 }
 
 /// Enter corrects the typo, typing edits a field, Esc reverts it, and Back keeps all answers.
@@ -618,12 +440,6 @@ fn machines_that_exist_are_started_not_built() {
     model.pages.building.machines_exist = true;
     let screen = super::ui_text(&model);
     assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
-    let mut model = welcome();
-    let known = &mut model.pages.welcome.known[0];
-    (known.summary, known.is_switched_off) = ("switched off".to_owned(), true);
-    let item = MenuItem::KnownCluster(known.name.clone(), known.unfinished);
-    model.pages.welcome.select(&model.cx, &item);
-    assert!(super::ui_text(&model).contains("Starts the machines, then checks"));
 }
 
 #[test]

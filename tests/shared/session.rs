@@ -83,6 +83,8 @@ impl Session {
         command.env("QUORATE_STATE", state.path());
         // The wizard would preselect the user's own practice machines, and connect to them.
         command.env("QUORATE_PRACTICE_DIR", state.path().join("practice"));
+        // It would also list the clusters in the home directory.
+        command.cwd(state.path());
         for (name, value) in environment {
             match *name {
                 "cd" => command.cwd(value),

@@ -1,9 +1,6 @@
 //! `quorate backup`: saves a snapshot on this computer, or lists the backups.
 
-use std::{
-    io::{self, Write},
-    path::PathBuf,
-};
+use std::{io::Write, path::PathBuf};
 
 use clap::Args;
 use color_eyre::eyre::{Result, WrapErr};
@@ -17,6 +14,7 @@ use crate::{
         keys::{self, Need},
         output::with_progress_bar,
         plain_run::{load_cluster, plain_connector},
+        stream,
     },
     logic::steps::backup::{snapshot::Snapshot, status::BackupStatus},
     runtime::backup::{self, Backup, Nodes, Rehearsal},
@@ -65,13 +63,13 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     print_saved(global, &backup, rehearsal.as_ref())?;
     let paint = Paint(global.output_options().color);
     for warning in backups::warnings(&loaded, &backup) {
-        writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
+        writeln!(stream::stderr(), "{} {warning}", paint.yellow("!"))?;
     }
     Ok(Exit::Success)
 }
 
 fn print_saved(global: &GlobalArgs, backup: &Backup, rehearsal: Option<&Rehearsal>) -> Result<()> {
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     let paint = Paint(global.output_options().color);
     let Backup { path, metadata, .. } = backup;
 
@@ -94,7 +92,7 @@ fn print_saved(global: &GlobalArgs, backup: &Backup, rehearsal: Option<&Rehearsa
 }
 
 fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Result<Exit> {
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     let now = jiff::Timestamp::now().as_second();
     if global.json {
         writeln!(out, "{:#}", json!(status.backups))?;
@@ -110,10 +108,10 @@ fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Resu
     }
 
     for (node, reason) in &status.unreachable {
-        writeln!(io::stderr(), "! {node} could not be asked: {reason}")?;
+        writeln!(stream::stderr(), "! {node} could not be asked: {reason}")?;
     }
     for warning in &status.warnings {
-        writeln!(io::stderr(), "! {}", warning.with_remedy())?;
+        writeln!(stream::stderr(), "! {}", warning.with_remedy())?;
     }
     Ok(Exit::Success)
 }

@@ -22,6 +22,7 @@ use crate::{
         args::{GlobalArgs, Target},
         keys::{self, Need},
         plain_run::plain_connector,
+        stream,
     },
     pki::{Verdict, gitignore},
     ui::plain::lines::Paint,
@@ -62,6 +63,7 @@ pub(crate) enum CertsCommand {
         new_ca: bool,
     },
     /// Check a cluster's certificates
+    #[command(alias = "check")]
     Inspect {
         #[command(flatten)]
         target: Target,
@@ -116,7 +118,7 @@ fn issue_root_user(global: &GlobalArgs, target: &Target, days: u32) -> Result<Ex
     print_paths(&written)?;
     if !global.quiet {
         if written.is_empty() {
-            writeln!(io::stderr(), "quorate: the root user already has a valid pair")?;
+            writeln!(stream::stderr(), "quorate: the root user already has a valid pair")?;
         }
         print_next_step(&loaded)?;
     }
@@ -155,7 +157,7 @@ fn renew(global: &GlobalArgs, target: &Target, days: Option<u32>, new_ca: bool) 
 
     if !new_ca && renewal::can_renew_only_clients(&loaded) {
         writeln!(
-            io::stderr(),
+            stream::stderr(),
             "quorate: only the clients' certificates are new: the key of {} is not beside it{}",
             loaded.cluster.tls.ca.display(),
             ca_key::advice(&loaded.cluster.tls.ca, &loaded.argument())
@@ -173,9 +175,9 @@ fn inspect(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let paint = Paint(global.output_options().color);
     let mut worst = Verdict::Ok;
     for member in &loaded.cluster.members {
-        writeln!(io::stdout(), "{}", member.name)?;
+        writeln!(stream::stdout(), "{}", member.name)?;
         let checks = certificates::inspect(&loaded, member)?;
-        print_checks(&mut io::stdout(), paint, &checks)?;
+        print_checks(&mut stream::stdout(), paint, &checks)?;
         worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
     }
 
@@ -188,7 +190,7 @@ fn inspect(global: &GlobalArgs, target: &Target) -> Result<Exit> {
 
 fn print_next_step(loaded: &LoadedCluster) -> io::Result<()> {
     let cluster = loaded.argument();
-    writeln!(io::stderr(), "quorate: to copy them to the nodes: quorate up {cluster}")
+    writeln!(stream::stderr(), "quorate: to copy them to the nodes: quorate up {cluster}")
 }
 
 /// Names the applications that a new CA would lock out. `status` reports an unreadable list.
@@ -197,14 +199,17 @@ fn print_applications_first(loaded: &LoadedCluster) -> io::Result<()> {
     for status in applications.iter().filter(|status| status.needs_new_ca()) {
         let client = &status.client;
         let command = status.command();
-        writeln!(io::stderr(), "quorate: before `up`, let {client} trust the new CA: {command}")?;
+        writeln!(
+            stream::stderr(),
+            "quorate: before `up`, let {client} trust the new CA: {command}"
+        )?;
     }
     Ok(())
 }
 
 fn print_unknown_applications(loaded: &LoadedCluster) -> io::Result<()> {
     writeln!(
-        io::stderr(),
+        stream::stderr(),
         "quorate: before `up`, connect each application that this folder does not know: \
          quorate connect KIND {}",
         loaded.argument()
@@ -223,19 +228,19 @@ fn print_issued(
 
     if written.is_empty() {
         let message = "all certificates are there; to renew them: quorate certs renew";
-        writeln!(io::stderr(), "quorate: {message} {}", loaded.argument())?;
+        writeln!(stream::stderr(), "quorate: {message} {}", loaded.argument())?;
     }
     if *has_new_client_ca && !written.is_empty() {
         let message = "to let only these certificates connect as clients, add this to [tls] in the \
                     cluster file:\nclient_ca = \"client-ca.pem\"";
-        writeln!(io::stderr(), "quorate: {message}")?;
+        writeln!(stream::stderr(), "quorate: {message}")?;
     }
     for key in ca_keys {
-        writeln!(io::stderr(), "{}", gitignore::ADVICE.replace("ca-key.pem", key))?;
+        writeln!(stream::stderr(), "{}", gitignore::ADVICE.replace("ca-key.pem", key))?;
     }
     Ok(())
 }
 
 fn print_paths(paths: &[PathBuf]) -> io::Result<()> {
-    paths.iter().try_for_each(|path| writeln!(io::stdout(), "{}", path.display()))
+    paths.iter().try_for_each(|path| writeln!(stream::stdout(), "{}", path.display()))
 }

@@ -15,6 +15,7 @@ use crate::{
         keys::{self, Need},
         output::{terminal_table, terminal_width},
         plain_run::{load_cluster, plain_connector, run_engine},
+        stream,
     },
     event::{Ended, Intent},
     logic::{findings::FindingId, steps::backup::status::BackupStatus},
@@ -41,7 +42,7 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
     let mut config = run_config(&loaded, Intent::Check)?;
     config.expiry_warning_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
     let mut reporter =
-        Reporter::new(io::stdout(), global.output_options()).with_width(terminal_width());
+        Reporter::new(stream::stdout(), global.output_options()).with_width(terminal_width());
     let ended = run_engine(global, &loaded, config, Arc::clone(&connector), &mut reporter)?;
     if !global.json && reporter.state().needs_poll() {
         reporter.set_status(status::poll(&loaded, &connector)?);
@@ -62,13 +63,13 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
 /// Returns whether a backup is damaged. The run itself has reported failed and overdue backups.
 fn print_backups(global: &GlobalArgs, backups: &BackupStatus) -> io::Result<bool> {
     if !global.json && !global.quiet {
-        writeln!(io::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
+        writeln!(stream::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
     }
 
     let mut is_damaged = false;
     for warning in &backups.warnings {
         if warning.id() == FindingId::BackupDamaged {
-            writeln!(io::stderr(), "! {}", warning.with_remedy())?;
+            writeln!(stream::stderr(), "! {}", warning.with_remedy())?;
             is_damaged = true;
         }
     }

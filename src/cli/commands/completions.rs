@@ -1,11 +1,11 @@
 //! `quorate completions`: generates tab completions for a shell.
 
-use std::io::{self, Write};
+use std::io::Write;
 
 use clap::{Args, Command};
 use color_eyre::eyre::Result;
 
-use crate::app::Exit;
+use crate::{app::Exit, cli::stream};
 
 #[derive(Debug, Args)]
 pub(crate) struct CompletionsArgs {
@@ -14,9 +14,9 @@ pub(crate) struct CompletionsArgs {
 }
 
 pub(crate) fn completions(mut command: Command, args: &CompletionsArgs) -> Result<Exit> {
-    // Buffer the output, because clap panics on a broken pipe.
+    // Buffer the output, because clap panics if a write fails.
     let mut text = Vec::new();
     clap_complete::generate(args.shell, &mut command, "quorate", &mut text);
-    io::stdout().write_all(&text)?;
+    stream::stdout().write_all(&text)?;
     Ok(Exit::Success)
 }

@@ -2,7 +2,7 @@
 //! older form.
 
 use std::{
-    io::{self, Write},
+    io::Write,
     path::{Path, PathBuf},
     sync::LazyLock,
 };
@@ -26,6 +26,7 @@ use crate::{
         keys::{self, Need},
         output::print_note,
         plain_run::plain_connector,
+        stream,
     },
     cluster::ClusterName,
     logic::{
@@ -134,7 +135,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
     let outcome = applications::connect(&loaded, request)?;
 
     if global.json {
-        writeln!(io::stdout(), "{:#}", as_json(&loaded, &outcome))?;
+        writeln!(stream::stdout(), "{:#}", as_json(&loaded, &outcome))?;
     } else {
         print(global, &outcome, args.into.as_deref())?;
     }
@@ -175,13 +176,13 @@ fn forget(global: &GlobalArgs, loaded: &LoadedCluster, client: &Client) -> Resul
 fn print(global: &GlobalArgs, outcome: &Outcome, into: Option<&Path>) -> Result<()> {
     let folder = into.filter(|into| into.exists()).unwrap_or(&outcome.connection.folder);
     for name in outcome.written.iter().filter_map(|path| path.file_name()) {
-        writeln!(io::stdout(), "{}", folder.join(name).display())?;
+        writeln!(stream::stdout(), "{}", folder.join(name).display())?;
     }
     if !global.quiet {
         if outcome.written.is_empty() {
-            writeln!(io::stderr(), "The files in {} are up to date.", folder.display())?;
+            writeln!(stream::stderr(), "The files in {} are up to date.", folder.display())?;
         }
-        writeln!(io::stderr())?;
+        writeln!(stream::stderr())?;
     }
 
     let paint = Paint(global.output_options().color);
@@ -191,11 +192,11 @@ fn print(global: &GlobalArgs, outcome: &Outcome, into: Option<&Path>) -> Result<
             Level::Done => paint.green("✓"),
             Level::Advice | Level::Problem => paint.yellow("!"),
         };
-        writeln!(io::stderr(), "{mark} {note}")?;
+        writeln!(stream::stderr(), "{mark} {note}")?;
     }
 
     if !global.quiet {
-        write!(io::stdout(), "\n{}", outcome.instructions)?;
+        write!(stream::stdout(), "\n{}", outcome.instructions)?;
     }
     Ok(())
 }

@@ -32,6 +32,7 @@ use crate::{
         error::usage_error,
         machines::{explained_root_command, start_error},
         output::print_note,
+        stream,
     },
     cluster::Release,
     logic::{record::Record, script::quote},
@@ -211,7 +212,7 @@ fn test_on_machines(
 
 fn print_outcome(global: &GlobalArgs, course_folder: &Path, outcome: &Outcome) -> io::Result<()> {
     if global.json {
-        return writeln!(io::stdout(), "{}", outcome_json(outcome));
+        return writeln!(stream::stdout(), "{}", outcome_json(outcome));
     }
 
     let paint = Paint(global.output_options().color);
@@ -224,7 +225,7 @@ fn print_outcome(global: &GlobalArgs, course_folder: &Path, outcome: &Outcome) -
             format!("{} {}", paint.red("✗"), folder::describe(course_folder, error))
         }
     };
-    writeln!(io::stdout(), "{line}")
+    writeln!(stream::stdout(), "{line}")
 }
 
 fn outcome_json(outcome: &Outcome) -> serde_json::Value {

@@ -1,11 +1,11 @@
 //! `quorate explain`: what a finding means, and how to fix it.
 
-use std::io::{self, Write};
+use std::io::Write;
 
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use crate::{app::Exit, cli::error::usage_error, logic::findings};
+use crate::{app::Exit, cli::error::usage_error, cli::stream, logic::findings};
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {
@@ -14,7 +14,7 @@ pub(crate) struct ExplainArgs {
 }
 
 pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     let Some(id) = args.finding.as_deref() else {
         for id in findings::ids() {
             writeln!(out, "{id}")?;

@@ -23,6 +23,7 @@ use crate::{
         args::GlobalArgs,
         error::usage_error,
         output::{print_note, with_percent_bar},
+        stream,
     },
     logic::record::{Record, wizard::WizardPage},
     runtime::history::{
@@ -224,7 +225,7 @@ pub(super) fn write_and_announce(
     write_output(out, bytes, force)?;
     if !global.quiet {
         let message = format!("{}: {} kB\n", out.display(), bytes.len().div_ceil(1000));
-        io::stderr().write_all(message.as_bytes())?;
+        stream::stderr().write_all(message.as_bytes())?;
     }
     Ok(Exit::Success)
 }
@@ -289,7 +290,7 @@ impl Recording {
         let log = open_log(query)?;
         if !quiet {
             for note in log.notes() {
-                io::stderr().write_all(format!("quorate: {note}\n").as_bytes())?;
+                stream::stderr().write_all(format!("quorate: {note}\n").as_bytes())?;
             }
         }
 

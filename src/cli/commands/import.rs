@@ -1,7 +1,7 @@
 //! `quorate import`: writes the cluster file of a cluster that is already running.
 
 use std::{
-    io::{self, Write},
+    io::Write,
     path::{self, PathBuf},
 };
 
@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::{
     app::{self, Exit, importing::PendingImport},
     base::input_file::{self, FileKind},
-    cli::{args::GlobalArgs, error::usage_error, output::print_note},
+    cli::{args::GlobalArgs, error::usage_error, output::print_note, stream},
     cluster::Login,
     runtime::{engine::connector::ssh::SshConnector, import::Entry},
     ui::plain::{ask, lines::Paint},
@@ -74,7 +74,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
         args.copy_keys || ask_to_copy_keys(global, found.key_question.as_deref(), &args.into)?;
     let saved = import.save(copy_keys)?;
 
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     let file = saved.file.display().to_string();
     if global.json {
         let result = json!({
@@ -102,9 +102,9 @@ fn ask_to_copy_keys(
     let Some(question) = question else { return Ok(false) };
     let prompt = format!("{question}\nCopy to {}? (yes or no) ", into.display());
     if !global.json
-        && let Some(answer) = ask::line(&prompt)
+        && let Some(has_agreed) = ask::confirm(&prompt, "yes")
     {
-        return Ok(answer.trim() == "yes");
+        return Ok(has_agreed);
     }
 
     print_note(global, "There is no terminal to ask whether to copy keys; use --copy-keys.")?;

@@ -11,6 +11,7 @@ use crate::{
         keys::{self, Need},
         output::terminal_table,
         plain_run::{load_cluster, plain_connector, run_engine},
+        stream,
     },
     event::{Ended, Intent},
     ui::plain::{
@@ -31,7 +32,7 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let ended = run_engine(global, &loaded, config, connector.into(), &mut reporter)?;
 
     let responder = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     match responder {
         Some(member) if global.json => {
             serde_json::to_writer_pretty(&mut out, &member.knows)?;

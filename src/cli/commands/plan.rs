@@ -21,6 +21,7 @@ use crate::{
         error::{finding_lines, usage_error},
         keys::{self, Need},
         plain_run::load_cluster,
+        stream,
     },
     cluster::{Cluster, Identity, Release},
     logic::{
@@ -103,12 +104,12 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         }
         if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
     };
-    io::stdout().write_all(text.as_bytes())?;
+    stream::stdout().write_all(text.as_bytes())?;
 
     if files.renewal.is_some() && !args.save && !global.quiet {
         let note = "`up` issues certificates with the new names, so its plan gets another number; \
                     to keep one, use --live --save";
-        writeln!(io::stderr(), "quorate: {note}")?;
+        writeln!(stream::stderr(), "quorate: {note}")?;
     }
     if args.live { report_preflight(&files.preflight(&loaded, surveys)) } else { Ok(Exit::Success) }
 }
@@ -117,13 +118,13 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
 fn note_missing_files(loaded: &LoadedCluster, files: &PlanFiles, is_live: bool) -> io::Result<()> {
     if let Some(key) = missing_with(loaded, &read_pem).first() {
         if !is_live {
-            writeln!(io::stderr(), "quorate: {key}. {}", fetch_advice(loaded))?;
+            writeln!(stream::stderr(), "quorate: {key}. {}", fetch_advice(loaded))?;
         }
     } else if let Some((what, path)) = &files.missing {
         let folder = loaded.ca_folder_argument();
         let problem = found(Key::NO_CERTIFICATES_SOME, None, values!(folder = folder));
         writeln!(
-            io::stderr(),
+            stream::stderr(),
             "quorate: {what} {} does not exist yet, so the plan cannot show its content. {}",
             path.display(),
             problem.remedy_for(&loaded.argument())
@@ -145,21 +146,21 @@ fn save(
         file.display(),
         plan.number()
     );
-    Ok(io::stderr().write_all(message.as_bytes())?)
+    Ok(stream::stderr().write_all(message.as_bytes())?)
 }
 
 fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
     if args.live {
         return Err(usage_error("a Puppet manifest is for new machines; leave out --live"));
     }
-    io::stdout().write_all(puppet_manifest(loaded, args.release)?.as_bytes())?;
+    stream::stdout().write_all(puppet_manifest(loaded, args.release)?.as_bytes())?;
     Ok(Exit::Success)
 }
 
 /// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.
 fn report_preflight(findings: &[Diagnosis]) -> Result<Exit> {
     for line in finding_lines(findings) {
-        writeln!(io::stderr(), "{line}")?;
+        writeln!(stream::stderr(), "{line}")?;
     }
     Ok(if findings.iter().any(Diagnosis::is_blocker) { Exit::Refused } else { Exit::Success })
 }

@@ -33,6 +33,7 @@ use crate::{
         },
         output::print_note,
         plain_run::load_cluster,
+        stream,
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
     logic::{script::quote, steps::Request, student::Student},
@@ -207,7 +208,11 @@ fn delete(global: &GlobalArgs, options: &Options) -> Result<Exit> {
 /// Starts the machines, and sets up a cluster on them.
 fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     if global.wants_tui() {
-        return Ok(wizard::open(options, global.chosen_course()?.as_ref(), true)?);
+        return Ok(wizard::open(
+            options,
+            global.chosen_course()?.as_ref(),
+            &wizard::Start::Practice,
+        )?);
     }
 
     // Only the machines need root. Set up the cluster as the user, who then owns the run log.
@@ -283,7 +288,7 @@ fn exit_when_stdin_closes() -> io::Result<()> {
 
 /// Prints one JSON line.
 fn emit(event: &BuildEvent) -> Result<()> {
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     serde_json::to_writer(&mut out, event)?;
     out.write_all(b"\n")?;
     Ok(out.flush()?)
@@ -352,7 +357,7 @@ fn machines_dir(args: &PracticeOptions, starts: bool) -> PathBuf {
 
 fn status(options: &Options) -> Result<Exit> {
     let machines = practice::status(options).wrap_err("failed to check the machines")?;
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     if machines.is_empty() {
         writeln!(out, "no practice machines in {}", options.dir.display())?;
     }
@@ -379,7 +384,7 @@ fn hold_network(options: &Options) -> Result<Exit> {
     let path = network_socket(options)?;
     let server = SocketServer::bind(&path)
         .wrap_err_with(|| format!("failed to listen on {}", path.display()))?;
-    writeln!(io::stdout(), "listening")?;
+    writeln!(stream::stdout(), "listening")?;
     server.serve();
     Ok(Exit::Success)
 }

@@ -2,7 +2,7 @@
 
 use std::{
     fmt::Display,
-    io::{self, Write},
+    io::Write,
     path::{Path, PathBuf},
 };
 
@@ -22,6 +22,7 @@ use crate::{
         args::GlobalArgs,
         error::usage_error,
         output::{print_note, terminal_width},
+        stream,
     },
     event::words::count,
     logic::record::Record,
@@ -84,7 +85,7 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         let is_lab = runs::split(&events).iter().any(|run| run.state.is_lab());
         return save(global, args, out, text, is_lab);
     }
-    io::stdout().write_all(text.as_bytes())?;
+    stream::stdout().write_all(text.as_bytes())?;
     Ok(Exit::Success)
 }
 
@@ -115,7 +116,7 @@ fn save(
         if answers::has_other_text(&earlier, &text) {
             let kept = report_file::keep(out)?;
             let note = "has text that the new report lacks, so it is kept as";
-            writeln!(io::stderr(), "{} {note} {}", out.display(), kept.display())?;
+            writeln!(stream::stderr(), "{} {note} {}", out.display(), kept.display())?;
         }
     }
 
@@ -153,7 +154,7 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     let rows = marks::compare(rows);
 
     let checks = checks.map(|checks| checks.to_string());
-    io::stdout().write_all(&format_marks(global, args, &rows, checks.as_deref())?)?;
+    stream::stdout().write_all(&format_marks(global, args, &rows, checks.as_deref())?)?;
     Ok(if rows.iter().any(Row::is_suspect) { Exit::Incomplete } else { Exit::Success })
 }
 
@@ -163,7 +164,7 @@ fn verify_many(paths: &[PathBuf], mark: impl Fn(&str, &str) -> Row) -> Result<Ve
     // Even with --quiet, since it may be a student's only file.
     for (path, reason) in &listing.skipped {
         let path = sanitize::line(path.as_os_str().as_encoded_bytes());
-        writeln!(io::stderr(), "Skipped {path}: {reason}")?;
+        writeln!(stream::stderr(), "Skipped {path}: {reason}")?;
     }
 
     let rows = listing.read()?.map(|Submission { path, text }| {

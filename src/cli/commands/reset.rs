@@ -1,9 +1,6 @@
 //! `quorate reset`: ends the cluster after the user confirms the cluster's name.
 
-use std::{
-    io::{self, Write},
-    sync::Arc,
-};
+use std::{io::Write, sync::Arc};
 
 use clap::Args;
 use color_eyre::eyre::Result;
@@ -18,6 +15,7 @@ use crate::{
         args::{GlobalArgs, Target},
         keys::{self, Need},
         plain_run::{load_cluster, plain_connector, run_plain},
+        stream,
     },
     cluster::ClusterName,
     event::Intent,
@@ -45,7 +43,7 @@ pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
     if given.is_none()
         && let Some(warning) = reset_warning(&loaded)
     {
-        writeln!(io::stderr(), "{warning}")?;
+        writeln!(stream::stderr(), "{warning}")?;
     }
     Confirmation::Reset { nodes }.require(name, given, ask::line).map_err(app::Error::from)?;
 

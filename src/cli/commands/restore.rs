@@ -1,9 +1,6 @@
 //! `quorate restore`: verifies a snapshot, and replaces the data of all members with it.
 
-use std::{
-    io::{self, Write},
-    sync::Arc,
-};
+use std::{io::Write, sync::Arc};
 
 use clap::Args;
 use color_eyre::eyre::Result;
@@ -20,6 +17,7 @@ use crate::{
         error::usage_error,
         output::with_progress_bar,
         plain_run::plain_connector,
+        stream,
     },
     cluster::MemberName,
     logic::{
@@ -99,10 +97,10 @@ fn print_rehearsal(global: &GlobalArgs, rehearsal: &Rehearsal) -> Result<()> {
     } else {
         format!("{} {}", paint.green("✓"), rehearsal.summary())
     };
-    writeln!(io::stdout(), "{line}")?;
+    writeln!(stream::stdout(), "{line}")?;
 
     for warning in rehearsal.warnings() {
-        writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
+        writeln!(stream::stderr(), "{} {warning}", paint.yellow("!"))?;
     }
     Ok(())
 }

@@ -20,6 +20,7 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         keys::{self, Need},
+        stream,
     },
     cluster::{Member, MemberName},
     event::Step,
@@ -65,7 +66,7 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
                 format!("{} Cannot tell which step is next: {error}\n\n", paint.yellow("!"))
             },
         );
-        io::stderr().write_all(text.as_bytes())?;
+        stream::stderr().write_all(text.as_bytes())?;
     }
 
     Err(ssh_command(&loaded, member)?.exec()).wrap_err("failed to start ssh")

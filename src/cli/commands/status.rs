@@ -3,7 +3,7 @@
 mod json;
 mod text;
 
-use std::io::{self, Write};
+use std::io::Write;
 
 use clap::Args;
 use color_eyre::eyre::Result;
@@ -21,6 +21,7 @@ use crate::{
         keys::{self, Need},
         output::terminal_width,
         plain_run::{load_cluster, plain_connector},
+        stream,
     },
     event::words::capitalize,
     logic::findings::Diagnosis,
@@ -55,7 +56,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     };
     let report = app::status::query(&loaded, connector, depth)?;
     if args.prometheus {
-        io::stdout().write_all(metrics(&loaded, &report)?.as_bytes())?;
+        stream::stdout().write_all(metrics(&loaded, &report)?.as_bytes())?;
         return Ok(Exit::Success);
     }
 
@@ -73,7 +74,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         };
         wrap(&(verdict + &rest), terminal_width())
     };
-    io::stdout().write_all(out.as_bytes())?;
+    stream::stdout().write_all(out.as_bytes())?;
     Ok(report.exit())
 }
 
@@ -100,7 +101,7 @@ fn metrics(loaded: &LoadedCluster, report: &StatusReport) -> Result<String> {
     let clients = match client_expiry::list(loaded) {
         Ok(clients) => Some(clients.into_iter().map(|client| (client.label, client.end_unix))),
         Err(error) => {
-            writeln!(io::stderr(), "quorate: {error}")?;
+            writeln!(stream::stderr(), "quorate: {error}")?;
             None
         }
     };

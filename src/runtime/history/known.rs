@@ -1,6 +1,7 @@
 //! Maps the names of previously used clusters to their cluster files.
 
 use std::{
+    cmp::Reverse,
     fs,
     io::{self, Read},
     path::{Path, PathBuf},
@@ -25,6 +26,14 @@ pub fn remember(name: &ClusterName, file: &Path) -> io::Result<()> {
     atomic_file::write(&dir.join(name.as_str()), file.to_string_lossy().as_bytes())
 }
 
+/// Drops a cluster from the list. Its run logs stay.
+///
+/// # Errors
+/// If the state directory cannot be written.
+pub fn forget(name: &ClusterName) -> io::Result<()> {
+    fs::remove_file(state_dir()?.join("clusters").join(name.as_str()))
+}
+
 /// Returns the path of a known cluster's file.
 pub fn file_of(name: &str) -> Option<PathBuf> {
     let name: ClusterName = name.parse().ok()?;
@@ -36,11 +45,15 @@ pub fn file_of(name: &str) -> Option<PathBuf> {
     (sanitize::line(path.as_bytes()) == path).then(|| PathBuf::from(path))
 }
 
-/// Returns every known cluster with the path of its file.
+/// Returns every known cluster with the path of its file, the most recently used first.
 pub fn all() -> Vec<(ClusterName, PathBuf)> {
     let Ok(files) = state_dir().and_then(|dir| fs::read_dir(dir.join("clusters"))) else {
         return Vec::new();
     };
-    let names = files.flatten().filter_map(|file| file.file_name().to_str()?.parse().ok());
+    let mut files: Vec<_> = files.flatten().collect();
+    files.sort_by_cached_key(|file| {
+        (Reverse(file.metadata().and_then(|metadata| metadata.modified()).ok()), file.file_name())
+    });
+    let names = files.iter().filter_map(|file| file.file_name().to_str()?.parse().ok());
     names.filter_map(|name: ClusterName| Some((name.clone(), file_of(name.as_str())?))).collect()
 }

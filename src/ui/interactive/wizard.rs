@@ -7,7 +7,7 @@ mod services;
 use std::{
     env,
     io::{self, Write},
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, atomic::AtomicBool},
 };
 
@@ -23,11 +23,10 @@ use crate::{
         machines::options_if_all_off,
         new_cluster::LocalFiles,
     },
-    cluster::ClusterName,
     event::Intent,
     pki::gitignore,
     runtime::{
-        history::draft,
+        history::{draft, known},
         practice::{self, Mode, Options, SampleAction},
         ssh::ssh_config,
     },
@@ -40,23 +39,39 @@ use crate::{
     },
 };
 
-/// Opens the wizard, optionally with the practice machines selected. If they exist, their lab opens
-/// at once.
+/// Where the screen opens.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Start {
+    Welcome,
+    /// The lab of the practice machines, or Welcome with Practice selected if there are none.
+    Practice,
+    /// The cluster with this file.
+    Cluster(PathBuf),
+}
+
 pub(crate) fn open(
     options: &Options,
     course: Option<&ChosenCourse>,
-    select_practice: bool,
+    start: &Start,
 ) -> Result<Exit> {
-    let mut model = initial_model(options, select_practice);
+    let mut model = initial_model(options, start);
     let syllabus = course.map(|chosen| &chosen.course.syllabus);
     model.notice = syllabus.map(|syllabus| format!("Course: {}", syllabus.title));
 
     let mut terminal = terminal::Session::default();
-    if select_practice && has_lab(options) {
-        match run_practice(&mut terminal, options, course, &mut model)? {
-            NextAction::Exit(exit) => return Ok(exit),
-            NextAction::Back { is_up } => model = reopen(model, is_up),
+    let next = match start {
+        Start::Practice if has_lab(options) => {
+            Some(run_practice(&mut terminal, options, course, &mut model)?)
         }
+        Start::Cluster(file) => {
+            Some(run_known_cluster(&mut terminal, file, options, course, &mut model)?)
+        }
+        Start::Welcome | Start::Practice => None,
+    };
+    match next {
+        Some(NextAction::Exit(exit)) => return Ok(exit),
+        Some(NextAction::Back { is_up }) => model = reopen(model, options, is_up),
+        None => {}
     }
 
     let login = SharedLogin::new(None);
@@ -89,7 +104,7 @@ pub(crate) fn open(
         };
         match open_menu_item(&mut terminal, choice, &services, &login, course, &mut model)? {
             NextAction::Exit(exit) => return Ok(exit),
-            NextAction::Back { is_up } => model = reopen(model, is_up),
+            NextAction::Back { is_up } => model = reopen(model, options, is_up),
         }
     }
 }
@@ -104,9 +119,15 @@ fn open_menu_item(
 ) -> Result<NextAction> {
     match item {
         MenuItem::Practice => run_practice(terminal, &services.options, course, model),
-        MenuItem::KnownCluster(name, resume) => {
-            let intent = if resume { Intent::Up } else { Intent::Check };
-            run_known_cluster(terminal, &name, intent, course, model)
+        MenuItem::KnownCluster(file) => {
+            run_known_cluster(terminal, &file, &services.options, course, model)
+        }
+        MenuItem::Forget(name) => {
+            model.notice = Some(match known::forget(&name) {
+                Ok(()) => format!("{name} is no longer listed. No machine was changed."),
+                Err(error) => format!("Failed to forget {name}: {error}"),
+            });
+            Ok(NextAction::Back { is_up: false })
         }
         MenuItem::NewCluster(path) => run_new_cluster(terminal, &path, login, model),
         MenuItem::Imported(path) => {
@@ -116,10 +137,10 @@ fn open_menu_item(
             });
             open_imported(terminal, &path, import_login.as_ref().unwrap_or(login))
         }
-        MenuItem::Watch => {
-            play_demo(terminal)?;
-            Ok(NextAction::Back { is_up: false })
-        }
+        MenuItem::Watch => Ok(match play_demo(terminal)? {
+            Exit::Success => NextAction::Back { is_up: false },
+            _ => NextAction::Exit(save_draft_and_exit(terminal, model, screen::Exit::Terminated)?),
+        }),
         MenuItem::OwnServers | MenuItem::Import | MenuItem::ResumeDraft => {
             Ok(NextAction::Back { is_up: false })
         }
@@ -137,7 +158,7 @@ fn existing_machines(options: &Options) -> Option<usize> {
     practice::status(options).ok().map(|machines| machines.len()).filter(|count| *count > 0)
 }
 
-fn initial_model(options: &Options, select_practice: bool) -> Model {
+fn initial_model(options: &Options, start: &Start) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
         capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
@@ -152,21 +173,23 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
     model.practice_machines = options.machines.or_else(|| existing_machines(options)).or(named);
     model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
 
-    // The command line asked for practice, so keep it selected.
-    model.pages.welcome.has_user_selection = select_practice;
-    if !select_practice {
-        // Cluster status is slow to load. List the names now, so that the menu does not default to
-        // building machines.
-        known_clusters::emit_placeholders(options, &mut |cluster| {
-            model.pages.welcome.add_known_cluster(&model.cx, cluster);
-        });
-        model.pages.welcome.select_most_urgent(&model.cx);
-    }
+    // Cluster status is slow to load. The rows and the selection are settled before the first frame.
+    let welcome = &mut model.pages.welcome;
+    welcome.known = known_clusters::placeholders(options);
+    welcome.select(
+        &model.cx,
+        &match start {
+            Start::Welcome => welcome.likeliest(cluster_file::file_of(".").as_deref()),
+            Start::Practice => MenuItem::Practice,
+            Start::Cluster(file) => MenuItem::KnownCluster(file.clone()),
+        },
+    );
     model
 }
 
 /// Reopens the wizard where the user left it, or at its first page if the cluster is up.
-fn reopen(mut model: Model, is_up: bool) -> Model {
+fn reopen(mut model: Model, options: &Options, is_up: bool) -> Model {
+    model.pages.welcome.set_clusters(&model.cx, known_clusters::placeholders(options));
     if is_up {
         model.page = PageId::Welcome;
         model.answers = Answers::default();
@@ -217,16 +240,20 @@ fn run_practice(
 
 fn run_known_cluster(
     terminal: &mut terminal::Session,
-    name: &ClusterName,
-    intent: Intent,
+    file: &Path,
+    options: &Options,
     course: Option<&ChosenCourse>,
     model: &mut Model,
 ) -> Result<NextAction> {
-    // Use the file that the page shows: the name `practice` may mean other machines.
-    let known = model.pages.welcome.known.iter().find(|cluster| cluster.name == *name);
-    let cluster = known.map_or_else(|| name.to_string(), |cluster| cluster.file.clone());
-    let loaded = cluster_file::find(Some(&cluster));
-    if let Some(options) = loaded.as_ref().ok().and_then(options_if_all_off) {
+    let loaded = find_file(file);
+    // The user can be quicker than the page, which reads the same records.
+    let recorded = loaded.as_ref().ok().map(|loaded| known_clusters::recorded(options, loaded));
+    let is_unfinished = recorded.as_ref().is_some_and(|cluster| cluster.unfinished);
+    let intent = if is_unfinished { Intent::Up } else { Intent::Check };
+
+    if recorded.is_some_and(|cluster| cluster.is_switched_off)
+        && let Some(options) = loaded.as_ref().ok().and_then(options_if_all_off)
+    {
         match building::build(terminal, &options, model)? {
             building::BuildOutcome::Up => {}
             building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),

@@ -79,7 +79,7 @@ fn confirm_host_key(
     text += &fingerprint_command(key_type);
     text += "\nDo they match? (yes or no) ";
 
-    Some(if line(&text)?.trim() == "yes" { Reply::Yes } else { Reply::No })
+    Some(if confirm(&text, "yes")? { Reply::Yes } else { Reply::No })
 }
 
 fn read_secret(is_retry: bool, text: &str) -> Option<Reply> {
@@ -108,6 +108,18 @@ fn terminal() -> Option<File> {
 
 fn retry_prefix(is_retry: bool) -> &'static str {
     if is_retry { "That was wrong. Try again. " } else { "" }
+}
+
+/// Asks until the user agrees with `word`, or declines. An empty line and the end of input decline.
+pub fn confirm(question: &str, word: &str) -> Option<bool> {
+    let mut answer = line(question)?;
+    while answer.trim() != word {
+        if ["", "n", "no", "q", "quit"].contains(&answer.trim().to_lowercase().as_str()) {
+            return Some(false);
+        }
+        answer = line(&format!("Type {word} to continue, or no to stop: ")).unwrap_or_default();
+    }
+    Some(true)
 }
 
 /// Prompts for a line on `/dev/tty`, even if stdin is redirected.

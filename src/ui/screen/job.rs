@@ -115,7 +115,7 @@ pub enum Job {
 
 /// An update from a job that is still running.
 pub enum JobProgress {
-    /// A cluster known from an earlier run, with its status.
+    /// One of the user's clusters, with its status.
     ClusterFound(ClusterSummary),
     /// A node's SSH route, resolved from the SSH config.
     RouteResolved { name: MemberName, route: SshRoute },

@@ -18,8 +18,10 @@ pub enum MenuItem {
     Watch,
     /// Continue an unfinished wizard.
     ResumeDraft,
-    /// Open a known cluster. The flag is set if its setup is unfinished.
-    KnownCluster(ClusterName, bool),
+    /// Open a listed cluster, by the path of its file.
+    KnownCluster(PathBuf),
+    /// Stop listing a cluster whose folder was deleted.
+    Forget(ClusterName),
     /// The cluster from the wizard, by the path of its file.
     NewCluster(PathBuf),
 }

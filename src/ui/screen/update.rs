@@ -188,7 +188,7 @@ fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect> {
 
 fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -> Vec<Effect> {
     match progress {
-        JobProgress::ClusterFound(known) => pages.welcome.add_known_cluster(cx, known),
+        JobProgress::ClusterFound(known) => pages.welcome.on_cluster_found(known),
         JobProgress::RouteResolved { name, route } => {
             return nodes::on_route_resolved(cx, name, route);
         }

@@ -30,12 +30,7 @@ pub fn wizard(
     backend: WizardBackend,
 ) -> io::Result<(Exit, Model)> {
     let WizardBackend { questions, prompts_enabled, services } = backend;
-    // The services can add entries to the menu, whose selection is an index.
-    let selected = model.pages.welcome.selected(&model.cx);
     set_capabilities(&mut model.capabilities, Some(services.as_ref()));
-    if let Some(item) = selected {
-        model.pages.welcome.select(&model.cx, &item);
-    }
     model.answers.etcd.propose_token(Some(jiff::Zoned::now().year()));
     let scan = Job::Scan { check_host: model.pages.welcome.checks.is_empty() };
     let mut effects =

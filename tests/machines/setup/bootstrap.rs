@@ -11,7 +11,7 @@ use quorate::event::TaskOutcome;
 use crate::{
     speed,
     support::{
-        lab::{Lab, NODES},
+        lab::{Lab, NODES, program},
         run::{RunOutput, task_outcomes},
     },
 };
@@ -111,4 +111,14 @@ pub(crate) fn without_any_network_one_command_ends_with_the_table(lab: &Lab) {
     assert_eq!(ran.stdout.matches("| started |").count(), 3, "{}", ran.stdout);
     let status = lab.practice(&["status"]);
     assert_eq!(status.stdout.matches("stopped").count(), 3, "{}", status.stdout);
+}
+
+pub(crate) fn a_setup_finishes_after_its_pipe_has_closed(lab: &Lab) {
+    for line in ["up -y", "check"] {
+        let script = format!(r#"set -o pipefail; "$0" {line} "$1" | head -n 1"#);
+        let mut shell = lab.isolated_command();
+        shell.args(["bash", "-c", &script]).arg(program()).arg(lab.file());
+        let output = shell.output().expect("bash starts");
+        assert!(output.status.success() && output.stderr.is_empty(), "{line}: {output:?}");
+    }
 }

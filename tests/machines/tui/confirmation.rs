@@ -59,6 +59,8 @@ pub(crate) fn a_dangerous_plan_gets_the_same_question_on_the_screen_and_in_lines
     let question: Vec<_> = text.trim_end().lines().rev().take(3).collect();
     let question: Vec<_> = question.into_iter().rev().flat_map(words).collect();
     lines.press("go\r");
+    lines.wait_for("Type practice to continue, or no to stop:");
+    lines.press("no\r");
     assert_eq!(lines.wait_for_exit().0, 130);
 
     let mut screen = run_on_the_screen(lab, cluster.save());
@@ -90,6 +92,8 @@ pub(crate) fn a_failed_write_is_in_the_log_of_every_front_end(lab: &Lab) {
 
     let mut lines = up(lab, file, &["--plain"]);
     lines.wait_longer("Type go to start:", 3);
+    lines.press("yes\r");
+    lines.wait_for("Type go to continue, or no to stop:");
     lines.press("go\r");
     assert_eq!(lines.wait_for_exit().0, 3);
     assert_eq!(logs_with_the_failure(lab.state()), 2);

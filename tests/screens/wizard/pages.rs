@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
-    app::known_clusters::ClusterSummary,
+    app::{cluster_list::Folder, known_clusters::ClusterSummary},
     cluster::Release,
     logic::survey::Facts,
     runtime::{
@@ -27,8 +27,6 @@ icc-etcd-4=https://198.18.30.352380,icc-etcd-5=https://198.18.30.36:2380\"";
 pub(crate) fn welcome() -> Model {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     model.answers.etcd.propose_token(Some(2026));
-    // The user has moved the selection, and returned to the first choice.
-    model.pages.welcome.has_user_selection = true;
     let checks = [
         ("root", Verdict::Ok, "sudo asks once, for the machines and their network", ""),
         (
@@ -50,7 +48,7 @@ pub(crate) fn welcome() -> Model {
     };
     update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
     for (name, practice, verdict, says, when, unfinished) in [
-        ("old", false, Verdict::Ok, "5 of 5 up", "3 Mar 2025", false),
+        ("icc-etcd", false, Verdict::Wrong, "certificates are not valid now", "21 May", false),
         (
             "practice",
             true,
@@ -59,17 +57,18 @@ pub(crate) fn welcome() -> Model {
             "yesterday 16:40",
             true,
         ),
-        ("icc-etcd", false, Verdict::Wrong, "certificates are not valid now", "21 May", false),
+        ("old", false, Verdict::Ok, "5 of 5 up", "3 Mar 2025", false),
     ] {
         let known = ClusterSummary {
             is_switched_off: false,
             name: name.parse().expect("a name"),
             practice,
-            verdict,
+            verdict: Some(verdict),
             summary: says.to_owned(),
             time_label: when.to_owned(),
-            timestamp: when.to_owned(),
-            file: format!("/home/ops/{name}/cluster.toml"),
+            folder: Folder::Known,
+            argument: name.to_owned(),
+            file: format!("/home/ops/{name}/cluster.toml").into(),
             unfinished,
         };
         update(&mut model, Msg::Progress(JobProgress::ClusterFound(known)));

@@ -18,7 +18,10 @@ use crate::{
         cluster_file::LoadedCluster,
         user_files::parse_path,
     },
-    cli::args::{GlobalArgs, Target},
+    cli::{
+        args::{GlobalArgs, Target},
+        stream,
+    },
     logic::findings::{Key, found, values},
     pki::{
         Need,
@@ -46,7 +49,7 @@ pub(crate) fn sort(
     let columns = sorted.judge(&assignment, |_| now);
 
     let paint = Paint(global.output_options().color);
-    let mut out = io::stdout();
+    let mut out = stream::stdout();
     print_counts(&mut out, &folder, &sorted)?;
     for column in &columns {
         print_member(&mut out, paint, column)?;
@@ -61,7 +64,7 @@ pub(crate) fn sort(
     if !columns.iter().all(Column::serves) {
         let problem = found(Key::CERTIFICATES_INCOMPLETE, None, values!());
         let remedy = problem.remedy_for(&loaded.argument());
-        writeln!(io::stderr(), "quorate: not every member has a usable certificate. {remedy}")?;
+        writeln!(stream::stderr(), "quorate: not every member has a usable certificate. {remedy}")?;
         return Ok(Exit::Incomplete);
     }
     if let Some(into) = into {
@@ -107,10 +110,10 @@ fn copy_as_pem(
     print_paths(&certificates::replace_with(set, into)?)?;
 
     let paths = assignment.paths();
-    writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
+    writeln!(stream::stderr(), "quorate: for cluster.toml:\n[tls]")?;
     for (key, path) in [("ca", paths.ca), ("cert", paths.cert), ("key", paths.key)] {
         let path = app::user_files::relative_to(loaded.dir(), &into.join(path));
-        writeln!(io::stderr(), "{key} = \"{}\"", path.display())?;
+        writeln!(stream::stderr(), "{key} = \"{}\"", path.display())?;
     }
     Ok(())
 }

@@ -2,84 +2,94 @@
 
 pub(crate) mod view;
 
-use std::cmp::Reverse;
+use std::path::Path;
 
 use ratatui::buffer::Buffer;
 
 use crate::{
-    app::known_clusters::ClusterSummary,
+    app::{cluster_list::Folder, known_clusters::ClusterSummary},
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, MenuItem, Page, PageId,
         StepStatus,
         answers::draft::Draft,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Welcome {
-    /// Index into [`Welcome::choices`].
-    pub choice: usize,
+    focus: Focus<MenuItem>,
     /// The answers of an unfinished wizard.
     pub unfinished: Option<Draft>,
-    /// Clusters from earlier runs, the least healthy first.
+    /// The user's clusters. Their order stays while the page is open.
     pub known: Vec<ClusterSummary>,
     /// The prerequisites for practice machines; empty until they have been checked.
     pub checks: Vec<Check>,
     /// Start practice as soon as the checks are done.
     pub practice_pending: bool,
-    /// Whether the user has moved the selection, which turns off automatic selection.
-    pub has_user_selection: bool,
     /// The command line has set the practice cluster's token, so no name is asked for.
     pub has_token: bool,
 }
 
 impl Welcome {
-    /// The available choices, in display order.
-    pub fn choices(&self, cx: &Context) -> Vec<MenuItem> {
-        let mut choices = vec![MenuItem::Practice, MenuItem::OwnServers];
+    /// The choices with their titles, in display order.
+    fn choices(&self, cx: &Context) -> Vec<(MenuItem, String)> {
+        let mut choices = vec![
+            (MenuItem::Practice, "Practice on this computer".to_owned()),
+            (MenuItem::OwnServers, "Set up your own servers".to_owned()),
+        ];
         if cx.capabilities.import {
-            choices.push(MenuItem::Import);
+            choices.push((MenuItem::Import, "Open an existing cluster".to_owned()));
         }
         if cx.capabilities.watch {
-            choices.push(MenuItem::Watch);
+            choices.push((MenuItem::Watch, "Watch a recorded run".to_owned()));
         }
-        if self.unfinished.is_some() {
-            choices.push(MenuItem::ResumeDraft);
+        if let Some(draft) = &self.unfinished {
+            choices.push((MenuItem::ResumeDraft, format!("Continue {}", draft.name())));
         }
-        choices.extend(self.known.iter().map(menu_item));
+        choices.extend(self.known.iter().map(|known| (menu_item(known), known.name.to_string())));
         choices
     }
 
     pub fn selected(&self, cx: &Context) -> Option<MenuItem> {
-        self.choices(cx).into_iter().nth(self.choice)
+        self.selected_entry(cx)
     }
 
     /// Selects a choice, if it is offered.
-    pub fn select(&mut self, cx: &Context, item: &MenuItem) {
-        if let Some(index) = self.choices(cx).iter().position(|choice| choice == item) {
-            self.choice = index;
+    pub fn select(&self, cx: &Context, item: &MenuItem) {
+        if self.controls(cx).index_of(item).is_some() {
+            self.focus.set(item.clone());
         }
     }
 
-    /// Selects what most needs attention, unless the user has made a selection: a cluster with
-    /// problems, an unfinished wizard, or any other cluster. Practice comes first only if there is
-    /// none of these.
-    pub fn select_most_urgent(&mut self, cx: &Context) {
-        if self.has_user_selection {
-            return;
-        }
-
-        let item = match self.known.first() {
-            Some(worst) if worst.verdict != Verdict::Ok => menu_item(worst),
-            _ if self.unfinished.is_some() => MenuItem::ResumeDraft,
-            Some(healthy) => menu_item(healthy),
-            None => MenuItem::Practice,
+    /// What the user has probably come for: the cluster whose file is `here`, in the current
+    /// folder; an unfinished wizard; or another cluster. Practice is for a user with none of these.
+    pub fn likeliest(&self, here: Option<&Path>) -> MenuItem {
+        let is_in_use = |cluster: &&ClusterSummary| match cluster.folder {
+            Folder::Known => true,
+            // A file that was never set up may be a sample.
+            Folder::New => !cluster.unfinished,
+            Folder::Deleted => false,
         };
-        self.select(cx, &item);
+        here.and_then(|file| self.cluster(file))
+            .map(menu_item)
+            .or_else(|| self.unfinished.as_ref().map(|_| MenuItem::ResumeDraft))
+            .or_else(|| self.known.iter().find(is_in_use).map(menu_item))
+            .unwrap_or(MenuItem::Practice)
+    }
+
+    fn cluster(&self, file: &Path) -> Option<&ClusterSummary> {
+        self.known.iter().find(|cluster| cluster.file == file)
+    }
+
+    fn selected_cluster(&self, cx: &Context) -> Option<&ClusterSummary> {
+        let MenuItem::KnownCluster(file) = self.selected(cx)? else { return None };
+        self.cluster(&file)
     }
 
     /// The first check that keeps practice from starting.
@@ -87,19 +97,19 @@ impl Welcome {
         self.checks.iter().find(|check| check.verdict == Verdict::Wrong)
     }
 
-    /// Adds or updates a cluster: the worst first, then the newest. Keeps the user's selection.
-    pub fn add_known_cluster(&mut self, cx: &Context, cluster: ClusterSummary) {
-        let before = self.selected(cx);
+    /// Replaces the list, when the user returns to the page.
+    pub(crate) fn set_clusters(&mut self, cx: &Context, clusters: Vec<ClusterSummary>) {
+        self.known = clusters;
+        if self.selected(cx).is_none() {
+            self.focus.set(self.likeliest(None));
+        }
+    }
 
-        self.known.retain(|listed| listed.name != cluster.name);
-        self.known.push(cluster);
-        self.known.sort_by_key(|cluster| {
-            Reverse((cluster.verdict, cluster.unfinished, cluster.timestamp.clone()))
-        });
-
-        match before {
-            Some(before) if self.has_user_selection => self.select(cx, &before),
-            _ => self.select_most_urgent(cx),
+    /// Updates a cluster in its row, or adds a row at the end.
+    pub(crate) fn on_cluster_found(&mut self, cluster: ClusterSummary) {
+        match self.known.iter_mut().find(|listed| listed.file == cluster.file) {
+            Some(listed) => *listed = cluster,
+            None => self.known.push(cluster),
         }
     }
 
@@ -142,41 +152,62 @@ impl Welcome {
         cx.dialogs.push_back(install);
         Vec::new()
     }
+}
 
-    /// Carries out the choice that Enter was pressed on.
-    fn open_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
-        match self.selected(cx) {
-            Some(MenuItem::OwnServers) => vec![Effect::Open(Destination::Next)],
-            Some(MenuItem::Import) => vec![Effect::Open(Destination::Page(PageId::Import))],
-            Some(MenuItem::Practice) => self.request_practice(cx),
-            Some(MenuItem::ResumeDraft) => {
+fn menu_item(cluster: &ClusterSummary) -> MenuItem {
+    MenuItem::KnownCluster(cluster.file.clone())
+}
+
+impl Form for Welcome {
+    type Id = MenuItem;
+
+    fn controls(&self, cx: &Context) -> Controls<MenuItem> {
+        let choices = self.choices(cx).into_iter();
+        choices.fold(Controls::new(), |controls, (item, title)| controls.entry(item, title, ""))
+    }
+
+    fn focus(&self) -> &Focus<MenuItem> {
+        &self.focus
+    }
+
+    fn activate(&mut self, cx: &mut Context, item: &MenuItem) -> Vec<Effect> {
+        match item {
+            MenuItem::OwnServers => vec![Effect::Open(Destination::Next)],
+            MenuItem::Import => vec![Effect::Open(Destination::Page(PageId::Import))],
+            MenuItem::Practice => self.request_practice(cx),
+            MenuItem::ResumeDraft => {
+                // The draft's row goes away, and this one leads to its answers from now on.
+                self.focus.set(MenuItem::OwnServers);
                 self.unfinished.take().map(|draft| draft.restore(cx)).unwrap_or_default()
             }
             item => {
-                cx.menu_choice = item;
+                cx.menu_choice = Some(match self.selected_cluster(cx) {
+                    Some(ClusterSummary { folder: Folder::Deleted, name, .. }) => {
+                        MenuItem::Forget(name.clone())
+                    }
+                    _ => item.clone(),
+                });
                 vec![Effect::Exit(Exit::MenuChoice)]
             }
         }
     }
-}
 
-fn menu_item(cluster: &ClusterSummary) -> MenuItem {
-    MenuItem::KnownCluster(cluster.name.clone(), cluster.unfinished)
+    fn on_select(&mut self, _: &mut Context, _: &MenuItem) -> Vec<Effect> {
+        self.practice_pending = false;
+        Vec::new()
+    }
 }
-
-crate::ui::screen::input::form::without_controls!(Welcome);
 
 impl Page for Welcome {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = match self.selected(cx) {
-            Some(MenuItem::Practice) => "practice",
-            Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => "start",
-            Some(MenuItem::Watch) => "watch",
-            Some(MenuItem::ResumeDraft | MenuItem::KnownCluster(_, true)) => "continue",
-            Some(MenuItem::Import | MenuItem::Imported(_) | MenuItem::KnownCluster(_, false)) => {
-                "open"
-            }
-            None => "choose",
+        let label = match (self.selected(cx), self.selected_cluster(cx)) {
+            (_, Some(ClusterSummary { folder: Folder::Deleted, .. })) => "forget",
+            (_, Some(ClusterSummary { unfinished: true, .. }))
+            | (Some(MenuItem::ResumeDraft), _) => "continue",
+            (Some(MenuItem::Practice), _) => "practice",
+            (Some(MenuItem::OwnServers), _) => "start",
+            (Some(MenuItem::Watch), _) => "watch",
+            _ => "open",
         };
         vec![
             KeyHint::new(&[Command::Enter], label),
@@ -186,29 +217,17 @@ impl Page for Welcome {
         ]
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let last = self.choices(cx).len().saturating_sub(1);
-        let index = self.choice;
-        self.practice_pending = false;
-        self.has_user_selection |= matches!(command, Command::Up | Command::Down | Command::Enter);
-
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Up => self.choice = index.saturating_sub(1),
-            Command::Down => self.choice = (index + 1).min(last),
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            Command::Enter => return self.open_selected(cx),
-            _ => {}
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
         }
-        Vec::new()
-    }
-
-    fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        self.has_user_selection = true;
-        self.practice_pending = false;
-        mouse::select(&mut self.choice, index)
     }
 
     fn status_line(&self, cx: &Context) -> String {
+        if let Some(cluster) = self.selected_cluster(cx) {
+            return describe_opening(cluster).to_owned();
+        }
         match self.selected(cx) {
             Some(MenuItem::Practice) if self.practice_pending => {
                 "Checking this computer first. Practice starts right after.".to_owned()
@@ -219,17 +238,6 @@ impl Page for Welcome {
                 format!("Practice cannot start here yet: ✗ shows what to do.{demo}")
             }
             Some(MenuItem::ResumeDraft) => "Continues with all your answers.".to_owned(),
-            Some(MenuItem::KnownCluster(name, _))
-                if self.known.iter().any(|k| k.name == name && k.is_switched_off) =>
-            {
-                "Starts the machines, then checks every node and member.".to_owned()
-            }
-            Some(MenuItem::KnownCluster(_, true)) => {
-                "Checks every machine, then asks you. Finished steps are not repeated.".to_owned()
-            }
-            Some(MenuItem::KnownCluster(..)) => {
-                "Checks every node and member. Changes nothing.".to_owned()
-            }
             _ => "Looking around changes nothing. quorate asks before it installs anything."
                 .to_owned(),
         }
@@ -260,6 +268,19 @@ impl Page for Welcome {
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
         vec![(StepStatus::Current, "Welcome")]
+    }
+}
+
+/// What Enter does on a cluster's row.
+fn describe_opening(cluster: &ClusterSummary) -> &'static str {
+    if cluster.folder == Folder::Deleted {
+        "Removes it from this list. Changes no machine."
+    } else if cluster.is_switched_off {
+        "Starts the machines, then checks every node and member."
+    } else if cluster.unfinished {
+        "Checks every machine, then asks you. Finished steps are not repeated."
+    } else {
+        "Checks every node and member. Changes nothing."
     }
 }
 

@@ -1,24 +1,24 @@
 //! Draws the main menu with time estimates, and the known clusters.
 
-use std::path::Path;
-
 use ratatui::{
     style::Style,
     text::{Line, Span},
 };
 
 use crate::{
-    app::known_clusters::ClusterSummary,
+    app::{cluster_list::Folder, known_clusters::ClusterSummary},
+    base::sanitize,
     cluster::fault_tolerance,
     event::words::{capitalize, number},
+    logic::script::quote,
     pki::Verdict,
-    runtime::practice::{self, Check},
+    runtime::practice::Check,
     ui::screen::{
         Context, MenuItem,
-        input::mouse::Target,
         navigation::wizard,
         pages::welcome::Welcome,
         widgets::{
+            form::FormView,
             header::cells,
             layout::split_left,
             logo,
@@ -39,21 +39,19 @@ const CHECK_INDENT: usize = 15;
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let choices = page.choices(cx);
-    let fixed_items = choices.iter().take_while(|choice| is_fixed_item(choice)).count();
+    let fixed_items = choices.iter().take_while(|(item, _)| is_fixed_item(item)).count();
     if writer.rows_left() >= logo::ROWS + fixed_items + DETAIL_ROWS + 4 {
         draw_banner(cx, theme, &mut writer, choices.len() == fixed_items);
     }
 
-    let panel = Panel::new("Start").active(page.choice < fixed_items);
-    let mut menu = panel.around(theme, &mut writer, fixed_items);
-    for (index, choice) in choices.iter().take(fixed_items).enumerate() {
-        cx.add_target(menu.next_row(), Target::Entry(index));
-        menu.line(menu_line(page, cx, choice, index == page.choice, menu.width(), theme));
-    }
+    let (start, clusters) = choices.split_at(fixed_items);
+    let panel =
+        Panel::new("Start").active(page.selected(cx).is_some_and(|item| is_fixed_item(&item)));
+    draw_rows(page, cx, theme, &mut panel.around(theme, &mut writer, fixed_items), start);
 
     // Failed checks and their remedies get all the rows that are left.
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
-        draw_clusters(page, cx, theme, &mut writer, &choices, fixed_items);
+        draw_clusters(page, cx, theme, &mut writer, clusters);
     }
 
     // The height does not depend on the choice, so that the frame stays in place.
@@ -74,7 +72,7 @@ fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWrit
         Some(MenuItem::Import | MenuItem::Imported(_)) => ("What you need", &IMPORT_HELP),
         Some(MenuItem::Watch) => ("What you need", &WATCH_HELP),
         Some(MenuItem::ResumeDraft) => ("Where you left off", &RESUME_HELP),
-        Some(MenuItem::KnownCluster(..)) => {
+        Some(MenuItem::KnownCluster(_) | MenuItem::Forget(_)) => {
             return draw_cluster_details(page, cx, theme, &mut writer);
         }
         Some(MenuItem::Practice) | None => {
@@ -119,17 +117,17 @@ fn draw_clusters(
     cx: &Context,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
-    choices: &[MenuItem],
-    fixed_items: usize,
+    choices: &[(MenuItem, String)],
 ) {
-    let rest = choices.len() - fixed_items;
+    let rest = choices.len();
     if rest == 0 {
         return;
     }
 
-    let selected = page.choice;
+    let selected = page.selected(cx);
+    let selected = choices.iter().position(|(item, _)| Some(item) == selected.as_ref());
     let below = DETAIL_ROWS + usize::from(FRAME_ROWS);
-    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), below);
+    let visible = writer.visible(rest, selected.unwrap_or_default(), below);
     let more = match (visible.start, rest - visible.end) {
         (0, 0) => String::new(),
         (0, more) => format!("{more} more below"),
@@ -137,20 +135,29 @@ fn draw_clusters(
         (above, more) => format!("{above} more above and {more} below"),
     };
 
-    let panel = Panel::new("Your clusters").summary(more).active(selected >= fixed_items);
+    let panel = Panel::new("Your clusters").summary(more).active(selected.is_some());
     let mut writer = panel.around(theme, writer, visible.len());
-    for (index, choice) in
-        choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
-    {
-        cx.add_target(writer.next_row(), Target::Entry(index));
-        writer.line(menu_line(page, cx, choice, index == selected, writer.width(), theme));
+    draw_rows(page, cx, theme, &mut writer, choices.get(visible).unwrap_or_default());
+}
+
+fn draw_rows(
+    page: &Welcome,
+    cx: &Context,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    choices: &[(MenuItem, String)],
+) {
+    let form = FormView::new(page, cx, theme);
+    for choice @ (item, _) in choices {
+        form.target(writer.next_row(), item);
+        writer.line(menu_line(page, cx, choice, form.has_focus(item), writer.width(), theme));
     }
 }
 
 fn menu_line(
     page: &Welcome,
     cx: &Context,
-    choice: &MenuItem,
+    (choice, title): &(MenuItem, String),
     selected: bool,
     width: usize,
     theme: &Theme,
@@ -159,32 +166,26 @@ fn menu_line(
     let mut line = Line::from(pointer);
 
     let machines = format!("{} disposable Debian machines", number(cx.machine_count()));
-    let (title, text, duration) = match choice {
-        MenuItem::Practice if page.has_machines() => {
-            ("Practice on this computer", "continue where you left off", "")
-        }
-        MenuItem::Practice => ("Practice on this computer", machines.as_str(), "~2 min"),
-        MenuItem::OwnServers => {
-            ("Set up your own servers", "or your course's machines, over SSH", "~5 min")
-        }
-        MenuItem::Import => {
-            ("Open an existing cluster", "from one SSH login; changes nothing", "~1 min")
-        }
-        MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~1 min"),
+    let (text, duration) = match choice {
+        MenuItem::Practice if page.has_machines() => ("continue where you left off", ""),
+        MenuItem::Practice => (machines.as_str(), "~2 min"),
+        MenuItem::OwnServers => ("or your course's machines, over SSH", "~5 min"),
+        MenuItem::Import => ("from one SSH login; changes nothing", "~1 min"),
+        MenuItem::Watch => ("no machines, no network, no root", "~1 min"),
         MenuItem::ResumeDraft => {
-            line.extend(draft_spans(page, style, theme));
+            line.extend(draft_spans(page, title, style, theme));
             return line;
         }
-        MenuItem::KnownCluster(name, _) => {
-            if let Some(cluster) = page.known.iter().find(|cluster| cluster.name == *name) {
+        MenuItem::KnownCluster(file) => {
+            if let Some(cluster) = page.cluster(file) {
                 line.extend(cluster_spans(page, cluster, style, width, theme));
             }
             return line;
         }
-        MenuItem::NewCluster(_) | MenuItem::Imported(_) => return line,
+        MenuItem::NewCluster(_) | MenuItem::Imported(_) | MenuItem::Forget(_) => return line,
     };
 
-    line.push_span(Span::styled(title, style));
+    line.push_span(Span::styled(title.clone(), style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
     if line.width() + text::width(text) + duration.len() < width {
         let style = if selected { theme.plain } else { theme.dim };
@@ -194,13 +195,13 @@ fn menu_line(
     line
 }
 
-fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
+fn draft_spans(page: &Welcome, title: &str, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let Some(draft) = &page.unfinished else { return Vec::new() };
     // The wizard's last page appears only if a node has a firewall, so it does not count until the
     // user has reached it.
     let pages = wizard::PAGES.len() - usize::from(draft.done < wizard::PAGES.len() - 1);
     let message = format!("{} of {pages} pages answered", draft.done.min(pages));
-    let title = format!("Continue {} ", draft.name());
+    let title = format!("{title} ");
     let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));
     vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
 }
@@ -219,10 +220,6 @@ fn cluster_spans(
     width: usize,
     theme: &Theme,
 ) -> Vec<Span<'static>> {
-    let symbol = match known.verdict {
-        Verdict::Ok if known.unfinished => Span::raw("·"),
-        verdict => theme.verdict(verdict),
-    };
     let mode = if known.practice { "PRACTICE" } else { "LIVE" };
     let (name_width, available) = cluster_columns(page, width);
     let name = text::fit_end(known.name.as_str(), name_width - 1);
@@ -235,10 +232,17 @@ fn cluster_spans(
         Span::styled(name, style),
         pad.into(),
         theme.muted(format!("{mode:<10}")),
-        symbol,
+        symbol(known, theme),
         format!(" {summary}").into(),
         theme.muted(text::align_right(time, spare)),
     ]
+}
+
+fn symbol(known: &ClusterSummary, theme: &Theme) -> Span<'static> {
+    match known.verdict {
+        Some(verdict) if verdict != Verdict::Ok || !known.unfinished => theme.verdict(verdict),
+        _ => theme.muted("·"),
+    }
 }
 
 /// Draws the prerequisite checks. Failed ones come first, each with its remedy.
@@ -287,32 +291,32 @@ fn draw_check(
 }
 
 fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let Some(MenuItem::KnownCluster(name, unfinished)) = page.selected(cx) else { return };
-    let Some(known) = page.known.iter().find(|cluster| cluster.name == name) else { return };
-    let mut writer = Panel::new(format!("Open {name}")).fill(theme, writer, 0);
+    let Some(known) = page.selected_cluster(cx) else { return };
+    let is_deleted = known.folder == Folder::Deleted;
+    let verb = if is_deleted { "Forget" } else { "Open" };
+    let mut writer = Panel::new(format!("{verb} {}", known.name)).fill(theme, writer, 0);
     if text::width(&known.summary) > cluster_columns(page, writer.width()).1 {
-        writer.message(theme.verdict(known.verdict), &known.summary);
+        writer.message(symbol(known, theme), &known.summary);
     }
 
-    let (checks, command) = if unfinished {
-        ("every machine, then asks before it changes anything", "quorate up")
+    let command = if is_deleted {
+        ("If moved", "open it with: quorate FOLDER".to_owned())
     } else {
-        ("every node and member; changes nothing", "quorate check")
+        ("Same as", format!("quorate {}", opening_argument(known)))
     };
-    // A practice cluster outside the default folder is opened by its path, not by its name.
-    let default_dir = practice::Options::default().dir;
-    let custom_dir =
-        Path::new(&known.file).parent().filter(|dir| known.practice && *dir != default_dir);
-    let cluster_arg = custom_dir.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
-
     let indent = " ".repeat(10);
-    for (label, message) in [
-        ("Checks", checks.to_owned()),
-        ("Same as", format!("{command} {cluster_arg}")),
-        ("File", known.file.clone()),
-    ] {
+    for (label, message) in [("File", known.file.display().to_string()), command] {
+        let message = sanitize::text(&message);
         writer.put(0, theme.muted(label));
         writer.wrapped(&indent, &indent, &message, theme.plain);
+    }
+}
+
+/// `quorate practice` is a command, which means the machines in the default folder.
+fn opening_argument(known: &ClusterSummary) -> String {
+    match known.file.parent() {
+        Some(dir) if known.argument == "practice" => quote(&dir.to_string_lossy()).into_owned(),
+        _ => quote(&known.argument).into_owned(),
     }
 }
 
