@@ -31,7 +31,7 @@ fn a_step_in_the_persons_own_hands() {
         let ways = model.pages.guided.choices(&model);
         let hand =
             ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
-        (0..hand).for_each(|_| key(&mut model, KeyCode::Down));
+        (0..hand).for_each(|_| key(&mut model, KeyCode::Right));
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
         let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { .. }), ..] =
             effects.as_slice()

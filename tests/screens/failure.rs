@@ -192,7 +192,7 @@ fn everything_is_taken_back_once_the_clusters_name_is_typed() {
 #[test]
 fn a_bundle_is_written_and_said_where() {
     let mut model = failure();
-    let effects = update(&mut model, Msg::Key(KeyCode::Char('b').into()));
+    let effects = super::letter(&mut model, 'b');
     assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Bundle))]));
     let how = Ok("/home/ops/quorate-help-icc-etcd".to_owned());
     update(
@@ -212,10 +212,10 @@ fn a_bundle_is_written_and_said_where() {
 #[test]
 fn a_mark_is_typed() {
     let mut model = failure();
-    key(&mut model, KeyCode::Char('m'));
+    super::letter(&mut model, 'm');
     assert!(text(&model).contains("Bookmark this moment"));
     assert!(typed(&mut model, "").is_empty());
-    key(&mut model, KeyCode::Char('m'));
+    super::letter(&mut model, 'm');
     let effects = typed(&mut model, "the mirror");
     assert!(
         matches!(effects.as_slice(), [Effect::Send(RunCommand::Bookmark(word))] if word == "the mirror")

@@ -74,7 +74,7 @@ fn a_repair_shows_its_own_step_and_enter_approves_only_that() {
 #[test]
 fn by_hand_opens_the_shell_on_the_node_that_the_engine_names() {
     let mut model = at_first_change();
-    key(&mut model, KeyCode::Down);
+    key(&mut model, KeyCode::Right);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert_eq!(
         approvals(effects),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
+use crossterm::event::KeyCode::{self, Char, Enter, Esc, F, Right};
 use quorate::{
     event::RunEvent,
     logic::{record::Record, run_view::RunView},
@@ -119,7 +119,8 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         for (row, cells) in lived.iter().enumerate().take(most) {
             assert!(filmed.get(row) == Some(cells), "film, {ms} ms, row {row}: {page:?}");
             // A replay has its own header, sidebar and footer, and an empty row for the menu.
-            let is_menu = row == usize::from(window.1) - 3 && cells.contains('▸');
+            let is_menu = row == usize::from(window.1) - 3
+                && (cells.contains('▸') || cells.contains("  Leave "));
             let body = (1..usize::from(window.1) - 2).contains(&row) && window.0 < 108 && !is_menu;
             assert!(!body || again.get(row) == Some(cells), "replay, {ms} ms, row {row}: {page:?}");
         }
@@ -148,7 +149,7 @@ fn a_run_at_once_is_shown_again_and_filmed_as_it_was() {
 #[test]
 fn a_run_step_by_step_is_shown_again_and_filmed_as_it_was() {
     // The second choice opens the shell, and F2 returns to the lesson.
-    let by_hand: &[KeyCode] = &[Down, Enter, F(2)];
+    let by_hand: &[KeyCode] = &[Right, Enter, F(2)];
     let keys: &[(u64, &[KeyCode])] = &[
         (800, &[Enter, Enter]),
         (820, by_hand),

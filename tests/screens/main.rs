@@ -134,6 +134,13 @@ fn key(model: &mut Model, code: KeyCode) {
     update(model, Msg::Key(code.into()));
 }
 
+/// Presses a letter, and pauses so that it cannot be the beginning of a word.
+fn letter(model: &mut Model, ch: char) -> Vec<Effect> {
+    let mut effects = update(model, Msg::Key(KeyCode::Char(ch).into()));
+    effects.extend(update(model, Msg::Tick(model.now + std::time::Duration::from_millis(500))));
+    effects
+}
+
 /// Moves right to the menu entry with this label, also if it is under *More*.
 #[track_caller]
 fn select_entry(model: &mut Model, label: &str) {

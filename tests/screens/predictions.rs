@@ -190,7 +190,7 @@ fn operators_are_never_asked() {
 #[test]
 fn a_replay_has_the_question_and_the_answer() {
     let mut lab = Lab::guided(RunMode::Practice);
-    lab.send(Msg::Key(KeyCode::Tab.into()));
+    lab.send(Msg::Key(KeyCode::Down.into()));
     lab.press('2');
     let frame = render_still(&lab.log, u64::MAX, &RenderOptions::default());
     let frame: String = frame.content.iter().map(Cell::symbol).collect();

@@ -28,7 +28,7 @@ fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
     (model.mode, model.capabilities.shell) = (mode, true);
     let choices = model.pages.guided.choices(&model);
     let by_hand = choices.iter().position(|choice| matches!(choice, GuidedChoice::ByHand(_)));
-    (0..by_hand.expect("a choice")).for_each(|_| key(&mut model, KeyCode::Down));
+    (0..by_hand.expect("a choice")).for_each(|_| key(&mut model, KeyCode::Right));
     let keys = [KeyCode::Enter, KeyCode::F(2)].into_iter().chain(keys.iter().copied());
     let output = (0..).zip(OUTPUT.bytes()).flat_map(|(ms, byte)| {
         [Msg::Shell(vec![byte]), Msg::Tick(Duration::from_millis(1000 + ms))]
@@ -90,7 +90,7 @@ fn a_bookmark_can_be_set_on_every_page_of_a_run_but_not_while_typing_in_its_shel
     model.capabilities.shell = true;
     for page in [Guided, Review, Run, Cluster, Drill, Exercises, Changes, Backups, ByHand] {
         model.page = page;
-        key(&mut model, KeyCode::Char('m'));
+        super::letter(&mut model, 'm');
         key(&mut model, KeyCode::Char('m'));
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
         let is_mark = |effect: &Effect| matches!(effect, Effect::Send(RunCommand::Bookmark(name)) if name == "m");

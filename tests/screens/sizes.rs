@@ -151,7 +151,7 @@ fn by_hand(in_shell: bool) -> Model {
     let ways = model.pages.guided.choices(&model);
     let hand =
         ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
-    (0..hand).for_each(|_| key(&mut model, KeyCode::Down));
+    (0..hand).for_each(|_| key(&mut model, KeyCode::Right));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(effects.iter().any(|effect| matches!(effect, Effect::OpenShell { .. })));
     update(&mut model, Msg::Shell(b"root@icc-etcd-1:~# ls /etc/etcd\r\nca.pem\r\n".to_vec()));

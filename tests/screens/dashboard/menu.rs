@@ -125,6 +125,9 @@ fn each_user_gets_six_entries_and_reaches_the_others_under_more() {
         let all = choices(&scene.model);
         assert!(all.contains(&ClusterAction::Drill) && all.contains(&ClusterAction::Replay));
         for action in all {
+            if crate::ui_text(&scene.model).contains("▸ More") {
+                assert!(press(&mut scene, KeyCode::Enter).is_empty());
+            }
             assert_shows(&scene.model, &[&format!("▸ {}", action.title(&scene.model))], &[]);
             assert!(entries(&scene).len() <= 6);
             press(&mut scene, KeyCode::Right);

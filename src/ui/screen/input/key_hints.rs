@@ -99,7 +99,8 @@ pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
 
 fn page_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(replay) = &model.replay {
-        return replay::key_hints(model, replay);
+        let help = KeyHint::new(&[Command::Help], "help");
+        return replay::key_hints(model, replay).into_iter().chain([help]).collect();
     }
 
     let mut key_hints = model.current_page().key_hints(model);

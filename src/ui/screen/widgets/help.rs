@@ -19,7 +19,10 @@ use crate::{
     logic::training::lesson,
     ui::screen::{
         Model,
-        input::{key_hints, keymap::KEYS},
+        input::{
+            key_hints,
+            keymap::{Command, KEYS},
+        },
     },
 };
 
@@ -120,6 +123,8 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
             continue;
         };
         let label = match hint.help_for(key.command) {
+            // Every page takes all movement keys. Those that it has no word for are obvious.
+            "" if hint.commands == Command::MOVEMENTS => continue,
             "" => key.description,
             label => label,
         };

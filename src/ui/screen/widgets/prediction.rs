@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// In a smaller body, the page needs all its rows.
-const MIN_BODY: (u16, u16) = (80, 19);
+const MIN_BODY: (u16, u16) = (80, 18);
 const MAX_RESULT_ROWS: usize = 5;
 
 /// A line, and the widths of the answers that it ends with.
