@@ -272,6 +272,7 @@ fn to_spec(answers: &NewCluster, etcd: Etcd) -> Spec {
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
+    complete_paths(&mut cluster.login);
     for member in &mut cluster.members {
         complete_paths(&mut member.login);
     }

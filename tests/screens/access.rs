@@ -1,264 +1,201 @@
-//! The Access page: the table of host keys, and the field for secrets.
+//! The Access step. The helpers play the part of three machines' logins.
 
-use std::{net::IpAddr, time::Duration};
+pub(super) mod host_keys;
+pub(super) mod login;
 
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::Address,
     runtime::ssh::{
-        connect::{AuthMethod, RootAccess},
+        connect::RootAccess,
         host_keys::EntryLocation,
-        prompt::{HostKeyStatus, PresentedHostKey, Prompt},
+        prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
         ssh_config::UserSource,
     },
     ui::screen::{
-        JobResult, Model, Msg, PageId,
+        Context, Effect, Job, JobResult, Model, Msg, PageId,
         answers::nodes::{LoginResult, LoginStage},
         update,
     },
 };
 
-use super::{
-    draw, key, snapshot, ui_text,
-    wizard::{logged_in, nodes, welcome},
-};
+use super::{key, ui_text, wizard::logged_in};
 
-const FINGERPRINTS: [&str; 5] = [
-    "SHA256:OLTmUuRNp/I3DZ4mDicTZVCko6bQf1wMMy+LEiQIP9I",
-    "SHA256:K5AviRHoGBj4yZ1dXZgxlXUE2Q6UXeLo9U7ngcx19jY",
-    "SHA256:2FCZCVqjABZaZwNvm1QNa48L4hEkF5w92fc4F85uEY0",
+const FINGERPRINTS: [&str; 4] = [
+    "SHA256:1e80gvfWyvEB8piZATnv2L0iDSjI7C6CMXuXIdMj8Zk",
+    "SHA256:gAEjC8cpB6IioyQvovU2HdWbZsRd1ZS0eIWggWj1en4",
+    "SHA256:a4cZXuHgf9uwSCy94H2afGTqlnt1n327YUXHTbiRS5E",
     "SHA256:vX0m9n4WqjL2hT8cRk5sYb1uEo7iPz3aGd6fJtNlQxA",
-    "SHA256:e4RkTqY7nHs0WbZl9UvCm2xJdP8gFi5oAa1QzKtLh3M",
 ];
 
-fn tried(model: &mut Model, last: u8, tried: LoginResult) {
-    let address = format!("198.18.30.{last}").parse().expect("an address");
-    update(model, Msg::Done(JobResult::LoginFinished { address, login: tried }));
+fn host(machine: usize) -> String {
+    format!("192.0.2.1{machine}")
 }
 
-fn new_key() -> LoginResult {
-    LoginResult::Failed {
-        stage: LoginStage::NewKey,
-        reason: "its host key is not known".to_owned(),
+fn address(machine: usize) -> Address {
+    host(machine).parse().expect("an address")
+}
+
+/// Types one key at a time. `\n` is Enter.
+fn type_keys(model: &mut Model, keys: &str) -> Vec<Effect> {
+    let code = |ch| match ch {
+        '\n' => KeyCode::Enter,
+        '\t' => KeyCode::Tab,
+        '\x1b' => KeyCode::Esc,
+        '↑' => KeyCode::Up,
+        '←' => KeyCode::Left,
+        '⌫' => KeyCode::Backspace,
+        _ => KeyCode::Char(ch),
+    };
+    keys.chars().flat_map(|ch| update(model, Msg::Key(code(ch).into()))).collect()
+}
+
+#[track_caller]
+fn assert_shows(model: &Model, text: &str) {
+    assert!(ui_text(model).contains(text), "no {text:?} in\n{}", ui_text(model));
+}
+
+/// Each reply, as its prompt's ID and the answer.
+fn replies(effects: &[Effect]) -> Vec<String> {
+    let describe = |effect: &Effect| {
+        let Effect::Reply { id, reply } = effect else { return None };
+        Some(match reply {
+            Reply::Yes => format!("{id} yes"),
+            Reply::No => format!("{id} no"),
+            Reply::Secret(secret) => format!("{id} {}", String::from_utf8_lossy(secret.reveal())),
+        })
+    };
+    effects.iter().filter_map(describe).collect()
+}
+
+/// The user of each login that is started.
+fn login_users(effects: &[Effect]) -> Vec<Option<&str>> {
+    let users = effects.iter().filter_map(|effect| match effect {
+        Effect::Job(Job::TryLogin(request)) => Some(request.cluster.login.user.as_deref()),
+        _ => None,
+    });
+    users.collect()
+}
+
+fn ask(model: &mut Model, id: u64, prompt: Prompt) -> Vec<String> {
+    replies(&update(model, Msg::Prompt { id, prompt }))
+}
+
+fn key_prompt(host: &str, fingerprint: &str) -> Prompt {
+    Prompt::HostKey {
+        host: host.to_owned(),
+        address: None,
+        key_type: "ssh-ed25519".to_owned(),
+        fingerprint: fingerprint.to_owned(),
+        replaces: None,
     }
 }
 
-fn saw(model: &mut Model, last: u8, fingerprint: &str, status: HostKeyStatus) {
-    let user = ("ops".to_owned(), UserSource::Config("/home/ops/.ssh/config".into()));
-    saw_as(model, last, fingerprint, status, user);
+fn show_key(model: &mut Model, machine: usize, status: HostKeyStatus) -> Vec<String> {
+    let key = PresentedHostKey {
+        host: host(machine),
+        address: Some(address(machine).ip()),
+        key_type: "ssh-ed25519".to_owned(),
+        fingerprint: FINGERPRINTS[machine - 1].to_owned(),
+        status,
+        user: Some(("kim".to_owned(), UserSource::LocalUser)),
+    };
+    replies(&update(model, Msg::HostKey(key)))
 }
 
-fn saw_as(
-    model: &mut Model,
-    last: u8,
-    fingerprint: &str,
-    status: HostKeyStatus,
-    user: (String, UserSource),
-) {
-    let address: Option<IpAddr> = format!("198.18.30.{last}").parse().ok();
-    update(
-        model,
-        Msg::HostKey(PresentedHostKey {
-            host: format!("198.18.30.{last}"),
-            address,
-            key_type: "ssh-ed25519".to_owned(),
-            fingerprint: fingerprint.to_owned(),
-            status,
-            user: Some(user),
-        }),
-    );
+/// The prompt's ID is the machine's number.
+fn ask_about_key(model: &mut Model, machine: usize) -> Vec<String> {
+    ask(model, machine as u64, key_prompt(&host(machine), FINGERPRINTS[machine - 1]))
 }
 
 fn known_hosts(line: usize) -> EntryLocation {
     EntryLocation { file: "/home/ops/.ssh/known_hosts".into(), line }
 }
 
-/// The Access page with two known host keys and three new ones.
-pub(super) fn access() -> Model {
-    let mut model = nodes();
-    model.home = Some("/home/ops".into());
-    key(&mut model, KeyCode::Enter);
-    saw(&mut model, 32, FINGERPRINTS[3], HostKeyStatus::Known(known_hosts(7)));
-    saw(&mut model, 34, FINGERPRINTS[4], HostKeyStatus::Known(known_hosts(12)));
-    tried(&mut model, 35, new_key());
-    tried(&mut model, 36, new_key());
-    model.answers.nodes.form.focus = model.answers.nodes.form.fields.len();
-    key(&mut model, KeyCode::Enter);
-    assert_eq!(model.page, PageId::Access);
-    for (id, (last, fingerprint)) in (0..).zip([33, 35, 36].into_iter().zip(FINGERPRINTS)) {
-        saw(&mut model, last, fingerprint, HostKeyStatus::New);
-        let ask = Prompt::HostKey {
-            host: format!("198.18.30.{last}"),
-            address: None,
-            key_type: "ssh-ed25519".to_owned(),
-            fingerprint: fingerprint.to_owned(),
-            replaces: None,
-        };
-        update(&mut model, Msg::Prompt { id, prompt: ask });
-    }
-    update(&mut model, Msg::Tick(Duration::from_millis(40_300)));
-    model
+fn show_known_key(model: &mut Model, machine: usize) -> Vec<String> {
+    show_key(model, machine, HostKeyStatus::Known(known_hosts(machine)))
 }
 
-/// The Access page with all host keys accepted, prompting for a password again.
-pub(super) fn password() -> Model {
-    let mut model = access();
-    update(&mut model, Msg::Paste(FINGERPRINTS.join("\n")));
-    let (user, host) = ("ops".to_owned(), "198.18.30.33".to_owned());
-    update(
-        &mut model,
-        Msg::Prompt {
-            id: 9,
-            prompt: Prompt::SudoPassword {
-                owner: String::clone(&user),
-                user,
-                host,
-                is_retry: true,
-            },
-        },
+fn finish(model: &mut Model, machine: usize, login: LoginResult) -> Vec<Effect> {
+    update(model, Msg::Done(JobResult::LoginFinished { address: address(machine), login }))
+}
+
+fn fail(model: &mut Model, machine: usize, stage: LoginStage) -> Vec<Effect> {
+    let reason = format!(
+        "{} rejected the login as kim: tried the key ~/.ssh/id_ed25519; the server accepts publickey",
+        host(machine)
     );
-    "xyzzy".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
+    finish(model, machine, LoginResult::Failed { stage, reason })
+}
+
+fn let_in(model: &mut Model) -> Vec<Effect> {
+    (1..=3).flat_map(|n| finish(model, n, logged_in(RootAccess::Sudo, 11, None))).collect()
+}
+
+/// The Nodes page with three addresses, whose logins are running.
+fn nodes_page() -> Model {
+    let home = Some("/home/ops".into());
+    let mut model = Model::from(Context { page: PageId::Nodes, home, ..Context::default() });
+    update(&mut model, Msg::Paste((1..=3).map(|machine| host(machine) + "\n").collect()));
+    model
+}
+
+/// The user has continued before any machine has answered.
+fn connecting() -> Model {
+    let mut model = nodes_page();
+    key(&mut model, KeyCode::Enter);
     model
 }
 
 #[test]
-fn keys_are_compared_at_once() {
-    snapshot("access", access());
-    let mut model = access();
-    key(&mut model, KeyCode::Char('w'));
-    snapshot("access-why", model);
-    let mut model = access();
+fn both_pages_are_skipped_if_there_is_nothing_to_ask_and_back_reaches_them() {
+    let mut model = nodes_page();
+    show_known_key(&mut model, 1);
+    let_in(&mut model);
     key(&mut model, KeyCode::Enter);
-    snapshot("access-compare", model);
-    let mut model = access();
-    let text = format!(
-        "root@icc-etcd-2:~# ssh-keygen -lf x\n256 {} root@icc-etcd-2 (ED25519)\n\
-                        256 SHA256:{} root@icc-etcd-4 (ED25519)",
-        FINGERPRINTS[0],
-        "A".repeat(43)
-    );
-    update(&mut model, Msg::Paste(text));
-    snapshot("access-pasted", model);
-}
+    assert_shows(&model, "✓ Access ─ ▸ Certificates");
 
-#[test]
-fn a_changed_key_shows_both_and_the_line() {
-    let mut model = access();
-    let known = FINGERPRINTS[1].to_owned();
-    saw(
-        &mut model,
-        36,
-        FINGERPRINTS[2],
-        HostKeyStatus::Changed { location: known_hosts(9), known },
-    );
-    let reason = "its host key is another one".to_owned();
-    tried(&mut model, 36, LoginResult::Failed { stage: LoginStage::ChangedKey, reason });
-    for _ in 0..3 {
-        key(&mut model, KeyCode::Down);
+    for page in [PageId::Access, PageId::HostKeys, PageId::Nodes] {
+        key(&mut model, KeyCode::Esc);
+        let_in(&mut model);
+        assert_eq!(model.page, page);
     }
-    key(&mut model, KeyCode::Enter);
-    snapshot("access-changed", model);
 }
 
 #[test]
-fn secrets_are_asked_for_on_the_page_and_never_shown() {
-    let model = password();
-    let shown = ui_text(&model);
-    assert!(!shown.contains("xyz") && shown.contains("•••••"), "{shown}");
-    snapshot("access-password", model);
-    let mut model = password();
-    key(&mut model, KeyCode::Enter);
-    for last in [33, 35, 36] {
-        tried(&mut model, last, logged_in(RootAccess::SudoPassword, 11, None));
-    }
-    snapshot("access-done", model);
+fn running_logins_are_awaited_and_then_the_step_is_skipped() {
+    let mut model = connecting();
+    assert_shows(&model, "Logging in to the machines.");
+    let effects = let_in(&mut model);
+    assert_eq!(model.page, PageId::Certificates);
+    assert!(effects.iter().any(|effect| matches!(effect, Effect::AcceptPrompts(false))));
 }
 
 #[test]
-fn what_is_typed_survives_a_resize() {
-    let mut model = password();
-    for (columns, rows) in [(60, 16), (120, 40), (40, 10), (80, 24)] {
-        update(&mut model, Msg::Resized(columns, rows));
-        draw(&model, columns, rows);
-    }
-    assert!(ui_text(&model).contains("•••••"));
+fn an_unreachable_machine_holds_nothing_up_but_access_is_not_done() {
+    let mut model = nodes_page();
+    let_in(&mut model);
+    fail(&mut model, 3, LoginStage::Connect);
+    key(&mut model, KeyCode::Enter);
+    assert_shows(&model, "─ Access ─ ▸ Certificates");
 }
 
 #[test]
-fn machines_that_show_the_same_key_are_pointed_out() {
-    let mut model = access();
-    saw(&mut model, 34, FINGERPRINTS[3], HostKeyStatus::Known(known_hosts(12)));
-    snapshot("access-twins", model);
-}
-
-/// The Access page after the servers have rejected the local user name.
-fn refused() -> Model {
-    let mut model = pasted("198.18.30.32 198.18.30.33 198.18.30.34");
-    let refuse = |model: &mut Model| {
-        for (last, fingerprint) in [32, 33, 34].into_iter().zip(FINGERPRINTS) {
-            let known = HostKeyStatus::Known(known_hosts(last.into()));
-            saw_as(model, last, fingerprint, known, ("kim".to_owned(), UserSource::LocalUser));
-            let reason = format!(
-                "198.18.30.{last} rejected the login as kim: tried key ~/.ssh/id_ed25519; the \
-                 server accepts \
-                 publickey, password"
-            );
-            tried(model, last, LoginResult::Failed { stage: LoginStage::Login, reason });
-        }
-    };
-    refuse(&mut model);
-    key(&mut model, KeyCode::Enter);
-    assert_eq!(model.page, PageId::Access);
-    refuse(&mut model);
-    model
-}
-
-fn pasted(text: &str) -> Model {
-    let mut model = welcome();
-    key(&mut model, KeyCode::Down);
-    key(&mut model, KeyCode::Enter);
-    update(&mut model, Msg::Paste(text.to_owned()));
-    model
+fn a_login_that_could_not_ask_is_retried_once() {
+    let mut model = connecting();
+    assert_eq!(login_users(&fail(&mut model, 1, LoginStage::Login)), [None]);
+    assert!(fail(&mut model, 1, LoginStage::Login).is_empty());
+    assert_eq!(login_users(&type_keys(&mut model, "\n\n")), [None], "Continue tries again");
 }
 
 #[test]
-fn a_refused_name_is_answered_with_another_one() {
-    snapshot("access-refused", refused());
-    let typed = || {
-        let mut model = refused();
-        "debian".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
-        model
-    };
-    snapshot("access-login", typed());
-    let mut model = typed();
-    key(&mut model, KeyCode::Enter);
-    for last in 32..=34 {
-        tried(&mut model, last, logged_in(RootAccess::Sudo, 11, None));
-    }
-    snapshot("access-as-typed", model);
-    // If not all errors fit, the selected machine's error is shown.
-    let mut model = refused();
-    (0..4).for_each(|_| key(&mut model, KeyCode::Up));
-    (0..2).for_each(|_| key(&mut model, KeyCode::Down));
-    snapshot("access-reason", model);
-    snapshot("nodes-login", pasted("debian@198.18.30.32\ndebian@198.18.30.33"));
-}
+fn leaving_the_step_leaves_no_login_waiting() {
+    let drops_prompts =
+        |effects: &[Effect]| effects.iter().any(|e| matches!(e, Effect::AcceptPrompts(false)));
+    let mut model = host_keys::new_keys();
+    assert!(drops_prompts(&type_keys(&mut model, "\x1b")));
+    assert_eq!(model.page, PageId::Nodes);
 
-#[test]
-fn a_login_that_began_before_the_page_and_waited_at_a_prompt_has_no_time() {
-    let mut model = password();
-    model.answers.access.attempted.clear();
-    let login = LoginResult::LoggedIn {
-        user: "ops".to_owned(),
-        auth_method: AuthMethod::Password,
-        root: RootAccess::Sudo,
-        took_ms: Some(27_500),
-        facts: None,
-        caller: None,
-    };
-    tried(&mut model, 33, login);
-
-    let stored =
-        &model.answers.nodes.logins[&"198.18.30.33".parse::<Address>().expect("an address")];
-    assert!(matches!(stored, LoginResult::LoggedIn { took_ms: None, .. }));
+    let late = Msg::Prompt { id: 5, prompt: key_prompt(&host(1), FINGERPRINTS[0]) };
+    assert!(drops_prompts(&update(&mut model, late)) && model.dialogs.is_empty());
 }

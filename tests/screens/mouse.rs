@@ -51,7 +51,7 @@ fn a_click_selects_an_entry_on_every_page_that_has_some() {
     for (page, label, selected) in [
         (PageId::Welcome, "Set up your own", "▸ Set up your own"),
         (PageId::Nodes, "icc-etcd-2", "▸ 2"),
-        (PageId::Access, "Log in as", "▸ Log in as"),
+        (PageId::Access, "User", "▸ User"),
         (PageId::Certificates, "Other folder", "▸ Other folder"),
         (PageId::Etcd, "Data directory", "▸ Data directory"),
         (PageId::Clients, "This computer", "▸ This computer"),

@@ -12,9 +12,7 @@ use quorate::{
 };
 
 use super::{
-    AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES,
-    access::{access, password},
-    address_lists,
+    AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, access, address_lists,
     backups::backups,
     certificates,
     changes::changes,
@@ -34,7 +32,8 @@ fn next(page: PageId) -> Option<PageId> {
     match page {
         PageId::Welcome => Some(PageId::Building),
         PageId::Building => Some(PageId::Nodes),
-        PageId::Nodes => Some(PageId::Access),
+        PageId::Nodes => Some(PageId::HostKeys),
+        PageId::HostKeys => Some(PageId::Access),
         PageId::Access => Some(PageId::Certificates),
         PageId::Certificates => Some(PageId::Etcd),
         PageId::Etcd => Some(PageId::Clients),
@@ -69,7 +68,8 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
         PageId::Welcome => super::welcome::states(),
         PageId::Building => building().into(),
         PageId::Nodes => vec![nodes(), address_lists::long_error()],
-        PageId::Access => vec![access(), password()],
+        PageId::HostKeys => access::host_keys::states(),
+        PageId::Access => access::login::states(),
         PageId::Certificates => {
             vec![
                 certificates::page_with_problems(),

@@ -85,6 +85,12 @@ impl MeteredSocket {
         while flow.outbound.relay(&self.relay_end, &self.network).moved {}
     }
 
+    /// Closes the connection, without sending any more of libssh2's output.
+    pub(super) fn disconnect(&self) {
+        // An error means that the server has already closed it.
+        let _ = shutdown(&self.network, Shutdown::Both);
+    }
+
     /// Credits bytes read from a channel against the flood limit.
     pub(super) fn mark_consumed(&self, bytes: usize) {
         let mut flow = self.flow.borrow_mut();

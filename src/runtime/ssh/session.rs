@@ -121,6 +121,11 @@ impl SshSession {
         self.socket.flush();
     }
 
+    /// Closes the connection. Nothing that libssh2 sends from now on reaches the server.
+    pub(super) fn disconnect(&self) {
+        self.socket.disconnect();
+    }
+
     /// Copies the next bytes that the session will read, without consuming them.
     pub(super) fn peek(&self, buffer: &mut [u8]) -> usize {
         self.socket.peek(buffer)

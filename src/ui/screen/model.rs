@@ -74,9 +74,6 @@ impl Model {
         if let Some(delay) = self.pages.by_hand.recording_due_in(&self.cx) {
             return Some(delay);
         }
-        if self.page == PageId::Access {
-            return self.current_page().redraw_after(&self.cx);
-        }
         if let Some(delay) = live::redraw_after(&self.cx) {
             return Some(delay);
         }

@@ -1,7 +1,5 @@
 //! The interface of a page.
 
-use std::time::Duration;
-
 use ratatui::{buffer::Buffer, text::Line};
 use tui_input::InputRequest;
 
@@ -125,11 +123,6 @@ pub(crate) trait Page: FormDriver {
 
     /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
-    }
-
-    /// The time until the page needs a redraw, if its content depends on the clock.
-    fn redraw_after(&self, _: &Context) -> Option<Duration> {
         None
     }
 

@@ -15,6 +15,7 @@ pub mod edit;
 pub mod etcd;
 pub mod exercises;
 pub mod guided;
+pub mod host_keys;
 pub mod import;
 pub mod keys;
 pub mod nodes;
@@ -53,7 +54,9 @@ pages! {
     Building in building,
     /// The members' names and addresses, tested as the user types.
     Nodes in nodes,
-    /// Host keys to compare, and passwords.
+    /// The host keys to accept or compare.
+    HostKeys in host_keys,
+    /// The SSH user and password.
     Access in access,
     /// An optional certificate folder; without one, quorate creates the certificates.
     Certificates in certificates,

@@ -42,7 +42,14 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     if model.replay.is_none() {
         model.current_page().pin_focus(model);
     }
-    let effects = dispatch(model, msg);
+    let is_from_login = matches!(
+        msg,
+        Msg::HostKey(_) | Msg::Prompt { .. } | Msg::Done(JobResult::LoginFinished { .. })
+    );
+    let mut effects = dispatch(model, msg);
+    if is_from_login {
+        effects.extend(model.pages.access.follow_logins(&mut model.cx));
+    }
     let mut effects = open_pages(model, effects);
 
     if records_view
@@ -176,7 +183,7 @@ fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
 
 fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect> {
     match cx.page {
-        PageId::Access => access::on_prompt(cx, id, prompt),
+        PageId::HostKeys | PageId::Access => access::on_prompt(cx, id, prompt),
         // The prompt was sent just before the user left the Access page.
         PageId::Nodes => vec![Effect::AcceptPrompts(false)],
         _ => {

@@ -25,6 +25,7 @@ pub(crate) mod layout;
 pub(crate) mod lesson;
 pub(crate) mod log;
 pub(crate) mod logo;
+pub(crate) mod machine_table;
 pub mod member_table;
 pub(crate) mod menu;
 pub(crate) mod names;

@@ -377,6 +377,11 @@ impl Prompter for LoginPrompter<'_> {
 impl PasswordCache {
     /// Prompts on a separate thread, because a prompt cannot be interrupted.
     fn prompt_user(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
+        // Nothing would receive the answer.
+        if cancel.is_cancelled() {
+            return None;
+        }
+
         let prompter = Arc::clone(&self.prompter);
         let prompt = prompt.clone();
         let reply =

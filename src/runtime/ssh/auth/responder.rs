@@ -78,6 +78,8 @@ impl Responder<'_> {
             Some(_) => self.aborted = Some(AbortReason::Declined),
             None => self.aborted = Some(AbortReason::NoPrompter),
         }
+        // libssh2 always responds, and PAM would count an empty response as a wrong password.
+        self.session.disconnect();
         None
     }
 

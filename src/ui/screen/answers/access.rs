@@ -1,148 +1,127 @@
-//! State of the wizard's Access page: SSH logins, host keys and passwords. No password is sent
-//! until the user has confirmed or skipped all new host keys, and each is asked for only once.
+//! State of the wizard's Access step, which has two pages: the host keys, and the login.
 
 mod events;
-mod keys;
-mod login;
-mod pasted_keys;
+pub(crate) mod keys;
+pub(crate) mod login;
+pub(crate) mod pasted_keys;
+mod rows;
 pub(crate) mod secrets;
-mod selection;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 
-use self::selection::auto_focus;
 pub(crate) use self::{
-    events::{on_host_key, on_key_compared, on_login_result, on_prompt},
-    login::{adopt_user, on_user_edited},
-    pasted_keys::paste,
-    secrets::edit,
+    events::{on_host_key, on_login_result, on_prompt},
+    rows::{Row, host_label, rows},
 };
-pub use self::{
-    keys::{HostKeyState, Row, duplicate_keys, member_by_host, rows, unconfirmed_count},
-    login::is_refused,
-    pasted_keys::{PastedKey, parse_key_type},
-    secrets::is_typing_secret,
-    selection::Focus,
-};
-use super::nodes::{self, LoginResult, LoginStage};
+use self::{keys::HostKeyState, pasted_keys::PastedKey, secrets::Secrets};
+use super::nodes;
 use crate::{
     cluster::Address,
-    runtime::ssh::prompt::Prompt,
-    ui::screen::{
-        Context, Effect, Job, LoginRequest, PageId, RunMode,
-        dialog::PendingPrompt,
-        input::old_form::{Field, Form},
-    },
+    ui::screen::{Context, Destination, Effect, PageId, RunMode},
 };
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct State {
-    /// One field: the SSH user.
-    pub form: Form,
+    pub(crate) account: login::Account,
+    pub(crate) secrets: Secrets,
+    pub(crate) phase: Phase,
     /// Host keys by host, as written in `known_hosts`.
-    pub keys: BTreeMap<String, HostKeyState>,
-    /// Open prompts for passwords and passphrases; the first is on screen.
-    pub secrets: VecDeque<PendingPrompt>,
-    /// Answered prompts, without the answers.
-    pub answered: Vec<Prompt>,
-    pub pasted_keys: Vec<PastedKey>,
-    pub focus: Focus,
-    /// Whether the user has moved the focus, which turns off auto-focus.
-    pub focus_moved: bool,
-    /// Machines tried since the page opened.
-    pub attempted: BTreeSet<Address>,
+    pub(crate) keys: BTreeMap<String, HostKeyState>,
+    pasted_keys: Vec<PastedKey>,
+    /// Machines whose login began during this step, and so can ask the user.
+    attempted: BTreeSet<Address>,
     /// A login has asked the user something. Any other login may have waited for the same answer.
-    pub has_prompted: bool,
+    has_prompted: bool,
 }
 
-impl Default for State {
-    fn default() -> Self {
-        let form = Form::new(1, vec![Field::new("Log in as", "")]);
-        Self {
-            form,
-            keys: BTreeMap::new(),
-            secrets: VecDeque::new(),
-            answered: Vec::new(),
-            pasted_keys: Vec::new(),
-            focus: Focus::default(),
-            focus_moved: false,
-            attempted: BTreeSet::new(),
-            has_prompted: false,
-        }
-    }
+/// What the user did last on the login page, which decides what a login's result may do.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// Nothing yet. The page is skipped if it turns out to have nothing to ask.
+    Untouched,
+    /// The page and the focus stay as they are.
+    #[default]
+    Editing,
+    /// The user has chosen to continue: to the next page, or to a login's next question.
+    Submitted,
 }
 
-impl State {
-    /// The SSH user; empty if ssh decides. A name that is still being edited does not count yet.
-    pub fn user(&self) -> &str {
-        match &self.form.original {
-            Some(before_edit) => before_edit.trim(),
-            None => self.form.text(0),
-        }
-    }
-}
-
-pub(crate) fn needs_user_input(login: &LoginResult) -> bool {
-    matches!(
-        login,
-        LoginResult::Failed {
-            stage: LoginStage::NewKey
-                | LoginStage::ChangedKey
-                | LoginStage::Login
-                | LoginStage::Root,
-            ..
-        }
-    )
+pub(crate) fn is_open(cx: &Context) -> bool {
+    matches!(cx.page, PageId::HostKeys | PageId::Access)
 }
 
 /// Whether any login needs something from the user.
 pub fn has_prompts(cx: &Context) -> bool {
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
-    let login = |address: &Address| cx.answers.nodes.logins.get(address);
-    cx.mode == RunMode::Live
-        && members.iter().any(|(_, address)| login(address).is_some_and(needs_user_input))
+    let is_asking = cx.answers.access.secrets.has_prompts();
+    cx.mode == RunMode::Live && (is_asking || rows(cx).iter().any(Row::is_refused))
 }
 
-/// Opens the page and retries failed logins, now that the user can answer prompts.
+/// Whether a login needs the user, or still may. An unreachable machine does not count, because
+/// nothing in this step can help it.
+pub(crate) fn is_unfinished(cx: &Context) -> bool {
+    cx.mode == RunMode::Live && rows(cx).iter().any(|row| row.is_refused() || row.is_pending())
+}
+
+/// Opens the first page with something to ask.
 pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
-    cx.page = PageId::Access;
-    cx.answers.access.focus = Focus::Continue;
-    cx.answers.access.focus_moved = false;
-    cx.answers.access.attempted.clear();
+    let mut effects = enter(cx);
+    effects.extend(open_next_page(cx));
+    effects
+}
 
-    if cx.answers.nodes.routes.values().all(|route| route.via.is_empty()) {
-        let member_hosts: BTreeSet<String> = rows(cx)
-            .into_iter()
-            .filter(|row| row.is_member)
-            .filter_map(|row| row.key.map(|key| key.presented.host.clone()))
-            .collect();
-        cx.answers.access.keys.retain(|host, _| member_hosts.contains(host));
-    }
+/// Opens the login page from the step after it.
+pub(crate) fn reopen(cx: &mut Context) -> Vec<Effect> {
+    cx.answers.access.phase = Phase::Editing;
+    let mut effects = enter(cx);
+    effects.push(Effect::Open(Destination::Page(PageId::Access)));
+    effects
+}
 
+/// Retries the refused logins, now that the user can answer their prompts.
+fn enter(cx: &mut Context) -> Vec<Effect> {
+    keys::forget_removed_machines(cx);
     let mut effects = vec![Effect::AcceptPrompts(true)];
-    effects.extend(retry_failed(cx));
-    auto_focus(cx);
+    effects.extend(retry_refused(cx));
     effects
 }
 
-/// Turns off prompts; logins that are waiting continue without an answer.
-pub(crate) fn leave(cx: &mut Context) -> Vec<Effect> {
-    cx.answers.access.secrets.clear();
-    cx.answers.access.attempted.clear();
-    cx.answers.access.keys.values_mut().for_each(|key| key.prompt_ids.clear());
-    vec![Effect::AcceptPrompts(false)]
-}
-
-pub(crate) fn retry_failed(cx: &mut Context) -> Vec<Effect> {
-    cx.answers.nodes.logins.retain(|_, login| !matches!(login, LoginResult::Failed { .. }));
-    let effects = nodes::start_logins(cx);
-    for effect in &effects {
-        if let Effect::Job(Job::TryLogin(LoginRequest { address: Some(address), .. })) = effect {
-            cx.answers.access.attempted.insert(*address);
-        }
+/// Opens the host keys, the login or the next step: the first with something to ask.
+pub(crate) fn open_next_page(cx: &mut Context) -> Vec<Effect> {
+    if !is_unfinished(cx) {
+        return leave(cx, Destination::Next);
     }
-    effects
+
+    let access = &mut cx.answers.access;
+    if access.phase == Phase::Editing {
+        access.phase = Phase::Untouched;
+    }
+    let page = if keys::untrusted(cx).is_empty() { PageId::Access } else { PageId::HostKeys };
+    vec![Effect::Open(Destination::Page(page))]
 }
 
-#[cfg(test)]
-mod tests;
+/// Leaves the step. Logins that are waiting continue without an answer.
+pub(crate) fn leave(cx: &mut Context, destination: Destination) -> Vec<Effect> {
+    let access = &mut cx.answers.access;
+    access.attempted.clear();
+    access.phase = Phase::Editing;
+    vec![drop_prompts(access), Effect::Open(destination)]
+}
+
+fn drop_prompts(access: &mut State) -> Effect {
+    access.secrets.reset();
+    access.keys.values_mut().for_each(|key| key.prompt_ids.clear());
+    Effect::AcceptPrompts(false)
+}
+
+/// Also starts the logins that have not been tried.
+pub(crate) fn retry_refused(cx: &mut Context) -> Vec<Effect> {
+    let due = rows(cx).into_iter().filter(|row| row.is_refused() || row.login.is_none());
+    let addresses: Vec<_> = due.filter_map(|row| row.address).collect();
+    retry(cx, &addresses)
+}
+
+fn retry(cx: &mut Context, addresses: &[Address]) -> Vec<Effect> {
+    cx.answers.nodes.logins.retain(|address, _| !addresses.contains(address));
+    cx.answers.access.attempted.extend(addresses);
+    nodes::start_logins(cx)
+}

@@ -49,6 +49,9 @@ pub struct Draft {
     pub ssh: BTreeMap<String, SshTarget>,
     /// The SSH user; empty if none was given.
     pub user: String,
+    /// The path of the SSH key, as typed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub key_file: String,
     /// The certificate folder; empty if none was given.
     pub certificates: String,
     /// The user has chosen the certificates that are on the nodes.
@@ -86,6 +89,7 @@ impl Draft {
             aliases: cx.answers.nodes.aliases.clone(),
             ssh: cx.answers.nodes.targets.clone(),
             user: cx.answers.access.user().to_owned(),
+            key_file: cx.answers.access.key_file().to_owned(),
             certificates: cx.answers.certificates.form.text(0).to_owned(),
             uses_node_certificates: cx.answers.certificates.on_nodes.is_accepted,
             clients: cx.answers.clients.form.text(ADDRESSES_FIELD).to_owned(),
@@ -125,7 +129,8 @@ impl Draft {
         cx.answers.nodes.aliases.clone_from(&self.aliases);
         cx.answers.nodes.targets.clone_from(&self.ssh);
 
-        cx.answers.access.form.set(0, &self.user);
+        cx.answers.access.set_user(&self.user);
+        cx.answers.access.set_key_file(&self.key_file);
         cx.answers.certificates.form.set(0, &self.certificates);
         cx.answers.clients.form.set(ADDRESSES_FIELD, &self.clients);
         cx.answers.clients.admits_this_computer = self.admits_this_computer;

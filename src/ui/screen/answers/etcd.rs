@@ -15,7 +15,7 @@ use super::{certificates, clients, nodes};
 use crate::{
     app::new_cluster::{NewCluster, SaveError, Source},
     cluster::{
-        self, Cluster, Identity, Login, Member,
+        self, Cluster, Identity, Member,
         backup::{BackupPolicy, check_schedule},
         file::DATA_DIR,
         releases::Feature,
@@ -137,8 +137,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     let members = nodes::members(&cx.answers.nodes.form)?;
     let name = form.text(NAME_FIELD).parse().map_err(|error| format!("The name {error}."))?;
     let token = form.text(TOKEN_FIELD).parse().map_err(|error| format!("The token {error}."))?;
-    let login =
-        Login::of(cx.answers.access.user()).map_err(|error| format!("The user {error}."))?;
+    let login = cx.answers.access.login();
     let data_dir = parse_data_dir(form.text(DATA_FIELD))?;
     if form.text(FOLDER_FIELD).is_empty() {
         return Err("Name a folder to save the cluster file in.".to_owned());

@@ -1,14 +1,11 @@
 //! The order of the wizard's pages, and moving between them.
 //!
-//! Pages with nothing to ask are skipped and shown as done. Going back never loses an answer.
+//! Pages with nothing to ask are skipped. Going back reaches Access anyway, and loses no answer.
 
 use super::breadcrumbs::StepStatus;
 use crate::ui::screen::{
     Context, Effect, OpenedFrom, PageId,
-    answers::{
-        access, certificates, clients, etcd,
-        nodes::{self, LoginResult},
-    },
+    answers::{access, certificates, clients, etcd, nodes},
 };
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
@@ -29,7 +26,7 @@ pub(crate) fn is_open(cx: &Context) -> bool {
 /// The wizard skips pages that need no input.
 fn needs_input(cx: &Context, page: PageId) -> bool {
     match page {
-        PageId::Access => access::has_prompts(cx),
+        PageId::Access => access::is_unfinished(cx),
         PageId::Clients => clients::is_asked(cx),
         _ => true,
     }
@@ -37,12 +34,13 @@ fn needs_input(cx: &Context, page: PageId) -> bool {
 
 /// The page's index in `PAGES`.
 pub(crate) fn page_index(page: PageId) -> Option<usize> {
+    let page = if page == PageId::HostKeys { PageId::Access } else { page };
     PAGES.iter().position(|(p, _)| *p == page)
 }
 
 pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
     if page == PageId::Certificates {
-        cx.answers.certificates.on_nodes.has_seen_access = cx.page == PageId::Access;
+        cx.answers.certificates.on_nodes.has_seen_access = access::is_open(cx);
     }
     cx.page = page;
     if page == PageId::Access {
@@ -66,34 +64,31 @@ pub(crate) fn go_forward(cx: &mut Context) -> Vec<Effect> {
     }
 }
 
-/// Opens the previous page with something to ask, or Welcome if there is none.
+/// Opens the previous page, or Welcome if there is none.
 pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
     let to = page_index(cx.page).unwrap_or_default();
     let mut before = PAGES.iter().take(to).rev().map(|(page, _)| *page);
-    match before.find(|page| needs_input(cx, *page)) {
-        Some(PageId::Access) => return access::open(cx),
+    match before.find(|page| *page == PageId::Access || needs_input(cx, *page)) {
+        Some(PageId::Access) => return access::reopen(cx),
         Some(page) => cx.page = page,
         None => cx.page = PageId::Welcome,
     }
     Vec::new()
 }
 
-/// The wizard's steps and their status. Pages with nothing to ask count as done.
+/// The wizard's steps and their status. Access is done once every login works.
 pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
     let mut pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
     pages.retain(|(page, _)| *page != PageId::Clients || cx.page == *page || clients::is_asked(cx));
-    let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
+    let step =
+        page_index(cx.page).and_then(|index| PAGES.get(index)).map_or(cx.page, |step| step.0);
+    let current = pages.iter().position(|(page, _)| *page == step).unwrap_or_default();
 
-    // Whether the Access page needs input is unknown until one login has succeeded.
-    let any_logged_in =
-        cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
-    let has_failed = !any_logged_in
-        && cx.answers.nodes.logins.values().any(|t| matches!(t, LoginResult::Failed { .. }));
-
+    let rows = access::rows(cx);
+    let is_logged_in = rows.iter().all(|row| row.address.is_none() || row.is_logged_in());
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
-        StepStatus::Pending if any_logged_in && !needs_input(cx, page) => StepStatus::Done,
-        StepStatus::Done if page == PageId::Access && has_failed => StepStatus::Pending,
+        StepStatus::Done if page == PageId::Access && !is_logged_in => StepStatus::Pending,
         status => status,
     };
     pages.into_iter().enumerate().map(|(index, (page, name))| (status(index, page), name)).collect()

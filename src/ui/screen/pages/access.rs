@@ -1,244 +1,212 @@
-//! The page for SSH access: host keys, passwords and passphrases.
+//! The second page of the Access step: the login.
 
-pub(crate) mod status;
-pub(crate) mod view;
-
-use std::time::Duration;
+mod status;
+mod view;
 
 use ratatui::buffer::Buffer;
-use tui_input::InputRequest;
 
-use crate::{
-    runtime::ssh::prompt::{PresentedHostKey, Prompt},
-    ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
-        answers::access::{
-            Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
-            retry_failed, rows, secrets,
-        },
-        input::{
-            keymap::Command,
-            mouse,
-            old_form::{Form, LetterKeys},
-        },
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
-    },
+use crate::ui::screen::{
+    Context, Destination, Effect, Exit, KeyHint, Page, PageId,
+    answers::access::{self, Phase, keys, login, rows, secrets},
+    input::{controls::Controls, field::Field, focus::Focus, form::Form, keymap::Command},
+    widgets::{frame::Question, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
-/// The Access page. Its state is in [`Context::answers`].
+/// The fields are in [`Context::answers`].
 #[derive(Debug, Default)]
-pub struct Access;
+pub struct Access {
+    focus: Focus<Item>,
+}
 
-crate::ui::screen::input::form::without_controls!(Access);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Item {
+    User,
+    KeyFile,
+    Password,
+    /// A passphrase, a one-time code or another password.
+    Extra,
+    Continue,
+    UseKeyFile,
+    LogInLater,
+}
+
+impl Access {
+    /// Called after each host key, prompt and login result. Finishes what the user's Enter has
+    /// begun, unless they have typed or moved since.
+    pub(crate) fn follow_logins(&self, cx: &mut Context) -> Vec<Effect> {
+        if cx.page != PageId::Access {
+            return Vec::new();
+        }
+        if cx.overlay.is_some() || self.focused(cx).is_none() {
+            cx.answers.access.phase = Phase::Editing;
+        }
+
+        let mut effects = secrets::answer_prompts(cx, false);
+        let is_done_here = !access::is_unfinished(cx) || !keys::untrusted(cx).is_empty();
+        match cx.answers.access.phase {
+            Phase::Untouched | Phase::Submitted if is_done_here => {
+                effects.extend(access::open_next_page(cx));
+            }
+            Phase::Submitted => self.focus_open_question(cx),
+            Phase::Untouched | Phase::Editing => {}
+        }
+        effects
+    }
+
+    fn focus_open_question(&self, cx: &mut Context) {
+        let secrets = &mut cx.answers.access.secrets;
+        if secrets.extra_prompt().is_some() {
+            self.focus.set(Item::Extra);
+        } else if secrets.password_prompt().is_some() {
+            // Enter logs in only from the last field.
+            secrets.extra = None;
+            self.focus.set(Item::Password);
+        }
+    }
+
+    fn log_in(&self, cx: &mut Context) -> Vec<Effect> {
+        cx.answers.access.phase = Phase::Submitted;
+        cx.answers.access.secrets.submit_password();
+        let mut effects = secrets::answer_prompts(cx, self.focused(cx) == Some(Item::Extra));
+
+        let secrets = &cx.answers.access.secrets;
+        if secrets.password_prompt().is_none() {
+            effects.extend(access::retry_refused(cx));
+        } else if effects.is_empty() && !secrets.has_password() {
+            cx.notice = Some("Type the password, or use a key file.".to_owned());
+        }
+        effects.extend(self.follow_logins(cx));
+        effects
+    }
+}
+
+impl Form for Access {
+    type Id = Item;
+
+    fn controls(&self, cx: &Context) -> Controls<Item> {
+        let access = &cx.answers.access;
+        let mut controls = Controls::new().field(Item::User);
+        if access.account.key_field.is_some() {
+            controls = controls.field(Item::KeyFile);
+        }
+        controls = controls.field(Item::Password);
+        if access.secrets.extra.is_some() {
+            controls = controls.field(Item::Extra);
+        }
+
+        controls =
+            controls.button(Item::Continue, "Continue").button(Item::UseKeyFile, "Use a key file");
+        // The cluster file and signing requests can be written without any login.
+        let is_held_up = rows(cx).iter().any(|row| row.is_refused() || row.is_connecting());
+        if is_held_up || self.focus.get() == Some(Item::LogInLater) {
+            controls = controls.button(Item::LogInLater, "Log in later");
+        }
+        controls.help().back()
+    }
+
+    fn focus(&self) -> &Focus<Item> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
+        let access = &mut cx.answers.access;
+        match item {
+            Item::User => Some(&mut access.account.user_field),
+            Item::KeyFile => access.account.key_field.as_mut(),
+            Item::Password => Some(&mut access.secrets.password_field),
+            Item::Extra => access.secrets.extra.as_mut().map(|extra| &mut extra.field),
+            Item::Continue | Item::UseKeyFile | Item::LogInLater => None,
+        }
+    }
+
+    fn commit(&mut self, cx: &mut Context, item: &Item) -> Result<Vec<Effect>, String> {
+        match item {
+            Item::User => login::commit_user(cx),
+            Item::KeyFile => Ok(login::commit_key_file(cx)),
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    fn on_edit(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        self.on_select(cx, item)
+    }
+
+    fn on_select(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
+        cx.answers.access.phase = Phase::Editing;
+        Vec::new()
+    }
+
+    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        match item {
+            Item::UseKeyFile => {
+                cx.answers.access.account.show_key_field();
+                self.focus.set(Item::KeyFile);
+                Vec::new()
+            }
+            Item::LogInLater => access::leave(cx, Destination::Next),
+            _ => self.log_in(cx),
+        }
+    }
+}
 
 impl Page for Access {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        let may_be_skipped =
+            cx.answers.access.phase == Phase::Untouched && !access::has_prompts(cx);
+        let title =
+            if may_be_skipped { "Logging in to the machines." } else { "How do you log in?" };
+        Some(Question::new(title))
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        if cx.answers.access.form.editing() {
-            return typing_hints("keep", "undo");
-        }
-        if is_typing_secret(cx) {
-            return secret_hints(cx);
-        }
-
-        let enter = match &cx.answers.access.focus {
-            Focus::Continue => Some("continue"),
-            Focus::Login => Some("edit"),
-            Focus::Row(name) if key_to_compare(cx, name).is_some() => Some("compare"),
-            Focus::Row(_) | Focus::Secret => None,
+        let enter = match self.focused(cx) {
+            Some(Item::User | Item::KeyFile) => "next",
+            Some(Item::Password) if cx.answers.access.secrets.extra.is_some() => "next",
+            Some(Item::UseKeyFile | Item::LogInLater) => "choose",
+            _ if access::is_unfinished(cx) => "log in",
+            _ => "continue",
         };
-
-        let mut key_hints = Vec::new();
-        if let Some(label) = enter {
-            key_hints.push(KeyHint::new(&[Command::Enter], label));
-        }
-        key_hints.extend(navigation_hints());
-        key_hints.extend([
-            KeyHint::new(&[Command::Retry], "again"),
-            KeyHint::new(&[Command::Why], "why"),
+        vec![
+            KeyHint::new(&[Command::Enter], enter),
+            KeyHint::arrows_up_down("field"),
             KeyHint::new(&[Command::Back], "back"),
-            KeyHint::new(&[Command::Quit], "quit"),
-        ]);
-        key_hints
+        ]
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let access = &cx.answers.access;
-        match &access.focus {
-            Focus::Secret => match access.secrets.front().map(|secret| &secret.prompt) {
-                Some(Prompt::Passphrase { .. }) => {
-                    "Kept in memory only. Leave it empty to try another way to log in.".to_owned()
-                }
-                _ => "Kept in memory only: never written to disk, logged or recorded.".to_owned(),
-            },
-            Focus::Login => status::login_status(cx),
-            Focus::Row(_) => match status::selected_row(cx) {
-                Some(row) => status::row_status(&row, cx),
-                None => String::new(),
-            },
-            Focus::Continue => status::login_summary(cx),
-        }
+        status::hint(cx, self.focused(cx))
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Up | Command::Previous => move_focus(cx, false),
-            Command::Down | Command::Next => move_focus(cx, true),
-            Command::Retry => return retry_failed(cx),
-            Command::Back if secrets::clear(cx) => {}
+            Command::Back if cx.answers.access.keys.is_empty() => {
+                access::leave(cx, Destination::Previous)
+            }
             Command::Back => {
-                let mut effects = leave(cx);
-                effects.push(Effect::Open(Destination::Previous));
-                return effects;
+                cx.answers.access.phase = Phase::Editing;
+                vec![Effect::Open(Destination::Page(PageId::HostKeys))]
             }
-            Command::Quit | Command::Interrupt => {
-                let mut effects = leave(cx);
-                effects.push(Effect::Exit(Exit::Quit));
-                return effects;
-            }
-            Command::Enter => return on_enter(cx),
-            _ => {}
-        }
-        Vec::new()
-    }
-
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        let clicked = focus_order(cx).into_iter().nth(index).unwrap_or(Focus::Continue);
-        cx.answers.access.focus_moved = true;
-        mouse::select(&mut cx.answers.access.focus, clicked)
-            && cx.answers.access.focus != Focus::Secret
-    }
-
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(cx, theme, RowWriter::new(parts.body, buf));
-    }
-
-    fn sidebar_title(&self, _: &Context) -> String {
-        "Is it the right key?".to_owned()
-    }
-
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &view::key_help(cx));
-    }
-
-    fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        if cx.answers.access.focus == Focus::Login {
-            Some(&mut cx.answers.access.form)
-        } else {
-            None
-        }
-    }
-
-    fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        if cx.answers.access.form.editing() || is_typing_secret(cx) {
-            LetterKeys::Type
-        } else if cx.answers.access.focus == Focus::Login {
-            LetterKeys::StartTyping
-        } else {
-            LetterKeys::Command
-        }
-    }
-
-    fn type_in(&mut self, cx: &mut Context, request: InputRequest) {
-        if cx.answers.access.form.editing() {
-            cx.answers.access.form.edit(request);
-        } else {
-            edit(cx, request);
-        }
-    }
-
-    fn on_old_edit(&mut self, cx: &mut Context, _: usize, before: &str) -> Vec<Effect> {
-        on_user_edited(cx, before)
-    }
-
-    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        paste(cx, text)
-    }
-
-    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
-        match kind {
-            DialogKind::HostKey(presented) => {
-                on_key_compared(cx, &presented, choice == Choice::Accept)
-            }
+            Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }
 
-    fn redraw_after(&self, cx: &Context) -> Option<Duration> {
-        status::redraw_after(cx)
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
-}
 
-fn navigation_hints() -> [KeyHint; 2] {
-    [
-        KeyHint::new(&[Command::Up, Command::Down], "row"),
-        KeyHint::new(&[Command::Next, Command::Previous], ""),
-    ]
-}
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &status::why(self.focused(cx)));
+    }
 
-/// The key hints while letters are typed into a field.
-fn typing_hints(enter_label: &'static str, back_label: &'static str) -> Vec<KeyHint> {
-    let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter_label)];
-    key_hints.extend(navigation_hints());
-    key_hints.push(KeyHint::new(&[Command::Back], back_label));
-    key_hints
-}
-
-fn secret_hints(cx: &Context) -> Vec<KeyHint> {
-    match cx.answers.access.secrets.front() {
-        Some(secret) if !secret.input.0.value().is_empty() => typing_hints("continue", "undo"),
-        // A passphrase can be skipped, but a password is required.
-        Some(secret) if matches!(secret.prompt, Prompt::Passphrase { .. }) => {
-            typing_hints("skip", "back")
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        login::suggest_user(cx);
+        // Host keys from behind a jump host can interrupt a login, which then continues where it was.
+        if cx.answers.access.phase != Phase::Submitted {
+            let is_done = !access::is_unfinished(cx) && !cx.answers.access.account.has_new_user();
+            self.focus.reset();
+            self.focus.set(if is_done { Item::Continue } else { Item::User });
         }
-        _ => typing_hints("", "back"),
+        self.follow_logins(cx)
     }
-}
-
-fn on_enter(cx: &mut Context) -> Vec<Effect> {
-    let name = match &cx.answers.access.focus {
-        Focus::Continue => {
-            let mut effects = leave(cx);
-            effects.push(Effect::Open(Destination::Next));
-            return effects;
-        }
-        Focus::Secret => return secrets::submit(cx),
-        Focus::Login => {
-            cx.answers.access.form.begin();
-            return Vec::new();
-        }
-        Focus::Row(name) => name.clone(),
-    };
-
-    if let Some(presented) = key_to_compare(cx, &name).cloned() {
-        cx.dialogs.push_front(Dialog::host_key(presented));
-    }
-    Vec::new()
-}
-
-/// The row's host key, if there is something to compare.
-fn key_to_compare<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKey> {
-    let row = rows(cx).into_iter().find(|row| row.name == name)?;
-    row.key.filter(|key| key.has_details()).map(|key| &key.presented)
-}
-
-fn focus_order(cx: &Context) -> Vec<Focus> {
-    let mut items: Vec<_> = rows(cx).into_iter().map(|row| Focus::Row(row.name)).collect();
-    items.push(Focus::Login);
-    if !cx.answers.access.secrets.is_empty() {
-        items.push(Focus::Secret);
-    }
-    items.push(Focus::Continue);
-    items
-}
-
-/// Selects the next item if `forward`, otherwise the previous one.
-fn move_focus(cx: &mut Context, forward: bool) {
-    let items = focus_order(cx);
-    let current =
-        items.iter().position(|item| *item == cx.answers.access.focus).unwrap_or_default();
-    let next = if forward { current + 1 } else { current.saturating_sub(1) };
-    if let Some(item) = items.into_iter().nth(next) {
-        cx.answers.access.focus = item;
-    }
-    cx.answers.access.focus_moved = true;
 }

@@ -11,14 +11,11 @@ use crate::{
     event::words::count,
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
-        answers::{
-            access,
-            nodes::{
-                COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, SshTarget, address_list,
-                describe_tolerance, fill_rows, follow_own_names, member, members,
-                move_misplaced_name, parse_lists, parse_paste, remove_untouched, retry_logins, row,
-                rows, split_user, start_logins,
-            },
+        answers::nodes::{
+            COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, SshTarget, address_list,
+            describe_tolerance, fill_rows, follow_own_names, member, members, move_misplaced_name,
+            parse_lists, parse_paste, remove_untouched, retry_logins, row, rows, split_user,
+            start_logins,
         },
         input::{
             keymap::Command,
@@ -400,7 +397,7 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
     start_with_missing_name(&mut cx.answers.nodes.form);
 
     if let Some((user, _)) = login
-        && let Some(effects) = access::adopt_user(cx, &[user.to_owned()].into())
+        && let Some(effects) = adopt_user(cx, &[user.to_owned()].into())
     {
         return effects;
     }
@@ -452,7 +449,7 @@ fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
     let row = first_invalid_row(form).or(needs_address);
     form.focus = row.map_or(form.fields.len(), |row| row * COLUMNS + 1);
 
-    access::adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
+    adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
 }
 
 /// Shows why the pasted text has no machines: in the status line, or else below the table.
@@ -469,4 +466,12 @@ fn reject_paste(cx: &mut Context, reason: String) {
 /// The first row with a mistake. A row that only lacks its address does not count.
 fn first_invalid_row(form: &Form) -> Option<usize> {
     (0..rows(form)).find(|row| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty)))
+}
+
+fn adopt_user(cx: &mut Context, users: &std::collections::BTreeSet<String>) -> Option<Vec<Effect>> {
+    let user =
+        users.first().filter(|user| users.len() == 1 && *user != cx.answers.access.user())?;
+    cx.answers.access.set_user(user);
+    cx.answers.nodes.forget_logins();
+    Some([Effect::CancelLogins].into_iter().chain(start_logins(cx)).collect())
 }

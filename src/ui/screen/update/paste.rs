@@ -18,7 +18,7 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     let text = &text.replace("\r\n", "\n").replace('\r', "\n");
     let size = nodes::check_paste_size(text);
     // Host keys come in console logs of any size.
-    if (size.is_ok() || model.page == PageId::Access)
+    if (size.is_ok() || model.page == PageId::HostKeys)
         && let Some(effects) = offer(model, text)
     {
         return effects;

@@ -1,18 +1,12 @@
-//! Handles login results, host keys and prompts, which can arrive before the Access page opens.
-//! Also handles the user's answer to a key comparison.
+//! Handles login results, host keys and prompts. The first two can arrive before the Access step.
 
-use super::{HostKeyState, keys, login, needs_user_input, selection::auto_focus};
+use super::{HostKeyState, is_open, keys, login, retry, rows};
 use crate::{
     cluster::Address,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
     ui::screen::{
         Context, Effect,
-        answers::{
-            etcd::version,
-            nodes::{self, LoginResult},
-        },
-        dialog::{PendingPrompt, TextInput},
-        pages::PageId,
+        answers::{etcd::version, nodes::LoginResult},
     },
 };
 
@@ -28,19 +22,12 @@ pub(crate) fn on_login_result(
         *took_ms = None;
     }
 
-    let retry = cx.page == PageId::Access
-        && needs_user_input(&login)
-        && !cx.answers.access.attempted.contains(&address);
     cx.answers.nodes.logins.insert(address, login);
     version::avoid_package(cx);
 
-    if retry {
-        cx.answers.nodes.logins.remove(&address);
-        cx.answers.access.attempted.insert(address);
-        return nodes::start_logins(cx);
-    }
-    if cx.page == PageId::Access {
-        auto_focus(cx);
+    let is_refused = rows(cx).iter().any(|row| row.address == Some(address) && row.is_refused());
+    if is_open(cx) && is_refused && !cx.answers.access.attempted.contains(&address) {
+        return retry(cx, &[address]);
     }
     Vec::new()
 }
@@ -64,10 +51,8 @@ pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec
         .or_insert_with(|| HostKeyState::new(presented.clone()));
     key.presented.status = presented.status.clone();
     key.presented.user = presented.user.clone().or(key.presented.user.take());
-    key.presented_at = cx.now;
 
     keys::match_pasted_keys(cx);
-    auto_focus(cx);
     effects
 }
 
@@ -90,32 +75,7 @@ pub(crate) fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect
         }
         effects.extend(keys::reply_to_accepted(cx));
     } else {
-        cx.answers.access.secrets.push_back(PendingPrompt {
-            id,
-            prompt,
-            input: TextInput::default(),
-            selected: 0,
-        });
+        cx.answers.access.secrets.add_prompt(id, prompt);
     }
-    auto_focus(cx);
-    effects
-}
-
-pub(crate) fn on_key_compared(
-    cx: &mut Context,
-    presented: &PresentedHostKey,
-    confirmed: bool,
-) -> Vec<Effect> {
-    let Some(key) = cx.answers.access.keys.get_mut(&presented.host) else { return Vec::new() };
-    if key.presented.fingerprint != presented.fingerprint {
-        cx.notice = Some("It shows a different key now. Compare again.".to_owned());
-        return Vec::new();
-    }
-
-    key.accepted |= confirmed && key.presented.status == HostKeyStatus::New;
-    key.skipped = !confirmed;
-    cx.answers.access.focus_moved = false;
-    let effects = keys::reply_to_accepted(cx);
-    auto_focus(cx);
     effects
 }

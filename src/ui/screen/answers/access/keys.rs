@@ -1,148 +1,89 @@
 //! The machines' host keys, and which of them are confirmed.
 
-use std::{net::IpAddr, time::Duration};
-
 use itertools::Itertools;
 
-use super::{PastedKey, parse_key_type};
+use super::{
+    pasted_keys::{PastedKey, parse_key_type},
+    rows::{Row, rows, strip_port},
+};
 use crate::{
-    cluster::{Address, MemberName},
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Reply},
-    ui::screen::{
-        Context, Effect,
-        answers::nodes::{self, LoginResult},
-    },
+    ui::screen::{Context, Effect},
 };
 
 /// A host key, and what the user has decided about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HostKeyState {
-    pub presented: PresentedHostKey,
-    /// When the host last presented the key, as time since the screen opened.
-    pub presented_at: Duration,
+pub(crate) struct HostKeyState {
+    pub(crate) presented: PresentedHostKey,
     /// IDs of the prompts that wait for an answer.
-    pub prompt_ids: Vec<u64>,
+    pub(crate) prompt_ids: Vec<u64>,
     /// The host key fingerprint of the machine that this one replaces.
-    pub replaces: Option<String>,
+    pub(crate) replaces: Option<String>,
     /// The user confirmed the key, or pasted a matching key.
-    pub accepted: bool,
-    /// The user closed the comparison without confirming the key.
-    pub skipped: bool,
+    pub(crate) accepted: bool,
     /// Whether the key matches a pasted one; `None` if no pasted key applies to this host.
-    pub matches_paste: Option<bool>,
+    pub(crate) matches_paste: Option<bool>,
 }
 
 impl HostKeyState {
     pub(super) fn new(presented: PresentedHostKey) -> Self {
         Self {
             presented,
-            presented_at: Duration::ZERO,
             prompt_ids: Vec::new(),
             replaces: None,
             accepted: false,
-            skipped: false,
             matches_paste: None,
         }
     }
 
-    pub fn is_unconfirmed(&self) -> bool {
+    pub(crate) fn is_unconfirmed(&self) -> bool {
         self.presented.status == HostKeyStatus::New && !self.accepted
     }
 
-    /// Whether a login is waiting for the key, and the user has not skipped it.
-    pub fn blocks_login(&self) -> bool {
-        self.is_unconfirmed() && !self.skipped && !self.prompt_ids.is_empty()
-    }
-
-    pub fn differs(&self) -> bool {
+    pub(crate) fn differs(&self) -> bool {
         self.is_unconfirmed() && self.matches_paste == Some(false)
     }
 
-    /// Whether the key has a dialog: it is unconfirmed, changed or revoked.
-    pub fn has_details(&self) -> bool {
-        self.is_unconfirmed()
-            || matches!(
-                self.presented.status,
-                HostKeyStatus::Changed { .. } | HostKeyStatus::Revoked(_)
-            )
+    pub(crate) fn is_trusted(&self) -> bool {
+        match self.presented.status {
+            HostKeyStatus::New => self.accepted,
+            HostKeyStatus::Known(_) => true,
+            HostKeyStatus::Changed { .. } | HostKeyStatus::Revoked(_) => false,
+        }
     }
 }
 
-#[derive(Clone, Debug)]
-pub struct Row<'a> {
-    /// The member's name, or the SSH host name of a jump host.
-    pub name: String,
-    /// `false` for a jump host.
-    pub is_member: bool,
-    /// The host key, once it has been seen.
-    pub key: Option<&'a HostKeyState>,
-
-    pub login: Option<&'a LoginResult>,
+/// The keys that are unconfirmed, changed or revoked, in the order of their rows.
+pub(crate) fn untrusted(cx: &Context) -> Vec<&HostKeyState> {
+    rows(cx).into_iter().filter_map(|row| row.key).filter(|key| !key.is_trusted()).collect()
 }
 
-/// The table's rows: jump hosts first, then the members.
-pub fn rows(cx: &Context) -> Vec<Row<'_>> {
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
-    let keys_by_member: Vec<_> =
-        cx.answers.access.keys.values().map(|key| (member_of(cx, &key.presented), key)).collect();
-
-    let mut rows = Vec::new();
-    for (_, key) in keys_by_member.iter().filter(|(member, _)| member.is_none()) {
-        let name = key.presented.host.clone();
-        rows.push(Row { name, is_member: false, key: Some(key), login: None });
+/// Accepts a new key, unless its host has shown another one since.
+pub(crate) fn accept(cx: &mut Context, shown: &PresentedHostKey) -> Vec<Effect> {
+    match cx.answers.access.keys.get_mut(&shown.host) {
+        Some(key) if key.presented.fingerprint == shown.fingerprint => {
+            key.accepted |= key.is_unconfirmed();
+        }
+        _ => cx.notice = Some("It shows a different key now. Compare again.".to_owned()),
     }
-
-    for (name, address) in &members {
-        let entry = keys_by_member.iter().find(|(member, _)| member.as_ref() == Some(name));
-        rows.push(Row {
-            name: name.to_string(),
-            is_member: true,
-            key: entry.map(|(_, key)| *key),
-            login: cx.answers.nodes.logins.get(address),
-        });
-    }
-    rows
+    reply_to_accepted(cx)
 }
 
-/// The member that showed the key; `None` for a jump host.
-fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<MemberName> {
-    let members = nodes::members(&cx.answers.nodes.form).ok()?;
-    let key_name = |name: &MemberName| cx.answers.nodes.routes.get(name)?.key_name.as_ref();
-    let mut names = members.into_iter().map(|(name, _)| name);
-    // Machines can share a host, and differ only in the port.
-    names.find(|name| key_name(name) == Some(&presented.host)).or_else(|| {
-        let member = find_member(cx, strip_port(&presented.host), presented.address);
-        member.filter(|name| key_name(name).is_none())
-    })
-}
-
-/// The only member that ssh knows by this name or address.
-pub fn member_by_host(cx: &Context, host: &str) -> Option<MemberName> {
-    find_member(cx, host, None)
-}
-
-fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<MemberName> {
-    let host = host.to_ascii_lowercase();
-    let ssh_target = |name: &MemberName| {
-        let route = cx.answers.nodes.routes.get(name)?;
-        route.target.as_deref().or(route.host.as_deref()).map(str::to_ascii_lowercase)
-    };
-    let members = nodes::members(&cx.answers.nodes.form).ok()?;
-    let is_match = |(name, address): &(MemberName, Address)| {
-        address_seen == Some(address.ip())
-            || host.parse() == Ok(address.ip())
-            || ssh_target(name).as_deref() == Some(&host)
-    };
-
-    let (name, _) = members.into_iter().filter(is_match).exactly_one().ok()?;
-    Some(name)
+/// The key of a removed machine looks like that of a jump host, which shows its key at each login.
+pub(super) fn forget_removed_machines(cx: &mut Context) {
+    let rows = rows(cx);
+    let has_jump_host = rows.iter().any(|row| row.is_behind_jump_host);
+    let others = rows.iter().filter(|row| row.address.is_none()).filter_map(|row| row.key);
+    let removed = others.filter(|key| !has_jump_host || !key.is_trusted());
+    let hosts: Vec<_> = removed.map(|key| key.presented.host.clone()).collect();
+    cx.answers.access.keys.retain(|host, _| !hosts.contains(host));
 }
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.
-pub fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
+pub(crate) fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
     let members: Vec<_> = rows
         .iter()
-        .filter(|row| row.is_member)
+        .filter(|row| row.address.is_some())
         .filter_map(|row| Some((&row.name, row.key?)))
         .collect();
     let ((first, _), (second, _)) = members
@@ -152,13 +93,7 @@ pub fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
     Some((first.clone(), second.clone()))
 }
 
-/// The host without port and brackets.
-fn strip_port(host: &str) -> &str {
-    let inner = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
-    inner.map_or(host, |(inner, _)| inner)
-}
-
-pub fn unconfirmed_count(cx: &Context) -> usize {
+pub(crate) fn unconfirmed_count(cx: &Context) -> usize {
     cx.answers.access.keys.values().filter(|key| key.is_unconfirmed()).count()
 }
 
@@ -208,7 +143,10 @@ fn compare_with_paste(cx: &Context) -> Vec<(String, Option<bool>)> {
 
 /// Whether the words around a pasted key include the row's `name` or its host.
 fn mentions(pasted: &PastedKey, name: &str, presented: &PresentedHostKey) -> bool {
-    pasted.words.iter().any(|word| word == name || word == strip_port(&presented.host))
+    // A shell's prompt has only the first label of a DNS name.
+    let label = name.split('.').next().filter(|label| label.contains(char::is_alphabetic));
+    let names = [name, label.unwrap_or(name), strip_port(&presented.host)];
+    pasted.words.iter().any(|word| names.contains(&word.as_str()))
 }
 
 /// A pasted key without a type may be of any type.

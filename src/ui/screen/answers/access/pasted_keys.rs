@@ -3,7 +3,7 @@
 
 use ssh_key::PublicKey;
 
-use super::{keys, selection::auto_focus, unconfirmed_count};
+use super::keys::{self, unconfirmed_count};
 use crate::{
     runtime::ssh::host_keys,
     ui::screen::{Context, Effect},
@@ -13,17 +13,17 @@ use crate::{
 const DIGEST_LEN: usize = 43;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PastedKey {
+pub(crate) struct PastedKey {
     /// In the format of `ssh-keygen -l`.
-    pub fingerprint: String,
+    pub(crate) fingerprint: String,
     /// `ED25519`, `ECDSA`, `RSA` or `DSA`, if the pasted line includes the type.
-    pub kind: Option<&'static str>,
+    pub(crate) kind: Option<&'static str>,
     /// The words around the key, one of which may be the machine's name.
-    pub words: Vec<String>,
+    pub(crate) words: Vec<String>,
 }
 
 /// The key type in a word such as `(ED25519)` or `ssh-ed25519`.
-pub fn parse_key_type(word: &str) -> Option<&'static str> {
+pub(crate) fn parse_key_type(word: &str) -> Option<&'static str> {
     let word = word.to_ascii_lowercase();
     ["ED25519", "ECDSA", "RSA", "DSA"]
         .into_iter()
@@ -79,17 +79,13 @@ fn parse_fingerprint(word: &str) -> Option<String> {
     (digest.len() == DIGEST_LEN).then(|| format!("SHA256:{digest}"))
 }
 
-/// Handles pasted host keys. Returns `None` if there are none and a text field should get the text.
-pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+/// Compares the host keys with those in `text`, and accepts every match.
+pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     let pasted = parse_keys(text);
     if pasted.is_empty() {
-        let is_typing = cx.answers.access.form.editing() || super::is_typing_secret(cx);
-        if is_typing && cx.dialogs.is_empty() {
-            return None;
-        }
         let message = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
         cx.notice = Some(message.to_owned());
-        return Some(Vec::new());
+        return Vec::new();
     }
 
     cx.answers.access.pasted_keys.extend(pasted);
@@ -108,9 +104,7 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         }
         None => true,
     });
-    cx.answers.access.focus_moved = false;
-    auto_focus(cx);
-    Some(effects)
+    effects
 }
 
 fn describe_result(accepted: usize, mismatches: usize) -> String {

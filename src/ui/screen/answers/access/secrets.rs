@@ -1,123 +1,240 @@
-//! Passwords and passphrases: asked for one at a time, and sent once all host keys are settled.
+//! Matches what the user types with the logins' prompts, whichever comes first.
 //!
 //! One password goes to all machines, to each only after its own key was checked. So it is held
 //! back until every machine has shown its key or cannot be reached. That way, the user notices a
 //! man-in-the-middle at one machine before a password is sent to any of them.
 
-use tui_input::InputRequest;
+use std::fmt;
 
-use super::{Focus, HostKeyState, Row, rows, selection::auto_focus};
+use super::{Phase, Row, keys, rows};
 use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
-    ui::screen::{Context, Effect, PendingPrompt, answers::nodes::LoginResult},
+    ui::screen::{Context, Effect, input::field::Field},
 };
 
-/// Whether letter keys type into the password field.
-pub fn is_typing_secret(cx: &Context) -> bool {
-    cx.answers.access.focus == Focus::Secret
-        && !cx.answers.access.secrets.is_empty()
-        && cx.overlay.is_none()
+#[derive(Clone, Debug)]
+pub(crate) struct Secrets {
+    pub(crate) password_field: Field,
+    /// Stays after its answer, so that the focus does.
+    pub(crate) extra: Option<ExtraField>,
+    /// A server has asked for something other than a password.
+    pub(crate) needs_code: bool,
+    /// Unanswered prompts with their IDs, oldest first.
+    prompts: Vec<(u64, Prompt)>,
+    password: Option<Password>,
 }
 
-/// Applies a key press to the password field.
-pub(crate) fn edit(cx: &mut Context, request: InputRequest) {
-    if let Some(secret) = cx.answers.access.secrets.front_mut() {
-        secret.input.0.handle(request);
+/// The field for a prompt that the password does not answer, such as a passphrase or a code.
+#[derive(Clone, Debug)]
+pub(crate) struct ExtraField {
+    pub(crate) prompt: Prompt,
+    pub(crate) field: Field,
+}
+
+impl ExtraField {
+    fn new(prompt: Prompt) -> Self {
+        let is_visible = matches!(prompt, Prompt::Interactive { echo: true, .. });
+        let field = if is_visible { Field::new("") } else { Field::secret() };
+        Self { prompt, field }
     }
 }
 
-/// Clears the password field; returns whether it contained anything.
-pub(crate) fn clear(cx: &mut Context) -> bool {
-    if !is_typing_secret(cx) {
-        return false;
-    }
-    let secret = cx.answers.access.secrets.front_mut();
-    secret.is_some_and(|secret| !Secret::from(secret.input.0.value_and_reset()).reveal().is_empty())
+/// A submitted password. It answers one login and one sudo, so a wrong one costs a single attempt.
+/// The connector passes it on to the other machines once it has worked.
+#[derive(Clone)]
+struct Password {
+    secret: Secret,
+    /// The user and the host of the login that it has answered.
+    login: Option<(String, String)>,
+    has_answered_sudo: bool,
 }
 
-/// Sends the typed secret to the login that requested it, or shows why it has to wait.
-pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
-    let Some(front) = cx.answers.access.secrets.front() else { return Vec::new() };
-    if let Some(message) = wait_reason(cx, &front.prompt) {
-        cx.notice = Some(message);
-        move_sendable_to_front(cx);
-        return Vec::new();
-    }
-
-    let Some(mut secret) = cx.answers.access.secrets.pop_front() else { return Vec::new() };
-    let is_passphrase = matches!(secret.prompt, Prompt::Passphrase { .. });
-    let typed = Secret::from(secret.input.0.value_and_reset());
-    if typed.reveal().is_empty() && secret.prompt.needs_text() {
-        cx.notice = Some("Type it first, or press Esc to go back.".to_owned());
-        cx.answers.access.secrets.push_front(secret);
-        return Vec::new();
-    }
-
-    let is_skipped = is_passphrase && typed.reveal().is_empty();
-    let reply = if is_skipped { Reply::No } else { Reply::Secret(typed) };
-    cx.answers.access.answered.push(secret.prompt);
-    cx.answers.access.focus_moved = false;
-    auto_focus(cx);
-    vec![Effect::Reply { id: secret.id, reply }]
-}
-
-/// Shows the first prompt that need not wait, if there is one.
-fn move_sendable_to_front(cx: &mut Context) {
-    let can_send = |secret: &PendingPrompt| wait_reason(cx, &secret.prompt).is_none();
-    if let Some(index) = cx.answers.access.secrets.iter().position(can_send)
-        && let Some(first) = cx.answers.access.secrets.remove(index)
-    {
-        cx.answers.access.secrets.push_front(first);
-        let message = "This one first: other machines can only be reached through it.";
-        cx.notice = Some(message.to_owned());
+impl fmt::Debug for Password {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Password(…)")
     }
 }
 
-/// Returns a message for the user if the secret cannot be sent yet.
-fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
-    let is_jump_host = match prompt {
-        // A passphrase stays on this computer, where it unlocks a key file.
-        Prompt::Passphrase { .. } => return None,
-        Prompt::Password { is_jump_host, .. } | Prompt::Interactive { is_jump_host, .. } => {
-            *is_jump_host
+impl Password {
+    fn answers(&self, prompt: &Prompt) -> bool {
+        match prompt {
+            Prompt::Password { is_jump_host: false, .. } => self.login.is_none(),
+            Prompt::SudoPassword { user, owner, .. } => {
+                let is_same_user = self.login.as_ref().is_none_or(|(name, _)| name == user);
+                user == owner && is_same_user && !self.has_answered_sudo
+            }
+            _ => false,
         }
-        _ => false,
+    }
+}
+
+impl Default for Secrets {
+    fn default() -> Self {
+        let password_field = Field::secret();
+        Self { password_field, extra: None, needs_code: false, prompts: Vec::new(), password: None }
+    }
+}
+
+impl Secrets {
+    pub(crate) fn has_prompts(&self) -> bool {
+        !self.prompts.is_empty()
+    }
+
+    pub(crate) fn has_password(&self) -> bool {
+        self.password.is_some()
+    }
+
+    /// The host on which the submitted password was tried.
+    pub(crate) fn trial_host(&self) -> Option<&str> {
+        self.password.as_ref()?.login.as_ref().map(|(_, host)| host.as_str())
+    }
+
+    pub(crate) fn prompts(&self) -> impl Iterator<Item = &Prompt> {
+        self.prompts.iter().map(|(_, prompt)| prompt)
+    }
+
+    /// The prompt that waits for the user to fill in the password field.
+    pub(crate) fn password_prompt(&self) -> Option<&Prompt> {
+        self.prompts().find(|prompt| !self.is_extra(prompt) && !self.can_answer(prompt))
+    }
+
+    /// The prompt that waits for the user to fill in the extra field.
+    pub(crate) fn extra_prompt(&self) -> Option<&Prompt> {
+        let extra = self.extra.as_ref()?;
+        self.prompts().find(|prompt| **prompt == extra.prompt)
+    }
+
+    fn can_answer(&self, prompt: &Prompt) -> bool {
+        self.password.as_ref().is_some_and(|password| password.answers(prompt))
+    }
+
+    fn is_extra(&self, prompt: &Prompt) -> bool {
+        match prompt {
+            Prompt::Password { is_jump_host, .. } => *is_jump_host,
+            // After a login with a key, the password field is free for sudo.
+            Prompt::SudoPassword { user, owner, .. } => {
+                user != owner || (self.trial_host().is_some() && !self.can_answer(prompt))
+            }
+            _ => true,
+        }
+    }
+
+    pub(super) fn add_prompt(&mut self, id: u64, prompt: Prompt) {
+        // One login at a time asks for a passphrase, so an older prompt is from a canceled login.
+        if matches!(prompt, Prompt::Passphrase { .. }) {
+            self.prompts.retain(|(_, older)| *older != prompt);
+        }
+        self.needs_code |= matches!(prompt, Prompt::Interactive { .. });
+        self.prompts.push((id, prompt));
+    }
+
+    /// Forgets the prompts and the submitted password. An open question keeps its field, because
+    /// the next login asks it again; sudo's question depends on the password.
+    pub(super) fn reset(&mut self) {
+        if matches!(self.extra_prompt(), None | Some(Prompt::SudoPassword { .. })) {
+            self.extra = None;
+        }
+        self.prompts.clear();
+        self.password = None;
+        self.needs_code = false;
+    }
+
+    /// Moves the typed password out of its field, so that a refusal need not touch the field.
+    pub(crate) fn submit_password(&mut self) {
+        let secret = take_secret(&mut self.password_field);
+        if !secret.reveal().is_empty() {
+            self.password = Some(Password { secret, login: None, has_answered_sudo: false });
+        }
+    }
+
+    fn send_password(&mut self) -> Option<Effect> {
+        let password = self.password.as_mut()?;
+        let index = self.prompts.iter().position(|(_, prompt)| password.answers(prompt))?;
+        let (id, prompt) = self.prompts.remove(index);
+        match prompt {
+            Prompt::Password { user, host, .. } => password.login = Some((user, host)),
+            _ => password.has_answered_sudo = true,
+        }
+        Some(Effect::Reply { id, reply: Reply::Secret(password.secret.clone()) })
+    }
+
+    fn send_extra(&mut self, allows_empty: bool) -> Option<Effect> {
+        let ExtraField { prompt, field } = self.extra.as_mut()?;
+        let index = self.prompts.iter().position(|(_, open)| open == prompt)?;
+        let secret = take_secret(field);
+        let is_empty = secret.reveal().is_empty();
+        if is_empty && (!allows_empty || prompt.needs_text()) {
+            return None;
+        }
+
+        let skips_key = is_empty && matches!(prompt, Prompt::Passphrase { .. });
+        let reply = if skips_key { Reply::No } else { Reply::Secret(secret) };
+        Some(Effect::Reply { id: self.prompts.remove(index).0, reply })
+    }
+
+    /// Text that was typed for one question never answers another.
+    fn show_extra(&mut self, prompt: Prompt) {
+        let mut extra = ExtraField::new(prompt);
+        if let Some(shown) = self.extra.take()
+            && is_same_question(&shown.prompt, &extra.prompt)
+        {
+            extra.field = shown.field;
+        }
+        self.extra = Some(extra);
+    }
+}
+
+fn take_secret(field: &mut Field) -> Secret {
+    let secret = field.to_secret();
+    field.set("");
+    secret
+}
+
+fn is_same_question(one: &Prompt, other: &Prompt) -> bool {
+    let first_try = |prompt: &Prompt| {
+        let mut prompt = prompt.clone();
+        if let Prompt::Passphrase { is_retry, .. }
+        | Prompt::Password { is_retry, .. }
+        | Prompt::SudoPassword { is_retry, .. }
+        | Prompt::Interactive { is_retry, .. } = &mut prompt
+        {
+            *is_retry = false;
+        }
+        prompt
+    };
+    first_try(one) == first_try(other)
+}
+
+/// Answers the prompts for which the user has submitted something, and shows the next question.
+/// `allows_empty` is for Enter in the extra field itself.
+pub(crate) fn answer_prompts(cx: &mut Context, allows_empty: bool) -> Vec<Effect> {
+    let trusts_shown_keys = keys::untrusted(cx).is_empty();
+    let trusts_all_keys = trusts_shown_keys && !rows(cx).iter().any(Row::is_connecting);
+    let may_answer = |prompt: &Prompt| match prompt {
+        // A passphrase stays on this computer, where it unlocks a key file.
+        Prompt::Passphrase { .. } => true,
+        // Machines behind a jump host show their keys only after the login to the jump host.
+        Prompt::Password { is_jump_host: true, .. }
+        | Prompt::Interactive { is_jump_host: true, .. } => trusts_shown_keys,
+        _ => trusts_all_keys,
     };
 
-    let rows = rows(cx);
-    let to_compare =
-        rows.iter().filter(|row| row.key.is_some_and(HostKeyState::blocks_login)).count();
-    if to_compare > 0 {
-        return Some(format!(
-            "Compare the keys first, or skip them: {to_compare} left. Nothing has been sent."
-        ));
+    let is_submitted = cx.answers.access.phase == Phase::Submitted;
+    let secrets = &mut cx.answers.access.secrets;
+    let mut effects = Vec::new();
+    if is_submitted && secrets.extra_prompt().is_some_and(may_answer) {
+        effects.extend(secrets.send_extra(allows_empty));
+    }
+    if trusts_all_keys {
+        effects.extend(std::iter::from_fn(|| secrets.send_password()));
     }
 
-    let awaited = awaited_row(cx, &rows, is_jump_host)?;
-    Some(format!("Waiting for the key of {}. Nothing has been sent.", awaited.name))
-}
-
-/// The first machine whose key a password has to wait for.
-fn awaited_row<'r, 'a>(
-    cx: &Context,
-    rows: &'r [Row<'a>],
-    is_for_jump_host: bool,
-) -> Option<&'r Row<'a>> {
-    let is_skipped = |key: &HostKeyState| key.is_unconfirmed() && key.skipped;
-    let is_jump_host_skipped =
-        rows.iter().any(|row| !row.is_member && row.key.is_some_and(is_skipped));
-
-    let mut logging_in = rows.iter().filter(|row| row.login == Some(&LoginResult::Pending));
-    logging_in.find(|row| match row.key {
-        Some(key) => key.is_unconfirmed() && !key.skipped,
-        // Machines behind a jump host show their keys only after the login to the jump host.
-        None if is_for_jump_host => false,
-        None => !(is_jump_host_skipped && is_behind_jump_host(cx, &row.name)),
-    })
-}
-
-fn is_behind_jump_host(cx: &Context, member: &str) -> bool {
-    let mut routes = cx.answers.nodes.routes.iter();
-    routes.any(|(name, route)| name.as_str() == member && !route.via.is_empty())
+    let next = secrets.prompts().find(|prompt| secrets.is_extra(prompt) && may_answer(prompt));
+    if let Some(prompt) = next.cloned()
+        && !secrets.extra_prompt().is_some_and(may_answer)
+    {
+        secrets.show_extra(prompt);
+    }
+    effects
 }

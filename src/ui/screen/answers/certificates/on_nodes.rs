@@ -2,7 +2,7 @@
 
 use super::Folder;
 use crate::{
-    cluster::{Login, Member, MemberName},
+    cluster::{Member, MemberName},
     event::words::list,
     runtime::fetch::{
         offer::Offer,
@@ -116,7 +116,7 @@ impl NamedFolder {
 }
 
 fn members(cx: &Context) -> Vec<Member> {
-    let shared = Login::of(cx.answers.access.user()).unwrap_or_default();
+    let shared = cx.answers.access.login();
     let rows = nodes::members(&cx.answers.nodes.form).unwrap_or_default().into_iter();
     rows.map(|(name, address)| {
         let target = cx.answers.nodes.ssh_target(&name);

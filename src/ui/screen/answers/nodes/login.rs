@@ -88,7 +88,7 @@ fn draft_cluster(cx: &Context) -> Option<Cluster> {
     Some(Cluster {
         name: "sketch".parse().ok()?,
         token: "sketch".parse().ok()?,
-        login: Login::of(cx.answers.access.user()).unwrap_or_default(),
+        login: cx.answers.access.login(),
         tls: TlsPaths { ca: "".into(), cert: "".into(), key: "".into() },
         data_dir: if data.starts_with('/') { data } else { DATA_DIR }.into(),
         members: (0..rows(form)).filter_map(member).collect(),

@@ -1,104 +1,153 @@
-//! The status line of the Access page.
+//! The login page's sentences: errors, the hint and *Why*.
 
-use std::time::Duration;
-
+use super::Item;
 use crate::{
-    base::units,
-    event::words::number,
-    runtime::ssh::prompt::HostKeyStatus,
+    event::words::all,
+    runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
     ui::screen::{
-        Context, Overlay,
+        Context,
         answers::{
-            access::{Focus, Row, is_refused, rows, unconfirmed_count},
-            nodes::{self, LoginResult},
+            access::{Row, host_label, login, rows},
+            nodes::{LoginResult, LoginStage},
         },
     },
 };
 
-pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
-    let Focus::Row(name) = &cx.answers.access.focus else { return None };
-    rows(cx).into_iter().find(|row| row.name == *name)
-}
-
-/// The time until the key age in the status line changes; `None` if no age is shown.
-pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
-    let is_covered = cx.notice.is_some()
-        || !cx.dialogs.is_empty()
-        || cx.overlay.is_some_and(|overlay| overlay != Overlay::Why);
-    if is_covered {
-        return None;
+/// The error below the password field.
+pub(super) fn password_error(cx: &Context) -> Option<String> {
+    let secrets = &cx.answers.access.secrets;
+    if let Some(error) = secrets.password_prompt().and_then(|prompt| refusal(cx, prompt)) {
+        return Some(error);
     }
 
-    let age = key_age(&selected_row(cx)?, cx)?;
-    let (unit, _) = units::ago_unit(age.as_secs());
-    let into_unit = Duration::new(age.as_secs() % unit, age.subsec_nanos());
-    Some(Duration::from_secs(unit).saturating_sub(into_unit))
+    // After the third wrong password, a login fails instead of asking again.
+    let machine = host_label(cx, secrets.trial_host()?);
+    let row = rows(cx).into_iter().find(|row| row.name == machine)?;
+    has_refused_login(&row).then(|| wrong_password(cx, &machine))
 }
 
-/// How long ago the host showed its key; `None` if the status line does not mention it.
-fn key_age(row: &Row<'_>, cx: &Context) -> Option<Duration> {
-    let key = row.key.filter(|key| key.is_unconfirmed() && !key.differs())?;
-    Some(cx.now.saturating_sub(key.presented_at))
+/// Why `prompt` is asked again; `None` the first time.
+pub(super) fn refusal(cx: &Context, prompt: &Prompt) -> Option<String> {
+    Some(match prompt {
+        Prompt::Password { host, is_retry: true, .. } => wrong_password(cx, &host_label(cx, host)),
+        Prompt::SudoPassword { host, is_retry: true, .. } => {
+            format!("sudo on {} refused the password.", host_label(cx, host))
+        }
+        Prompt::Passphrase { is_retry: true, .. } => "That passphrase is wrong.".to_owned(),
+        Prompt::Interactive { host, is_retry: true, .. } => {
+            format!("{} refused the last login.", host_label(cx, host))
+        }
+        _ => return None,
+    })
 }
 
-/// The status line for a machine's row.
-pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
-    let name = &row.name;
-    let failed = matches!(row.login, Some(LoginResult::Failed { .. }));
-    match row.key.map(|key| (key, &key.presented.status)) {
-        Some((key, _)) if key.differs() => {
-            format!("The key of {name} is not what you pasted. Nothing is sent to it.")
-        }
-        Some((key, _)) if key.is_unconfirmed() => {
-            let ago = units::ago(key_age(row, cx).unwrap_or_default().as_secs());
-            format!("{name} showed this key {ago}. Nothing secret has been sent to it.")
-        }
-        Some((_, HostKeyStatus::Changed { .. })) => {
-            format!("The key of {name} has CHANGED. Nothing is sent to it. Enter shows both.")
-        }
-        Some((_, HostKeyStatus::Revoked(_))) => format!("The key of {name} is revoked."),
-        _ if failed => format!("Cannot log in to {name}; its row shows why. r tries again."),
-        Some((_, HostKeyStatus::Known(location))) => {
-            format!("The key of {name} is known: {}.", cx.describe_location(location))
-        }
-        Some(_) => format!("You accepted the key of {name}. You will not be asked again."),
-        None => format!("{name} has not shown its key yet."),
-    }
-}
-
-/// The status line for the Continue button: how many logins have succeeded.
-pub(super) fn login_summary(cx: &Context) -> String {
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
-    let total = members.len();
-    let logins = members.iter().filter_map(|(_, address)| cx.answers.nodes.logins.get(address));
-    let logged_in =
-        logins.clone().filter(|login| matches!(login, LoginResult::LoggedIn { .. })).count();
-    let pending = logins.filter(|login| **login == LoginResult::Pending).count();
-
-    match unconfirmed_count(cx) {
-        0 if logged_in == total => {
-            format!("Logged in to all {}, with root access. Nothing was changed.", number(total))
-        }
-        0 if pending > 0 => format!("Logged in to {logged_in} of {total}. Trying {pending} more."),
-        _ => format!(
-            "Logged in to {logged_in} of {total}. You will be asked about the rest before the run."
-        ),
-    }
-}
-
-fn has_login(cx: &Context) -> bool {
-    rows(cx).iter().any(|row| matches!(row.login, Some(LoginResult::LoggedIn { .. })))
-}
-
-/// The status line for the SSH user field.
-pub(super) fn login_status(cx: &Context) -> String {
-    if cx.answers.access.form.editing() {
-        "Enter tries it on all machines; Esc undoes it.".to_owned()
-    } else if is_refused(cx) && has_login(cx) {
-        "This user works elsewhere. Add your key to authorized_keys where it fails.".to_owned()
-    } else if is_refused(cx) {
-        "Login refused? Type another user, for all machines.".to_owned()
+fn wrong_password(cx: &Context, machine: &str) -> String {
+    // A server does not say which of the answers was wrong.
+    if cx.answers.access.secrets.needs_code {
+        format!("{machine} refused this user, password or answer.")
     } else {
-        "One user for all machines. Left empty, ssh decides. Type to change it.".to_owned()
+        format!("{machine} refused this user or password.")
     }
+}
+
+/// What the answer to `prompt` is for.
+pub(super) fn subject(cx: &Context, prompt: &Prompt) -> String {
+    match prompt {
+        Prompt::Passphrase { file, .. } => format!("for {}", cx.path(file)),
+        Prompt::Password { user, host, .. } | Prompt::SudoPassword { owner: user, host, .. } => {
+            format!("for {user} on {}", host_label(cx, host))
+        }
+        Prompt::Interactive { host, prompt, .. } => {
+            format!("{} asks: {prompt}", host_label(cx, host))
+        }
+        Prompt::HostKey { .. } | Prompt::EtcdLogin { .. } => String::new(),
+    }
+}
+
+fn has_refused_login(row: &Row<'_>) -> bool {
+    matches!(row.login, Some(LoginResult::Failed { stage: LoginStage::Login, .. }))
+}
+
+pub(super) fn hint(cx: &Context, focus: Option<Item>) -> String {
+    let secrets = &cx.answers.access.secrets;
+    match focus {
+        Some(Item::KeyFile | Item::UseKeyFile) => {
+            "A private key on this computer, as for `ssh -i`.".to_owned()
+        }
+        Some(Item::LogInLater) => "quorate tries again before it shows the plan.".to_owned(),
+        Some(Item::Extra) if matches!(secrets.extra_prompt(), Some(Prompt::Passphrase { .. })) => {
+            "quorate never saves it. Leave it empty to log in without this key.".to_owned()
+        }
+        Some(Item::Extra) => outcome(cx).unwrap_or_else(|| "quorate never saves it.".to_owned()),
+        Some(Item::User) => outcome(cx).unwrap_or_else(|| user_hint(cx)),
+        _ => outcome(cx).unwrap_or_else(|| {
+            "quorate also uses this password for sudo, and never saves it.".to_owned()
+        }),
+    }
+}
+
+/// The result of the logins, or what holds them up. `None` while they run or ask.
+fn outcome(cx: &Context) -> Option<String> {
+    let secrets = &cx.answers.access.secrets;
+    let mut rows = rows(cx);
+    if let Some(row) = rows.iter().find(|row| row.key.is_some_and(|key| !key.is_trusted())) {
+        return Some(format!("Continue shows the host key of {} first.", row.name));
+    }
+    if secrets.has_password()
+        && let Some(row) = rows.iter().find(|row| row.is_connecting())
+    {
+        return Some(format!("The password waits for the host key of {}.", row.name));
+    }
+
+    rows.retain(|row| row.address.is_some());
+    let logged_in = rows.iter().filter(|row| row.is_logged_in()).count();
+    if rows.iter().any(Row::is_pending) {
+        None
+    } else if logged_in == rows.len() {
+        Some(format!("Logged in to {}, with root access.", all(logged_in, "machine")))
+    } else if logged_in > 0 && rows.iter().any(has_refused_login) {
+        Some(
+            "This user works elsewhere. Add your key to authorized_keys where it fails.".to_owned(),
+        )
+    } else if rows.iter().any(Row::is_refused) {
+        Some("Type another user, or use a key file. Continue tries again.".to_owned())
+    } else {
+        Some(format!("Logged in to {logged_in} of {}. The run tries the rest again.", rows.len()))
+    }
+}
+
+fn user_hint(cx: &Context) -> String {
+    let field = &cx.answers.access.account.user_field;
+    let proposed = login::tried_user(cx).filter(|(user, _)| user == field.text());
+    match proposed {
+        Some((_, UserSource::LocalUser)) => {
+            "This is your name on this computer. Type to replace it.".to_owned()
+        }
+        Some((_, UserSource::Config(file))) => {
+            format!("This user is from {}. Type to replace it.", cx.path(file))
+        }
+        _ => "root, or a user with sudo. If you leave it empty, ssh decides.".to_owned(),
+    }
+}
+
+pub(super) fn why(focus: Option<Item>) -> [String; 3] {
+    let (first, second) = match focus {
+        Some(Item::User) => (
+            "quorate installs etcd as root. So it logs in as root, or as a user with sudo.",
+            "If the machines have different users, write user@host on the Nodes page.",
+        ),
+        Some(Item::KeyFile | Item::UseKeyFile) => (
+            "quorate already tries your SSH agent, and the keys that ssh would use.",
+            "Name a file if your key is elsewhere. Its path goes into cluster.toml.",
+        ),
+        Some(Item::Extra) => (
+            "The login needs one more answer, which quorate keeps only in memory.",
+            "A passphrase or a password is asked for once, and a code at each login.",
+        ),
+        _ => (
+            "The password is tried on one machine first, so that a typo locks no account.",
+            "Leave it empty if you log in with a key, and sudo needs no password.",
+        ),
+    };
+    [first, "", second].map(str::to_owned)
 }
