@@ -77,6 +77,8 @@ pub struct NewCluster {
 pub enum SaveError {
     /// A different cluster file exists at this path.
     Exists { file: String },
+    /// The source of the release cannot be used, with a message for the user.
+    Release(String),
     /// Any other failure, with a message for the user.
     Other(String),
 }
@@ -259,10 +261,10 @@ fn cannot_save(path: &Path, error: &io::Error) -> SaveError {
 /// Makes a release folder absolute, and checks that it has the archive.
 fn resolve_release(etcd: &Etcd) -> Result<Etcd, SaveError> {
     let source = resolve_source(etcd.source.clone())
-        .map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
+        .map_err(|error| SaveError::Release(format!("{}.", capitalize(&error.to_string()))))?;
     let etcd = Etcd { source, ..etcd.clone() };
     if let Some(name) = missing_archive(&etcd) {
-        return Err(SaveError::Other(format!("The folder under \"Release from\" has no {name}.")));
+        return Err(SaveError::Release(format!("This folder has no {name}.")));
     }
     Ok(etcd)
 }
@@ -358,9 +360,9 @@ mod tests {
         let source = ReleaseSource::Folder(dir.path().to_owned());
         let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
         let answers = NewCluster { etcd, ..answers(&dir.path().join("new"), "one") };
-        let message = "The folder under \"Release from\" has no etcd-v3.6.17-linux-amd64.tar.gz.";
+        let message = "This folder has no etcd-v3.6.17-linux-amd64.tar.gz.";
         let refused = save(&answers, None, false, &mut None);
-        assert_eq!(refused, Err(SaveError::Other(message.to_owned())));
+        assert_eq!(refused, Err(SaveError::Release(message.to_owned())));
         assert!(!dir.path().join("new").exists());
         fs::write(dir.path().join("etcd-v3.6.17-linux-arm64.tar.gz"), "").unwrap();
         save(&answers, None, false, &mut None).unwrap();

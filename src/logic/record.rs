@@ -30,7 +30,7 @@ use self::{
 };
 use crate::{
     cluster::{EtcdVersion, MemberId, MemberName},
-    event::{RunEvent, Step, TaskId},
+    event::{RunEvent, Step, TaskId, TaskPlan},
     logic::{findings::Diagnosis, status::Status, steps::OperationKind},
 };
 
@@ -123,6 +123,10 @@ pub enum Detail {
     /// With [`RunEvent::Numbered`], or after the preflight of a check.
     ReleaseNotes {
         notes: Vec<ReleaseNote>,
+    },
+    /// The tasks of a setup that has not started. Logged only if the user asks to see them.
+    SetupScripts {
+        tasks: Vec<(MemberName, TaskPlan)>,
     },
     /// With a node's survey, if its member has answered.
     Leadership {

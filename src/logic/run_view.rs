@@ -36,7 +36,7 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{
         Ended, Finding, Intent, Observation, RunEvent, RunStarted, RunState, Severity, Step,
-        StepOutcome, TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
+        StepOutcome, TaskId, TaskPlan, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key, Tag, UNKNOWN_CLUSTER, has_tag},
@@ -77,6 +77,8 @@ pub struct RunView {
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
     pub release_notes: Vec<ReleaseNote>,
+    /// Empty until the user asks for them in the review.
+    pub setup_scripts: Vec<(MemberName, TaskPlan)>,
     /// The cluster file says that Kubernetes uses the cluster.
     pub is_for_kubeadm: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
@@ -317,6 +319,7 @@ impl RunView {
             Detail::CommandRevealed { node, task } => self.by_hand.reveal(node, task),
             Detail::MistakeCaught(mistake) => self.by_hand.add_mistake(mistake),
             Detail::ReleaseNotes { notes } => self.release_notes.clone_from(notes),
+            Detail::SetupScripts { tasks } => self.setup_scripts.clone_from(tasks),
             Detail::NoCluster => self.tracker.set_unformed(),
             Detail::DataEqual => self.has_proved_data_equal = true,
             Detail::FinishingFirst => self.is_finishing_first = true,

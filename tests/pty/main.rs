@@ -176,16 +176,14 @@ fn the_wizard_makes_a_cluster_file() {
     session.press("\r");
     session.wait_for("c            198.18.30.34");
     session.press("\x1b[B\r");
-    session.wait_for("Without a folder, quorate creates");
+    session.wait_for("▸ Create a new CA");
     session.press("\r");
-    session.wait_for("The cluster ID will be");
-    session.wait_for("Debian 12  3.4.23");
-    session.press("\x1b[B\x1b[B\rxyz");
+    session.wait_for("What is the cluster for?");
+    session.press("\t\t\r\r\rxyz");
     session.wait_for("xyz ");
     // Send Esc by itself. Followed by more bytes, it would be parsed as Alt plus a key.
     session.press("\x1b");
-    session.wait_until("the token as it was", 1, |text| !text.contains("xyz"));
-    session.choose("\x1b[B", "then checks the machines");
+    session.wait_for("token      xyz");
     session.press("\r");
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);

@@ -117,7 +117,7 @@ fn the_cluster_is_named_after_its_members_until_the_user_names_it() {
         assert_eq!(etcd::name(&model), expected);
     }
 
-    model.answers.etcd.form.set(etcd::NAME_FIELD, "shop");
+    model.answers.etcd.field_mut(etcd::Setting::Name).set("shop");
     update(&mut model, Msg::Paste("db1 db2".to_owned()));
     assert_eq!(etcd::name(&model), "shop");
 }

@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
     logic::{record::Record, spec::Application},
-    ui::screen::{Model, Msg, Overlay, PageId, RunMode, answers::etcd::PURPOSE_FIELD, update},
+    ui::screen::{Model, Msg, Overlay, PageId, RunMode, answers::etcd::Purpose, update},
 };
 
 use super::{
@@ -194,7 +194,7 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
         "which does that itself",
         "kubernetes.pem",
         "kubernetes-key.pem",
-        "Used for",
+        "The lab   ",
         " Kubernetes   ",
     ];
     let for_courses = [PageId::Welcome, PageId::Building, PageId::Exercises, PageId::Disposable];
@@ -204,8 +204,7 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
         sweep(states.filter(|model| model.live.exercise.is_none() && model.replay.is_none()))
     {
         (model.mode, model.used_for) = (RunMode::Live, Some(Application::Patroni));
-        model.answers.etcd.form.set(PURPOSE_FIELD, "patroni");
-        model.answers.etcd.form.focus = PURPOSE_FIELD;
+        model.answers.etcd.set_purpose(Purpose::Application(Application::Patroni));
         if let Some(started) = &mut model.run.state.started {
             started.cluster = "pg".parse().expect("a name");
         }

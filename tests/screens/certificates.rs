@@ -14,34 +14,28 @@ use quorate::{
     },
     ui::screen::{
         Effect, Job, JobError, JobResult, Model, Msg, PageId,
-        answers::certificates::{CHECKS, Folder, source},
+        answers::certificates::{Folder, source},
         update,
     },
 };
 
-use super::{key, snapshot, ui_text, wizard::nodes};
+use super::{edits::type_text, key, snapshot, ui_text, wizard::etcd, words};
 
 /// A Unix time at which the certificates are valid.
 const NOW: i64 = 1_795_000_000;
 
 /// The page, with five members that have addresses.
 pub(super) fn page() -> Model {
-    let mut model = nodes();
-    key(&mut model, KeyCode::Enter);
-    while model.page == PageId::Nodes {
-        key(&mut model, KeyCode::Tab);
-        key(&mut model, KeyCode::Enter);
-    }
-    // A new host key is left unconfirmed.
-    assert_eq!(model.page, PageId::Access);
-    key(&mut model, KeyCode::Enter);
+    let mut model = etcd();
+    key(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Certificates);
     model
 }
 
 /// Types a folder's name, and returns the resulting request to read it.
 fn name(model: &mut Model, folder: &str) -> FolderRequest {
-    let effects = update(model, Msg::Paste(folder.to_owned()));
+    type_text(model, folder);
+    let effects = update(model, Msg::Key(KeyCode::Enter.into()));
     effects
         .into_iter()
         .find_map(|effect| match effect {
@@ -95,7 +89,7 @@ fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderCo
 /// The page with the company's folder read.
 pub(super) fn page_with_problems() -> Model {
     let mut model = page();
-    let wanted = name(&mut model, "~/icc-certs\n");
+    let wanted = name(&mut model, "~/icc-certs");
     let looked = read(&wanted, &company(&wanted));
     deliver_result(&mut model, wanted, Ok(looked));
     model
@@ -130,82 +124,97 @@ pub(super) fn page_after_signing() -> Model {
     model
 }
 
+/// The page after *Ask my company's CA*.
+pub(super) fn requested() -> Model {
+    let mut model = page();
+    key(&mut model, KeyCode::End);
+    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
+    assert!(matches!(effects[..], [Effect::Job(Job::WriteCsrs { .. })]));
+    update(&mut model, Msg::Done(JobResult::CsrsWritten(Ok("./icc-etcd/requests".into()))));
+    model
+}
+
 #[test]
 fn certificates() {
-    snapshot("certificates-made", page());
-    let mut model = page_with_problems();
     snapshot("certificates", page_with_problems());
-    key(&mut model, KeyCode::Enter);
-    snapshot("certificates-request", model);
+    snapshot("certificates-request", requested());
     let mut model = page();
     name(&mut model, "/nowhere");
     snapshot("certificates-reading", model);
     snapshot("certificates-answered", page_after_signing());
-    let mut model = page_with_problems();
-    choose_other_folder(&mut model);
-    snapshot("certificates-other", model);
 }
 
-/// Chooses "Other folder".
-fn choose_other_folder(model: &mut Model) {
-    while !ui_text(model).contains("▸ Other folder") {
-        key(model, KeyCode::Down);
-        assert!(!ui_text(model).contains("▸ Continue"), "{}", ui_text(model));
+#[test]
+fn text_on_the_list_is_the_folder() {
+    for folder in ["~/certs", "qa/certs", "web-certs", "keys", "2026/tls", "./my certs"] {
+        assert_eq!(name(&mut page(), folder).folder, folder);
+        let pasted = update(&mut page(), Msg::Paste(format!("{folder}\n")));
+        assert!(
+            matches!(&pasted[..], [Effect::Job(Job::ReadFolder(read))] if read.folder == folder)
+        );
     }
-    key(model, KeyCode::Enter);
+}
+
+#[test]
+fn own_files_never_turn_into_a_new_ca_by_enter_alone() {
+    let mut model = requested();
+    type_text(&mut model, "\n\n\n");
+    assert!(ui_text(&model).contains("✗ Name the folder"), "{}", ui_text(&model));
+}
+
+#[test]
+fn the_details_have_every_problem_and_every_certificate() {
+    let mut model = page_with_problems();
+    type_text(&mut model, "\t\t\n");
+    let screen = words(&super::draw(&model, 80, 120).backend().to_string());
+    for text in ["not for 198.18.30.35", "icc-etcd-4.icc.example", "The certificate of icc-etcd-5"]
+    {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
 }
 
 /// Tab requests completions. They are ignored if the path has changed in the meantime.
 #[test]
 fn a_path_is_completed_while_it_is_typed() {
-    let mut model = page_with_problems();
-    choose_other_folder(&mut model);
-    assert!(model.typing());
+    let mut model = page();
+    key(&mut model, KeyCode::Down);
+    type_text(&mut model, "\n~/icc-certs");
     let tab = |model: &mut Model| match update(model, Msg::Key(KeyCode::Tab.into())).as_slice() {
         [Effect::Job(Job::CompletePath { prefix: so_far })] => so_far.clone(),
         _ => panic!("it is looked up"),
     };
     let so_far = tab(&mut model);
     assert_eq!(so_far, "~/icc-certs");
-    assert!(ui_text(&model).contains("Looking for matching folders."), "{}", ui_text(&model));
     let how = Completion { suffix: "-".to_owned(), message: Some("2025, 2026.".to_owned()) };
     key(&mut model, KeyCode::Char('x'));
     update(
         &mut model,
         Msg::Done(JobResult::PathCompleted { prefix: so_far.clone(), completion: how.clone() }),
     );
-    assert_eq!(model.answers.certificates.form.text(0), "~/icc-certsx", "typed on meanwhile");
+    assert_eq!(
+        model.answers.certificates.folder_field.text(),
+        "~/icc-certsx",
+        "typed on meanwhile"
+    );
     key(&mut model, KeyCode::Backspace);
     let so_far = tab(&mut model);
     update(&mut model, Msg::Done(JobResult::PathCompleted { prefix: so_far, completion: how }));
-    assert_eq!(model.answers.certificates.form.text(0), "~/icc-certs-");
+    assert_eq!(model.answers.certificates.folder_field.text(), "~/icc-certs-");
     assert!(ui_text(&model).contains("2025, 2026."), "{}", ui_text(&model));
-    assert!(model.typing(), "Tab does not leave it");
-    key(&mut model, KeyCode::Esc);
-    assert_eq!(model.answers.certificates.form.text(0), "~/icc-certs");
-    assert!(matches!(model.answers.certificates.folder, Folder::Read(..)), "nothing is read again");
+    assert!(ui_text(&model).contains("▸ Folder"), "Tab does not leave it");
 
-    // In a name field, Tab moves to the next field.
-    key(&mut model, KeyCode::Tab);
-    model.page = PageId::Etcd;
+    key(&mut model, KeyCode::Esc);
     key(&mut model, KeyCode::Enter);
-    assert!(model.typing());
-    key(&mut model, KeyCode::Tab);
-    assert!(!model.typing());
-    key(&mut model, KeyCode::Enter);
-    assert_eq!(tab(&mut model), "./icc-etcd");
+    assert!(ui_text(&model).contains("~/icc-certs-"), "Back loses nothing");
 }
 
-/// The failed check is selected and explained. Continue is disabled until all checks pass.
+/// The failed check is explained. Continue is disabled until all checks pass.
 #[test]
 fn what_is_wrong_keeps_one_here() {
     let mut model = page_with_problems();
     let shown = ui_text(&model);
     assert!(shown.contains("icc-etcd-4"), "{shown}");
-    assert!(shown.contains("Continue (1 ✗ to fix)"), "{shown}");
-    for _ in 0..CHECKS.len() + 4 {
-        key(&mut model, KeyCode::Down);
-    }
+    assert!(shown.contains("1 of 40 checks failed"), "{shown}");
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     assert!(
@@ -214,8 +223,9 @@ fn what_is_wrong_keeps_one_here() {
         model.notice
     );
 
-    // The files were replaced: r reads them again.
-    let effects = update(&mut model, Msg::Key(KeyCode::Char('r').into()));
+    // The files were replaced.
+    type_text(&mut model, "\t\t\t");
+    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::Job(Job::ReadFolder(wanted))] = effects.as_slice() else {
         panic!("it is read again")
     };
@@ -252,7 +262,7 @@ fn what_is_wrong_keeps_one_here() {
 #[test]
 fn a_request_asks_for_what_lacks() {
     let mut model = page_with_problems();
-    key(&mut model, KeyCode::Enter);
+    type_text(&mut model, "\t\t\t\t");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let asked: Vec<(&Cluster, _, _)> = effects
         .iter()
@@ -282,12 +292,8 @@ fn what_cannot_be_read_is_told() {
     deliver_result(&mut model, new, Err("The folder /new cannot be read: permission denied."));
     assert!(ui_text(&model).contains("/new cannot be read"), "{}", ui_text(&model));
     assert!(source(&model).is_err());
-    while !ui_text(&model).contains("Enter create them") {
-        key(&mut model, KeyCode::Down);
-        assert!(!ui_text(&model).contains("▸ Continue"), "{}", ui_text(&model));
+    for code in [KeyCode::Esc, KeyCode::Up, KeyCode::Enter] {
+        key(&mut model, code);
     }
-    key(&mut model, KeyCode::Enter);
-    assert_eq!(source(&model), Ok(Source::Generated), "made instead");
-    let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(_)]), "q leaves");
+    assert_eq!((model.page, source(&model)), (PageId::Etcd, Ok(Source::Generated)));
 }

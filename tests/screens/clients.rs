@@ -14,7 +14,7 @@ use quorate::{
         answers::{
             clients,
             draft::Draft,
-            etcd::{FOLDER_FIELD, PURPOSE_FIELD},
+            etcd::{Purpose, Setting},
             nodes::LoginResult,
         },
         update,
@@ -42,14 +42,13 @@ fn assert_shows(model: &Model, text: &str) {
 /// The etcd page of a cluster for Patroni. One node has ufw, and one has firewalld.
 pub(super) fn machines() -> Model {
     let mut model = etcd();
-    model.answers.etcd.form.set(PURPOSE_FIELD, "patroni");
+    model.answers.etcd.set_purpose(Purpose::Application(Application::Patroni));
     for (login, tool) in model.answers.nodes.logins.values_mut().zip(["ufw", "firewalld"]) {
         if let LoginResult::LoggedIn { facts: Some(facts), caller, .. } = login {
             facts.firewall = Firewall::parse(&format!("firewall tool {tool}"));
             *caller = "198.18.30.1".parse().ok();
         }
     }
-    model.answers.etcd.form.focus = model.answers.etcd.form.fields.len();
     model
 }
 
@@ -87,7 +86,6 @@ fn saved_clients(model: &mut Model) -> Option<String> {
 
 #[test]
 fn a_firewall_leads_to_the_question_and_its_answer_into_the_file() {
-    snapshot("etcd-firewalls", machines());
     snapshot("clients", question());
     snapshot("clients-answered", answered());
     let all = "10.0.5.7 10.0.5.8 10.0.6.0/24 198.18.30.1";
@@ -103,6 +101,13 @@ fn a_firewall_leads_to_the_question_and_its_answer_into_the_file() {
 }
 
 #[test]
+fn a_second_line_of_addresses_adds_to_the_first() {
+    let mut model = question();
+    type_text(&mut model, "10.0.5.7\n10.0.5.9\nyes");
+    assert_eq!(saved_clients(&mut model).as_deref(), Some("10.0.5.7 10.0.5.9 198.18.30.1"));
+}
+
+#[test]
 fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
     snapshot("clients-mistyped", mistyped());
     let mut model = mistyped();
@@ -111,15 +116,15 @@ fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
     assert_shows(&model, "or 10.0.6.0/24 for its subnet.");
 
     let mut model = machines();
-    model.answers.etcd.form.set(FOLDER_FIELD, "");
+    model.answers.etcd.field_mut(Setting::Folder).set("");
     enter(&mut model);
-    assert_eq!(model.page, PageId::Etcd);
+    assert_eq!(model.page, PageId::Settings);
 
     let mut model = answered();
     let exists = SaveError::Exists { file: "cluster.toml".to_owned() };
     update(&mut model, Msg::Done(JobResult::Saved(Err(exists))));
     enter(&mut model);
-    assert_eq!((model.page, model.answers.etcd.form.focus), (PageId::Etcd, FOLDER_FIELD));
+    assert_shows(&model, "▸ Saved in");
 }
 
 #[test]
@@ -305,7 +310,7 @@ fn the_backups_page_adds_a_schedule() {
 fn the_review_of_a_first_setup_lists_the_backup_timer() {
     let mut model = model_at(NO_PACKAGES, 500);
     model.spec = Some(spec(&format!("{SAMPLE}[backup]\n")));
-    assert_shows(&model, "Backups a timer (daily); keeps the last 7 in /var/backups/etcd");
+    assert_shows(&model, "Backups daily; the last seven stay in /var/backups/etcd");
 }
 
 #[test]

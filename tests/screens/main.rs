@@ -30,6 +30,7 @@ mod node_certificates;
 mod operations;
 mod predictions;
 mod progress;
+mod purpose;
 mod recorded_shell;
 mod replay;
 mod review;

@@ -52,8 +52,9 @@ fn a_click_selects_an_entry_on_every_page_that_has_some() {
         (PageId::Welcome, "Set up your own", "▸ Set up your own"),
         (PageId::Nodes, "icc-etcd-2", "▸ 2"),
         (PageId::Access, "User", "▸ User"),
-        (PageId::Certificates, "Other folder", "▸ Other folder"),
-        (PageId::Etcd, "Data directory", "▸ Data directory"),
+        (PageId::Certificates, "Read again", "▸ Read again"),
+        (PageId::Etcd, "Patroni", "▸ Patroni"),
+        (PageId::Settings, "Data directory", "▸ Data directory"),
         (PageId::Clients, "This computer", "▸ This computer"),
         (PageId::Review, "Guided, step", "▸ Guided"),
         (PageId::Run, "icc-etcd-4", "▸ icc-etcd-4"),
@@ -96,7 +97,7 @@ fn a_click_keeps_what_was_typed_chooses_a_value_and_presses_the_button() {
     "10.0.5.7".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     click(&mut model, "Yes");
     find(&mut model, "10.0.5.7");
-    assert!(model.answers.clients.admits_this_computer && !model.typing());
+    assert!(model.answers.clients.admits_this_computer);
     assert!(matches!(click(&mut model, "Continue")[..], [Effect::Job(_)]));
 }
 

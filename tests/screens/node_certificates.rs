@@ -1,6 +1,6 @@
 //! The Certificates page with files that are on the nodes, and the lab's choice that follows.
 
-use crossterm::event::KeyCode::{self, Down, End, Enter, Esc, Right};
+use crossterm::event::KeyCode::{self, Down, Enter, Esc, Home, Right};
 use quorate::{
     app::new_cluster::{NewCluster, Source},
     cluster::{Etcd, Member},
@@ -17,7 +17,6 @@ use quorate::{
         Effect, Job, JobError, JobResult, Model, Msg, PageId,
         answers::{
             draft::Draft,
-            etcd::PURPOSE_FIELD,
             nodes::{LoginResult, LoginStage},
         },
         update,
@@ -113,6 +112,12 @@ fn page_with(offers: impl Fn(&SearchRequest) -> Vec<Offer>) -> Model {
     model
 }
 
+pub(super) fn searching() -> Model {
+    let mut model = waiting();
+    log_in(&mut model);
+    model
+}
+
 pub(super) fn found() -> Model {
     page_with(|request| vec![good(request)])
 }
@@ -133,7 +138,7 @@ pub(super) fn rejected() -> Model {
 /// Presses `keys`, and then saves from the etcd page.
 fn save(model: &mut Model, keys: &[KeyCode]) -> NewCluster {
     press(model, keys);
-    let answers = press(model, &[End, Enter]).into_iter().find_map(|effect| match effect {
+    let answers = press(model, &[Enter]).into_iter().find_map(|effect| match effect {
         Effect::Job(Job::Save { answers, .. }) => Some(*answers),
         _ => None,
     });
@@ -142,6 +147,7 @@ fn save(model: &mut Model, keys: &[KeyCode]) -> NewCluster {
 
 #[test]
 fn pages() {
+    snapshot("certificates-made", page_with(|_| Vec::new()));
     snapshot("certificates-found", found());
     snapshot("certificates-found-mixed", mixed());
     snapshot("certificates-found-rejected", rejected());
@@ -170,10 +176,38 @@ fn only_the_files_that_the_user_agrees_to_are_fetched() {
     assert_eq!(folder(&[Down, Enter]).as_deref(), Some("/etc/etcd"));
     assert_eq!(folder(&[Enter, Esc, Right, Right, Enter]), None);
 
-    for mut model in [waiting(), rejected()] {
+    for mut model in [searching(), rejected()] {
         key(&mut model, Enter);
         assert_shows(&model, "Looking for certificates");
     }
+}
+
+#[test]
+fn an_early_enter_creates_a_ca_only_if_the_machines_have_none() {
+    for (has_some, page) in [(false, PageId::Etcd), (true, PageId::Certificates)] {
+        let mut model = waiting();
+        let request = log_in(&mut model);
+        press(&mut model, &[Enter, Enter]);
+        deliver(&mut model, &request, Vec::from_iter(has_some.then(|| good(&request))));
+        assert_eq!(model.page, page);
+        assert!(!model.answers.certificates.on_nodes.is_accepted);
+    }
+}
+
+#[test]
+fn a_late_find_leaves_the_selection_and_the_field_alone() {
+    let after = |keys: &[KeyCode]| {
+        let mut model = waiting();
+        let request = log_in(&mut model);
+        press(&mut model, keys);
+        deliver(&mut model, &request, vec![good(&request)]);
+        model
+    };
+    assert_shows(&after(&[Down, Enter, KeyCode::Char('q')]), "▸ Folder     q");
+
+    let mut model = after(&[Down]);
+    assert_shows(&model, "▸ Use my files");
+    assert!(matches!(save(&mut model, &[Down, Down, Enter, Enter]).source, Source::OnNodes(_)));
 }
 
 #[test]
@@ -190,7 +224,7 @@ fn a_folder_can_be_on_one_node_or_on_all() {
     }
 
     let mut model = page_with(|_| Vec::new());
-    assert_shows(&model, "The machines have no certificates in your home");
+    assert_shows(&model, "The machines have none.");
     let effect = update(&mut model, Msg::Paste("/srv/tls".to_owned())).pop();
     let Some(Effect::Job(Job::ReadFolder(request))) = effect else { panic!("not read") };
     let result = Err(JobError::new("No folder /srv/tls."));
@@ -215,10 +249,9 @@ fn logins_that_turn_out_to_need_the_user_open_access_once() {
 
 #[test]
 fn a_draft_asks_for_the_key_again_and_keeps_its_purpose() {
-    for (keys, token) in [(&[][..], "etcd-cluster-0"), (&[Right][..], "icc-etcd-2026")] {
+    for (keys, token) in [(&[][..], "etcd-cluster-0"), (&[Home][..], "icc-etcd-2026")] {
         let mut before = found();
         key(&mut before, Enter);
-        before.answers.etcd.form.focus = PURPOSE_FIELD;
         press(&mut before, keys);
 
         let mut model = welcome();

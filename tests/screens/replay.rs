@@ -8,7 +8,7 @@ use quorate::{
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
         Effect, Model, Msg, Overlay, PageId,
-        answers::etcd::{SOURCE_FIELD, TOKEN_FIELD},
+        answers::etcd::Setting,
         follow_replay,
         replay::{self, SeekResult, State, StateUpdate},
         update,
@@ -190,17 +190,17 @@ fn the_help_tells_the_playback_keys_apart() {
 #[test]
 fn the_wizards_pages_are_replayed_as_they_were_answered_but_without_a_password() {
     let mut wizard = super::wizard::etcd();
-    wizard.answers.etcd.form.set(TOKEN_FIELD, "on-stage");
-    wizard.answers.etcd.form.set(SOURCE_FIELD, "https://me:secret@m.example");
+    wizard.answers.etcd.field_mut(Setting::Name).set("on-stage");
+    wizard.answers.etcd.field_mut(Setting::Source).set("https://me:secret@m.example");
     let nodes = &["╭ Nodes", "198.18.30.32", "✓ 11 ms", "✓ ops", "✓ sudo  Deb 12"];
-    let etcd = &["╭ Settings", "on-stage", "https://m.example", "18 GB", "! 1.4 s"];
+    let etcd = &["╭ Settings", "on-stage", "https://m.example", "18 GB", "▸ Kubernetes"];
     let mut model = replayed(HEALTHY, 0);
     let entries = replay::wizard::entries(&wizard);
     assert!(entries.len() == 2 && !format!("{entries:?}").contains("secret"));
     for (entry, texts) in entries.into_iter().zip([nodes, etcd]) {
         model.run.apply(&Record::new(0, entry));
         follow_replay(&mut model);
-        let screen = ui_text(&model);
+        let screen = super::draw(&model, 80, 40).backend().to_string();
         assert!(texts.iter().all(|text| screen.contains(text)), "{screen}");
     }
 }

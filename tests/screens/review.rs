@@ -4,18 +4,19 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crossterm::event::KeyCode;
 use quorate::{
-    cluster::{Cluster, Release, file},
+    cluster::{Cluster, Release, backup::BackupPolicy, file, kubeadm},
     event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
         findings::{Key, found, values},
         record::{Detail, Entry, Record, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText},
+        spec::Spec,
         steps::{NodeFiles, Operation},
         survey::Facts,
     },
     ui::screen::{
-        Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, update,
-        widgets::exit_summary,
+        Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, PageId,
+        RunCommand, update, widgets::exit_summary,
     },
 };
 
@@ -88,7 +89,7 @@ fn a_note_on_the_release_is_no_warning() {
     update(&mut model, Msg::Run(Box::new(record)));
 
     let screen = ui_text(&model);
-    assert!(screen.contains("│ Note: etcd 3.4.23 is no longer supported"), "{screen}");
+    assert!(screen.contains(" Note: etcd 3.4.23 is no longer supported"), "{screen}");
     assert!(!screen.contains("! ") && !screen.contains("warning"), "{screen}");
 }
 
@@ -103,6 +104,13 @@ fn what_is_reviewed() {
         let ms = ticket.run.ms;
         update(&mut ticket, Msg::Run(Box::new(Record::new(ms, event))));
     }
+    key(&mut ticket, KeyCode::Char('w'));
+    for text in
+        ["Example Corp CA 7", "18 Dec 2027", "icc-etcd-4 is the slowest", "2adff5e6143d7266"]
+    {
+        assert!(ui_text(&ticket).contains(text), "{text}\n{}", ui_text(&ticket));
+    }
+    key(&mut ticket, KeyCode::Esc);
     snapshot("review-ticket", ticket);
     let mut practice = review(HEALTHY, numbered(|_| ()));
     snapshot("review-practice", review(HEALTHY, numbered(|_| ())));
@@ -126,7 +134,7 @@ pub(crate) fn review_diffs() -> Model {
 #[test]
 fn saved_for_the_ticket() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
-    key(&mut model, KeyCode::Left);
+    super::select_entry(&mut model, "Save the plan");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::Job(Job::SaveArtifact(Artifact::Plan { number, text }))] = effects.as_slice()
     else {
@@ -194,7 +202,7 @@ fn members_that_run_are_not_said_to_be_started() {
         draw(&model, 80, 24).backend().to_string()
     };
     assert!(text(&runs).contains("already running; will restart only for changed settings"));
-    assert!(text(HEALTHY).contains("will start together, and at every boot"));
+    assert!(text(HEALTHY).contains("all together, and at every boot"));
     let runs_on = |n| HEALTHY.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", n);
     assert!(text(&runs_on(4)).contains("will start on icc-etcd-5; running on the others"));
     assert!(text(&runs_on(2)).contains("will start on three members; running on the others"));
@@ -241,7 +249,7 @@ fn the_review_of_a_setup_has_a_row_for_the_firewalls() {
     let (ms, finding) = (model.run.ms, found(Key::FIREWALL_RULES, None, values!(tool = tools)));
     update(&mut model, Msg::Run(Box::new(Record::new(ms, finding))));
     let screen = draw(&model, 80, 24).backend().to_string();
-    let row = "Firewall      opens etcd's ports in firewalld (zone public) on db2";
+    let row = "Firewall       opens etcd's ports in firewalld (zone public) on db2";
     assert!(screen.contains(row), "{screen}");
 }
 
@@ -292,9 +300,39 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
     assert!(ui_text(&model).contains("✗ icc-etcd-2 cannot be used"), "{}", ui_text(&model));
     let screen = draw(&model, 120, 40).backend().to_string();
     assert!(screen.contains("preflight: ✗ 2 of 3"), "{screen}");
-    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    (0..2).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(ui_text(&model).contains("▸ Replace icc-etcd-2"), "{}", ui_text(&model));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.request.operation, Operation::Replace(node));
+}
+
+#[test]
+fn the_wizards_first_setup_is_one_list() {
+    let log = super::legibility::with_members(NO_PACKAGES, 3);
+    let mut model = review(&log, numbered(|_| ()));
+    let mut etcd = kubeadm::etcd(kubeadm::RECOMMENDED);
+    etcd.backup = Some(BackupPolicy::default());
+    etcd.settings.insert("listen-metrics-urls".to_owned(), "http://0.0.0.0:2381".to_owned());
+    model.spec = Some(Spec::new(cluster(), etcd));
+    model.capabilities.back = Some(OpenedFrom::Pages);
+    snapshot("review-first-setup", model);
+}
+
+#[test]
+fn promise_3_guided_mode_asks_before_it_changes_real_machines() {
+    let upgrade = include_str!("../fixtures/0.3/operator/upgrade.ndjson");
+    for log in [NO_PACKAGES, upgrade] {
+        let mut model =
+            review(&log.replace("\"practice\":true", "\"practice\":false"), numbered(|_| ()));
+        key(&mut model, KeyCode::Right);
+        for _ in 0..6 {
+            assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
+            assert_eq!(model.page, PageId::Review);
+        }
+
+        super::select_entry(&mut model, "Guided, step by step");
+        super::edits::type_text(&mut model, "\ny\n");
+        assert_eq!(model.page, PageId::Guided);
+    }
 }

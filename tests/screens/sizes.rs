@@ -36,7 +36,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::HostKeys => Some(PageId::Access),
         PageId::Access => Some(PageId::Certificates),
         PageId::Certificates => Some(PageId::Etcd),
-        PageId::Etcd => Some(PageId::Clients),
+        PageId::Etcd => Some(PageId::Settings),
+        PageId::Settings => Some(PageId::Clients),
         PageId::Clients => Some(PageId::Review),
         PageId::Review => Some(PageId::Run),
         PageId::Run => Some(PageId::Guided),
@@ -74,6 +75,8 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             vec![
                 certificates::page_with_problems(),
                 certificates::page(),
+                certificates::requested(),
+                super::node_certificates::searching(),
                 super::node_certificates::found(),
                 super::node_certificates::mixed(),
                 super::node_certificates::rejected(),
@@ -81,6 +84,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             ]
         }
         PageId::Etcd => vec![etcd(), clients::machines()],
+        PageId::Settings => vec![super::purpose::settings(), super::purpose::mistyped()],
         PageId::Clients => vec![clients::mistyped(), clients::question(), clients::answered()],
         PageId::Backups => vec![backups(), clients::backups_page()],
         PageId::Review => {

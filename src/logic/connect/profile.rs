@@ -17,6 +17,10 @@ use crate::{
 pub(crate) struct Profile {
     /// What the application is, or gets, in a few words.
     pub summary: &'static str,
+    /// What etcd is to the application, for the wizard's list.
+    pub use_of_etcd: &'static str,
+    /// When it writes to etcd, as a phrase after "writes".
+    pub writes: &'static str,
     pub api: Api,
 
     /// The files with its settings. The instructions refer to the first as `@SETTINGS@`.
@@ -122,6 +126,8 @@ impl Profile {
 
 const KUBERNETES: Profile = Profile {
     summary: "kubeadm, or your own API server",
+    use_of_etcd: "an external etcd for kubeadm",
+    writes: "every few seconds",
     api: Api::Grpc,
     settings: templates!("kubeadm-config.yaml", "kube-apiserver.flags"),
     instructions: include_str!("templates/kubernetes.txt"),
@@ -144,6 +150,8 @@ const KUBERNETES: Profile = Profile {
 
 const K3S: Profile = Profile {
     summary: "etcd as its external datastore",
+    use_of_etcd: "its datastore",
+    writes: "every few seconds",
     api: Api::Grpc,
     settings: templates!("k3s-etcd.yaml"),
     instructions: include_str!("templates/k3s.txt"),
@@ -166,6 +174,8 @@ const K3S: Profile = Profile {
 
 const PATRONI: Profile = Profile {
     summary: "leader election for PostgreSQL",
+    use_of_etcd: "failover for PostgreSQL",
+    writes: "every few seconds",
     api: Api::Gateway,
     settings: templates!("patroni-etcd.yml"),
     instructions: include_str!("templates/patroni.txt"),
@@ -195,6 +205,8 @@ const PATRONI: Profile = Profile {
 
 const APISIX: Profile = Profile {
     summary: "the API gateway's configuration",
+    use_of_etcd: "its configuration",
+    writes: "at each change of a route",
     api: Api::Gateway,
     settings: templates!("apisix-etcd.yaml"),
     instructions: include_str!("templates/apisix.txt"),
@@ -217,6 +229,8 @@ const APISIX: Profile = Profile {
 
 const PROMETHEUS: Profile = Profile {
     summary: "a scrape job and alert rules",
+    use_of_etcd: "a target to scrape",
+    writes: "nothing",
     api: Api::Metrics,
     settings: templates!("prometheus-etcd.yml", "etcd-alerts.yml"),
     instructions: include_str!("templates/prometheus.txt"),
@@ -239,6 +253,8 @@ const PROMETHEUS: Profile = Profile {
 
 const ETCDCTL: Profile = Profile {
     summary: "a shell on this computer",
+    use_of_etcd: "a cluster to manage",
+    writes: "on request",
     api: Api::Grpc,
     settings: templates!("etcdctl.env"),
     instructions: include_str!("templates/etcdctl.txt"),

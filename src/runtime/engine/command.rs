@@ -23,6 +23,8 @@ pub enum RunCommand {
     },
     /// Pause before the next change to an existing cluster.
     PauseChanges,
+    /// Log the scripts of a setup that waits for its review.
+    ListScripts,
     /// Check this step once, and change nothing. If it is done, check the next one.
     Probe {
         nodes: Vec<MemberName>,

@@ -81,6 +81,8 @@ pub(super) struct Coordinator {
     monitor: Option<Cancel>,
     /// When to check the user's work again.
     next_check: Option<Instant>,
+    /// Waits here until the user asks for it, because it is long.
+    setup_scripts: Option<Entry>,
     /// The result, once everything is done.
     verdict: Option<Ended>,
     /// The user has left the run.
@@ -125,6 +127,7 @@ impl Coordinator {
             outputs: OutputBatcher::default(),
             monitor: None,
             next_check: None,
+            setup_scripts: None,
             verdict: None,
             leaving: false,
             stop: StopRequest::None,
@@ -519,6 +522,9 @@ impl Coordinator {
 
         if self.config.intent == Intent::Up {
             self.emit(evaluate::numbered_plan(&self.config, overview));
+            if !reconciles && !self.config.approved {
+                self.setup_scripts = Some(evaluate::setup_scripts(&self.config, overview));
+            }
         }
         self.emit(RunEvent::Ready);
         if self.config.approved {

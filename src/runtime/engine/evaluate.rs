@@ -418,6 +418,15 @@ pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> Entry {
     if notes.is_empty() { event.into() } else { Entry::new(event, Detail::ReleaseNotes { notes }) }
 }
 
+/// The scripts of every step of a setup, as `quorate plan --live -v` prints them.
+pub fn setup_scripts(config: &RunConfig, overview: &Overview) -> Entry {
+    let tasks = with_plan_text(config, overview, |plan| {
+        let tasks = plan.steps().into_iter().flat_map(|(_, tasks)| tasks);
+        tasks.map(|(node, task)| (node.clone(), task)).collect()
+    });
+    Entry::new(RunEvent::Unknown, Detail::SetupScripts { tasks })
+}
+
 /// The only release note of a check, because users turn authentication on without a plan.
 pub fn authentication_note(config: &RunConfig, overview: &Overview) -> Option<Entry> {
     let mut notes = reconcile::release_notes(&config.cluster, &overview.surveys, &[]);

@@ -21,6 +21,7 @@ pub mod keys;
 pub mod nodes;
 pub mod review;
 pub mod run;
+pub mod settings;
 pub mod unreadable;
 pub mod welcome;
 
@@ -58,10 +59,12 @@ pages! {
     HostKeys in host_keys,
     /// The SSH user and password.
     Access in access,
-    /// An optional certificate folder; without one, quorate creates the certificates.
+    /// Where the members' certificates come from.
     Certificates in certificates,
-    /// The cluster's name, token, data directory and etcd version.
+    /// What the cluster is for, and the settings that follow from that.
     Etcd in etcd,
+    /// The form for the cluster's name, token, data directory, etcd version and backups.
+    Settings in settings,
     /// The machines that the nodes' firewalls admit, if they have any.
     Clients in clients,
     /// The plan, for approval before any change.

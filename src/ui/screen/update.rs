@@ -250,7 +250,7 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
             return certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
         }
         JobResult::NodesSearched { request, result } => {
-            certificates::on_nodes::on_searched(cx, request, result);
+            return pages.certificates.on_searched(cx, request, result);
         }
         JobResult::CsrsWritten(result) => certificates::on_csrs_written(cx, result),
         JobResult::Saved(result) => return etcd::on_saved(cx, result),
@@ -493,6 +493,11 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
         {
             return model.pages.guided.show_commands(&mut model.cx);
+        }
+        (Command::Script, PageId::Review)
+            if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
+        {
+            return forward_to_page(model, command);
         }
         (Command::Script, _) => toggle_overlay(model, Overlay::Script),
         (Command::Checks, _) => toggle_overlay(model, Overlay::Checks),

@@ -6,9 +6,9 @@
 use ratatui::{Frame, buffer::Buffer, layout::Rect};
 
 use super::{
-    Model, Overlay, live, pages,
+    Model, Overlay, PageId, live, pages,
     widgets::{
-        ascii, dialog, diffs, frame, header, headline, help, hints, journal,
+        ascii, dialog, diffs, draft, frame, header, headline, help, hints, journal,
         layout::{self, Extras, Parts},
         log, member_table, menu, replay,
         row_writer::RowWriter,
@@ -159,6 +159,7 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
         Overlay::Why => sidebar::draw(model, theme, writer),
         Overlay::Log if live::journal::is_available(model) => journal::draw(model, theme, writer),
         Overlay::Log => log::draw(model, theme, writer),
+        Overlay::Diffs if model.page == PageId::Etcd => draft::draw(model, theme, writer),
         Overlay::Diffs => diffs::draw(model, theme, writer),
         Overlay::Checks => {
             pages::by_hand::view::draw_checks(&model.pages.by_hand, model, theme, writer);

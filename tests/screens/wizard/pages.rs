@@ -77,7 +77,7 @@ pub(crate) fn welcome() -> Model {
 }
 
 /// Facts of a Debian 12 node whose clock is `ahead_ms` ahead.
-pub(super) fn facts(ahead_ms: i64) -> Box<Facts> {
+pub(crate) fn facts(ahead_ms: i64) -> Box<Facts> {
     let disk = Some((18_000_000, "ext4".to_owned()));
     Box::new(Facts { ahead_ms, disk, ..Facts::assumed(Release::Bookworm) })
 }

@@ -31,6 +31,11 @@ impl Coordinator {
             }
             RunCommand::RunChange { serial, by_hand } => self.run_change(serial, by_hand),
             RunCommand::PauseChanges => self.run.limit_changes(ChangeLimit::Current),
+            RunCommand::ListScripts => {
+                if let Some(scripts) = self.setup_scripts.take() {
+                    self.emit(scripts);
+                }
+            }
             RunCommand::Probe { nodes, step } => {
                 let events = self.run.watch_manual_step(&nodes, step, ManualMode::Probe);
                 self.emit_all(events);

@@ -7,18 +7,15 @@ pub mod on_nodes;
 use std::path::PathBuf;
 
 use self::on_nodes::NamedFolder;
-use super::nodes::{self, LoginResult};
+use super::nodes::LoginResult;
 use crate::{
     app::{
         certificates::sorting::{FolderContents, FolderRequest},
         new_cluster::Source,
     },
-    cluster::{MemberName, TlsPaths},
-    pki::{Check, Need, Requirement, Verdict, sort::Column},
-    ui::screen::{
-        Context, Effect, Job, JobError,
-        input::old_form::{Field, Form},
-    },
+    cluster::TlsPaths,
+    pki::{Check, Need, Verdict, sort::Column},
+    ui::screen::{Context, Effect, Job, JobError, input::field::Field},
 };
 
 /// The table's rows, in order.
@@ -44,77 +41,75 @@ pub enum Folder {
     Failed(Box<FolderRequest>, JobError),
 }
 
-/// The choices below the table.
+/// Where the user wants the certificates to come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Choice {
-    /// Write keys, signing requests, and an email to the CA team.
-    Request,
-    /// Read the folder again.
-    Reload,
-    /// Enter another folder.
-    OtherFolder,
-    /// Create new certificates, whatever the folder contains.
-    Generate,
+pub enum Origin {
+    NewCa,
+    Files,
+    CompanyCa,
+    Nodes,
 }
 
-/// The selected item.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Focus {
+/// What the page shows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum View {
+    /// The list of each [`Origin`].
+    #[default]
+    Origins,
+    /// The field for a folder, and the checks of its files.
     Folder,
-    /// A table cell: this is its row, and [`State::column`] its column.
-    Row(usize),
-    Choice(Choice),
-    /// Continue.
-    Button,
+    /// The certificates that are on the nodes.
+    Found,
 }
 
 #[derive(Clone, Debug)]
 pub struct State {
-    /// One field: the folder.
-    pub form: Form,
+    pub view: View,
+    /// `None` until the user moves the selection.
+    pub origin: Option<Origin>,
+    pub folder_field: Field,
     pub folder: Folder,
-    /// Index of the selected item in [`focus_order`].
-    pub focus_index: usize,
-    /// Index of the selected member.
-    pub column: usize,
+    /// Where the signing requests were saved.
+    pub requests: Option<PathBuf>,
     pub on_nodes: on_nodes::State,
 }
 
 impl Default for State {
     fn default() -> Self {
         Self {
-            form: Form::new(1, vec![Field::path("Folder", "")]),
+            view: View::default(),
+            origin: None,
+            folder_field: Field::new("").path(),
             folder: Folder::default(),
-            focus_index: 0,
-            column: 0,
+            requests: None,
             on_nodes: on_nodes::State::default(),
         }
     }
 }
 
-/// Everything that can be selected, from top to bottom.
-pub fn focus_order(cx: &Context) -> Vec<Focus> {
-    let mut items = vec![Focus::Folder];
-    if let Folder::Read(..) = &cx.answers.certificates.folder {
-        items.extend((0..CHECKS.len()).map(Focus::Row));
+impl State {
+    /// The folder as typed; empty if the user has chosen other certificates since.
+    pub fn chosen_folder(&self) -> &str {
+        let is_chosen = match self.origin {
+            Some(Origin::Files | Origin::CompanyCa) => true,
+            Some(Origin::Nodes) => self.on_nodes.named.is_some(),
+            Some(Origin::NewCa) | None => false,
+        };
+        if is_chosen { self.folder_field.text() } else { "" }
     }
-    let choices: &[Choice] = match &cx.answers.certificates.folder {
-        Folder::Read(..) => {
-            &[Choice::Request, Choice::Reload, Choice::OtherFolder, Choice::Generate]
-        }
-        Folder::Failed(..) => &[Choice::Reload, Choice::OtherFolder, Choice::Generate],
-        // A network folder can be slow, so offer a way out while it is being read.
-        Folder::Reading(_) => &[Choice::OtherFolder, Choice::Generate],
-        Folder::Unset => &[Choice::Request],
-    };
-    items.extend(choices.iter().copied().map(Focus::Choice));
-    items.push(Focus::Button);
-    items
-}
 
-/// The selected item.
-pub fn current_focus(cx: &Context) -> Focus {
-    focus_order(cx).get(cx.answers.certificates.focus_index).copied().unwrap_or(Focus::Button)
+    pub(crate) fn restore_folder(&mut self, folder: &str) {
+        self.folder_field.set(folder);
+        if !folder.is_empty() {
+            self.origin = Some(Origin::Files);
+            self.view = View::Folder;
+        }
+    }
+
+    fn fail(&mut self, request: Box<FolderRequest>, error: JobError) {
+        self.folder_field.error = Some(error.to_string());
+        self.folder = Folder::Failed(request, error);
+    }
 }
 
 /// The folder's contents, once it has been read.
@@ -150,24 +145,6 @@ pub fn have_loopback_names(cx: &Context) -> bool {
         Folder::Read(_, contents) => contents.columns.iter().all(has_them),
         Folder::Reading(_) | Folder::Failed(..) => false,
     }
-}
-
-/// The cell explained on the page: the selected one, or else the worst.
-pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
-    let contents = folder_contents(cx)?;
-    if let Focus::Row(row) = current_focus(cx) {
-        let column = contents.columns.get(cx.answers.certificates.column)?;
-        return Some((column, CHECKS.get(row).and_then(|check| column.cell(*check))));
-    }
-    if let Some(empty) = contents.columns.iter().find(|column| column.rows.is_empty()) {
-        return Some((empty, None));
-    }
-
-    let cells =
-        contents.columns.iter().flat_map(|column| column.rows.iter().map(move |row| (column, row)));
-    // On a tie, take the first.
-    let (column, worst) = cells.rev().max_by_key(|(_, row)| row.verdict)?;
-    (worst.verdict != Verdict::Ok).then_some((column, Some(worst)))
 }
 
 /// Where the cluster's certificates come from.
@@ -207,31 +184,26 @@ pub fn paths(source: &Source) -> TlsPaths {
     }
 }
 
-/// Called when the page opens: reads the folder again if it or the members have changed. Without a
-/// folder, looks on the nodes.
+/// Called when the page opens: reads the folder or looks on the nodes, unless that was done for the
+/// same members.
 pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
-    let request = folder_request(cx);
-    if request.is_none() {
-        clear_folder(cx);
-        return on_nodes::start(cx, None);
+    if cx.answers.certificates.view == View::Folder {
+        read_if_changed(cx)
+    } else {
+        on_nodes::refresh(cx)
     }
-
-    let last_request = match &cx.answers.certificates.folder {
-        Folder::Unset => None,
-        Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Failed(previous, _) => {
-            Some(&**previous)
-        }
-    };
-    let is_local = cx.answers.certificates.on_nodes.named.is_none();
-    if is_local && request.as_ref() == last_request { Vec::new() } else { read(cx) }
 }
 
-/// Forgets the folder, and selects Continue, so that pressing Enter is enough.
-pub(crate) fn clear_folder(cx: &mut Context) {
-    cx.answers.certificates.form.set(0, "");
-    cx.answers.certificates.folder = Folder::Unset;
-    cx.answers.certificates.focus_index = focus_order(cx).len() - 1;
-    cx.answers.certificates.form.focus = 1;
+/// Reads the folder, unless its contents are known or on their way.
+pub(crate) fn read_if_changed(cx: &mut Context) -> Vec<Effect> {
+    match &cx.answers.certificates.folder {
+        Folder::Reading(last) | Folder::Read(last, _)
+            if folder_request(cx).as_ref() == Some(last) =>
+        {
+            Vec::new()
+        }
+        _ => read(cx),
+    }
 }
 
 /// Reads the folder, if one is given.
@@ -242,8 +214,7 @@ pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
         return Vec::new();
     };
     cx.answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
-    cx.answers.certificates.focus_index = 0;
-    cx.answers.certificates.form.focus = 0;
+    cx.answers.certificates.folder_field.error = None;
 
     match NamedFolder::parse(cx, &request.folder) {
         Some(named) => on_nodes::start(cx, Some(named)),
@@ -252,12 +223,12 @@ pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
 }
 
 pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
-    let folder = cx.answers.certificates.form.text(0).to_owned();
+    let folder = cx.answers.certificates.folder_field.text().to_owned();
     if folder.is_empty() {
         return None;
     }
 
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
+    let members = cx.answers.nodes.members().unwrap_or_default();
     let needs = members.into_iter().map(|(name, address)| {
         let clock_ahead_s = match cx.answers.nodes.logins.get(&address) {
             Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => facts.ahead_ms / 1000,
@@ -286,49 +257,17 @@ pub(crate) fn on_folder_read(
     match result {
         Ok(contents) => {
             state.folder = Folder::Read(Box::new(request), Box::new(contents));
-            select_worst_failure(cx);
         }
-        // Most likely the path is wrong, so its field stays selected.
-        Err(error) => state.folder = Folder::Failed(Box::new(request), error),
+        Err(error) => state.fail(Box::new(request), error),
     }
 
     if has_any { Vec::new() } else { on_nodes::start(cx, Some(named)) }
 }
 
-/// Selects Continue if nothing has failed.
-fn select_worst_failure(cx: &mut Context) {
-    let (column, focus_index) = match worst_failure(cx) {
-        // The folder's field comes before the table's rows.
-        Some((column, row)) => (column, row + 1),
-        None => (0, focus_order(cx).len().saturating_sub(1)),
-    };
-
-    let state = &mut cx.answers.certificates;
-    state.column = column;
-    state.focus_index = focus_index;
-    state.form.focus = 1;
-}
-
-/// The column and row of the explained cell, if it is a failure or its certificate is missing.
-fn worst_failure(cx: &Context) -> Option<(usize, usize)> {
-    let (column, cell) = explained_cell(cx)?;
-    if cell.is_some_and(|cell| cell.verdict != Verdict::Wrong) {
-        return None;
-    }
-    let row = cell.and_then(|cell| CHECKS.iter().position(|check| *check == cell.check));
-    Some((column_of(cx, &column.member)?, row.unwrap_or_default()))
-}
-
-pub(crate) fn column_of(cx: &Context, member: &MemberName) -> Option<usize> {
-    folder_contents(cx)?.columns.iter().position(|column| column.member == *member)
-}
-
 /// Reports where the signing requests were saved, or why they were not.
 pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, JobError>) {
-    cx.notice = Some(match result {
-        Ok(folder) => {
-            format!("Saved in {}. Leave the keys there; quorate finds them.", folder.display())
-        }
-        Err(error) => format!("Cannot write the requests: {error}."),
-    });
+    match result {
+        Ok(folder) => cx.answers.certificates.requests = Some(folder),
+        Err(error) => cx.notice = Some(format!("Cannot write the requests: {error}.")),
+    }
 }

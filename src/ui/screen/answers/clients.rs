@@ -15,29 +15,15 @@ use crate::{
     logic::survey::firewall::Firewall,
     ui::screen::{
         Context,
-        input::{
-            addresses,
-            old_form::{Field, Form},
-        },
+        input::{addresses, field::Field},
     },
 };
 
-/// The application's addresses and subnets, as a list.
-pub const ADDRESSES_FIELD: usize = 0;
-/// The row of [`State::admits_this_computer`]. Its field has no text.
-pub const THIS_COMPUTER_FIELD: usize = 1;
-
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct State {
-    pub form: Form,
+    /// The application's addresses and subnets, as a list.
+    pub addresses: Field,
     pub admits_this_computer: bool,
-}
-
-impl Default for State {
-    fn default() -> Self {
-        let fields = vec![Field::new("Addresses", ""), Field::new("This computer", "")];
-        Self { form: Form::new(1, fields), admits_this_computer: false }
-    }
 }
 
 /// A node on which the survey has found a firewall.
@@ -72,10 +58,8 @@ pub(crate) fn own_addresses(cx: &Context) -> BTreeSet<IpAddr> {
 /// Whether the wizard shows the Clients page: if a node has a firewall, or if the page has an
 /// answer. A restored draft can have an answer before any node has been surveyed.
 pub(crate) fn is_asked(cx: &Context) -> bool {
-    let State { form, admits_this_computer } = &cx.answers.clients;
-    *admits_this_computer
-        || !form.text(ADDRESSES_FIELD).is_empty()
-        || !firewalled_nodes(cx).is_empty()
+    let State { addresses, admits_this_computer } = &cx.answers.clients;
+    *admits_this_computer || !addresses.text().is_empty() || !firewalled_nodes(cx).is_empty()
 }
 
 /// The name of the application that the cluster is for, or "your application" if it is unknown.
@@ -90,7 +74,7 @@ pub(crate) fn application(cx: &Context) -> String {
 /// # Errors
 /// A sentence about the first entry that is not an address.
 pub fn policy(cx: &Context) -> Result<Option<FirewallPolicy>, String> {
-    let mut clients = addresses::networks(cx.answers.clients.form.text(ADDRESSES_FIELD))?;
+    let mut clients = addresses::networks(cx.answers.clients.addresses.text())?;
     if cx.answers.clients.admits_this_computer {
         clients.extend(own_addresses(cx).into_iter().map(Network::from));
     }

@@ -6,33 +6,17 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Answers, certificates,
-    clients::ADDRESSES_FIELD,
-    etcd::{PURPOSE_FIELD, VERSION_FIELD, purpose, version},
+    etcd::Setting,
     nodes::{COLUMNS, SshTarget},
 };
 use crate::{
     cluster::MemberName,
-    logic::spec::Application,
     ui::screen::{
         Context, Effect, PageId,
         input::old_form::{Field, Form},
         navigation::wizard::{self, PAGES, go_to},
     },
 };
-
-/// The keys of the etcd page's fields in a saved draft, in field order: the current key, and the
-/// key that quorate 0.1 used.
-const ETCD_KEYS: [(&str, &str); 8] = [
-    ("name", "Name"),
-    ("folder", "Saved in"),
-    ("token", "Token"),
-    ("data_dir", "Data directory"),
-    ("used_for", "used_for"),
-    // The version field. Its key is `purpose`, because older wizards had one choice for both.
-    ("purpose", "purpose"),
-    ("source", "source"),
-    ("backups", "backups"),
-];
 
 /// A stored format: add fields, but never rename them. It holds no secrets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,36 +74,21 @@ impl Draft {
             ssh: cx.answers.nodes.targets.clone(),
             user: cx.answers.access.user().to_owned(),
             key_file: cx.answers.access.key_file().to_owned(),
-            certificates: cx.answers.certificates.form.text(0).to_owned(),
+            certificates: cx.answers.certificates.chosen_folder().to_owned(),
             uses_node_certificates: cx.answers.certificates.on_nodes.is_accepted,
-            clients: cx.answers.clients.form.text(ADDRESSES_FIELD).to_owned(),
+            clients: cx.answers.clients.addresses.text().to_owned(),
             admits_this_computer: cx.answers.clients.admits_this_computer,
-            etcd: capture_etcd_fields(cx),
+            etcd: cx.answers.etcd.to_draft(),
         }
     }
 
     /// The cluster's name, or "a cluster" if it has none yet.
     pub fn name(&self) -> &str {
-        self.etcd_field(0).filter(|name| !name.is_empty()).unwrap_or("a cluster")
-    }
-
-    fn etcd_field(&self, index: usize) -> Option<&str> {
-        let (key, old) = ETCD_KEYS.get(index)?;
-        self.etcd.get(*key).or_else(|| self.etcd.get(*old)).map(String::as_str)
+        Setting::Name.find_in(&self.etcd).filter(|name| !name.is_empty()).unwrap_or("a cluster")
     }
 
     /// Puts the answers into the pages' forms.
     pub(crate) fn fill_in(&self, cx: &mut Context) {
-        for (index, field) in cx.answers.etcd.form.fields.iter_mut().enumerate() {
-            if let Some(text) = self.etcd_field(index) {
-                field.set(text);
-            }
-        }
-        if self.etcd_field(PURPOSE_FIELD).is_none() {
-            let purpose = implied_purpose(&cx.answers.etcd.form);
-            cx.answers.etcd.form.set(PURPOSE_FIELD, purpose);
-        }
-
         let fields = self
             .rows
             .iter()
@@ -131,8 +100,9 @@ impl Draft {
 
         cx.answers.access.set_user(&self.user);
         cx.answers.access.set_key_file(&self.key_file);
-        cx.answers.certificates.form.set(0, &self.certificates);
-        cx.answers.clients.form.set(ADDRESSES_FIELD, &self.clients);
+        cx.answers.certificates.restore_folder(&self.certificates);
+        cx.answers.etcd.restore(&self.etcd);
+        cx.answers.clients.addresses.set(&self.clients);
         cx.answers.clients.admits_this_computer = self.admits_this_computer;
     }
 
@@ -140,8 +110,7 @@ impl Draft {
     pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
         self.fill_in(cx);
         let last_page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
-        cx.answers.etcd.has_purpose = self.etcd_field(PURPOSE_FIELD).is_some()
-            || matches!(last_page, Some(PageId::Etcd | PageId::Clients));
+        cx.answers.etcd.has_purpose |= matches!(last_page, Some(PageId::Etcd | PageId::Clients));
 
         let mut effects = match last_page {
             Some(page) => go_to(cx, self.resume_page(page)),
@@ -164,30 +133,6 @@ impl Draft {
             PageId::Clients => PageId::Etcd,
             page => page,
         }
-    }
-}
-
-/// Fields that quorate 0.1 did not have are saved only if they differ from their defaults.
-fn capture_etcd_fields(cx: &Context) -> BTreeMap<String, String> {
-    let form = &cx.answers.etcd.form;
-    let mut defaults = cx.answers.etcd.defaults().form;
-    defaults.set(PURPOSE_FIELD, implied_purpose(form));
-
-    let mut saved = BTreeMap::new();
-    for (index, ((key, _), field)) in ETCD_KEYS.iter().zip(&form.fields).enumerate() {
-        if index < PURPOSE_FIELD || field.text() != defaults.text(index) {
-            saved.insert((*key).to_owned(), field.text().to_owned());
-        }
-    }
-    saved
-}
-
-/// The purpose of a draft that names none: older wizards offered only Kubernetes or a version.
-fn implied_purpose(form: &Form) -> &'static str {
-    if form.text(VERSION_FIELD) == version::RECOMMENDED {
-        Application::Kubernetes.id()
-    } else {
-        purpose::OTHER
     }
 }
 
@@ -216,30 +161,9 @@ mod tests {
     }
 
     #[test]
-    fn every_purpose_is_restored_with_every_version() {
-        for purpose in ["kubernetes", "patroni", purpose::OTHER] {
-            for version in [version::RECOMMENDED, version::PACKAGE, "3.5.36"] {
-                let mut model = Model::default();
-                let mut restored = Model::default();
-                model.answers.etcd.form.set(PURPOSE_FIELD, purpose);
-                model.answers.etcd.form.set(VERSION_FIELD, version);
-                Draft::capture(&model, 0).restore(&mut restored);
-                assert_eq!(
-                    [PURPOSE_FIELD, VERSION_FIELD].map(|field| restored
-                        .answers
-                        .etcd
-                        .form
-                        .text(field)),
-                    [purpose, version]
-                );
-            }
-        }
-    }
-
-    #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
         let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
-        model.answers.certificates.form.set(0, "~/of-our-ca");
+        model.answers.certificates.restore_folder("~/of-our-ca");
         let draft = Draft::from_context(&model).unwrap();
         let mut restored = Model::default();
         let effects = draft.restore(&mut restored);

@@ -3,83 +3,104 @@
 
 mod machines;
 pub mod purpose;
+mod setting;
+mod stored;
 pub mod version;
 
 use std::path::PathBuf;
 
 pub use self::{
-    machines::{Machine, SurveyState, SurveySummary, machines, notes},
-    version::VersionChoice,
+    machines::{Machine, SurveyState, SurveySummary, machines, package_version, warnings},
+    purpose::Purpose,
+    setting::Setting,
 };
 use super::{certificates, clients, nodes};
 use crate::{
     app::new_cluster::{NewCluster, SaveError, Source},
     cluster::{
         self, Cluster, Identity, Member,
-        backup::{BackupPolicy, check_schedule},
+        backup::BackupPolicy,
         file::DATA_DIR,
-        releases::Feature,
+        releases::{self, Feature},
     },
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
-        Choice, Context, Dialog, Effect, Exit, Job, MenuItem, PageId,
-        input::old_form::{Field, Form},
+        Choice, Context, Destination, Dialog, Effect, Exit, Job, MenuItem, PageId,
+        input::field::Field,
     },
 };
 
-// The index of each field in `State::form`.
-/// The cluster's name.
-pub const NAME_FIELD: usize = 0;
-/// The folder for the cluster file.
-pub const FOLDER_FIELD: usize = 1;
-/// The initial cluster token.
-pub const TOKEN_FIELD: usize = 2;
-/// The data directory on the nodes.
-pub const DATA_FIELD: usize = 3;
-/// The application that the cluster is for.
-pub const PURPOSE_FIELD: usize = 4;
-/// The [`VersionChoice`].
-pub const VERSION_FIELD: usize = 5;
-/// The mirror URL or local folder of the etcd release.
-pub const SOURCE_FIELD: usize = 6;
-/// The backup schedule; empty for none.
-pub const BACKUPS_FIELD: usize = 7;
+const LAB_NAME: &str = "icc-etcd";
+const LAB_TOKEN: &str = "etcd-cluster-0";
 
 #[derive(Clone, Debug)]
 pub struct State {
-    /// Name, folder, token, data directory, purpose, version, source, backup schedule.
-    pub form: Form,
-    /// Part of the default token, so that it differs from an older cluster's with the same name.
-    year: Option<i16>,
+    purpose: Purpose,
     /// Whether the purpose is more than the default, so that nothing else is proposed.
     pub(super) has_purpose: bool,
+    /// In the order of [`Setting`].
+    fields: [Field; Setting::ALL.len()],
+    /// Part of the default token, so that it differs from an older cluster's with the same name.
+    year: Option<i16>,
+    /// A machine cannot install the distribution's package.
+    avoids_package: bool,
 }
 
 impl Default for State {
     fn default() -> Self {
-        let fields = vec![
-            Field::suggested("Name", "icc-etcd"),
-            Field::path("Saved in", "./icc-etcd"),
-            Field::suggested("Token", "icc-etcd"),
-            Field::new("Data directory", DATA_DIR),
-            Field::new("Used for", Application::Kubernetes.id()),
-            Field::new("Version", version::RECOMMENDED),
-            Field::path("Release from", ""),
-            Field::new("Backups", &BackupPolicy::default().schedule),
-        ];
-        Self { form: Form::new(1, fields), year: None, has_purpose: false }
+        let mut state = Self {
+            purpose: Purpose::Application(Application::Kubernetes),
+            has_purpose: false,
+            fields: Setting::ALL.map(|setting| match setting {
+                Setting::Folder | Setting::Source => Field::suggested("").path(),
+                Setting::DataDir => Field::suggested(DATA_DIR),
+                _ => Field::suggested(""),
+            }),
+            year: None,
+            avoids_package: false,
+        };
+        state.suggest_name(LAB_NAME);
+        state
     }
 }
 
 impl State {
+    pub fn field(&self, setting: Setting) -> &Field {
+        &self.fields[setting as usize]
+    }
+
+    pub fn field_mut(&mut self, setting: Setting) -> &mut Field {
+        &mut self.fields[setting as usize]
+    }
+
+    pub fn text(&self, setting: Setting) -> &str {
+        self.field(setting).text()
+    }
+
     /// The folder for the cluster file, as typed.
     pub fn folder(&self) -> &str {
-        self.form.text(FOLDER_FIELD)
+        self.text(Setting::Folder)
     }
 
     /// The data directory on the nodes, as typed.
     pub fn data_dir(&self) -> &str {
-        self.form.text(DATA_FIELD)
+        self.text(Setting::DataDir)
+    }
+
+    pub fn purpose(&self) -> Purpose {
+        self.purpose
+    }
+
+    pub fn set_purpose(&mut self, purpose: Purpose) {
+        self.purpose = purpose;
+        self.has_purpose = true;
+        self.update_defaults();
+    }
+
+    /// Names the cluster, unless the user has done that.
+    pub fn suggest_name(&mut self, name: &str) {
+        self.field_mut(Setting::Name).suggest(name);
+        self.update_defaults();
     }
 
     /// The etcd version, its source and the backup schedule. A source folder stays as typed.
@@ -87,14 +108,7 @@ impl State {
     /// # Errors
     /// Returns the first validation error, as a message for the user.
     pub fn etcd(&self) -> Result<cluster::Etcd, String> {
-        let backup = match self.form.text(BACKUPS_FIELD) {
-            "" => None,
-            schedule => {
-                check_schedule(schedule).map_err(|why| format!("The schedule {why}."))?;
-                Some(BackupPolicy { schedule: schedule.to_owned(), ..BackupPolicy::default() })
-            }
-        };
-
+        let backup = setting::parse_backups(self.text(Setting::Backups))?;
         let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
         if purpose::is_lab(self) {
             etcd.settings.clear();
@@ -113,19 +127,34 @@ impl State {
         state
     }
 
-    /// Sets the token to `NAME_FIELD-YEAR`, unless the user has typed another one.
+    /// Sets the token to `NAME-YEAR`, unless the user has typed another one.
     pub fn propose_token(&mut self, year: Option<i16>) {
-        let name = self.form.text(NAME_FIELD).to_owned();
-        let is_default = self.form.text(TOKEN_FIELD) == proposed_token(&name, self.year);
         self.year = year;
-        if is_default {
-            self.form.set(TOKEN_FIELD, &proposed_token(&name, year));
-        }
+        self.update_defaults();
     }
-}
 
-pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
-    year.map_or_else(|| name.to_owned(), |year| format!("{name}-{year}"))
+    /// Lets the fields that the user has not touched follow the name and the purpose.
+    pub(crate) fn update_defaults(&mut self) {
+        let name = self.text(Setting::Name).to_owned();
+        let is_lab = self.purpose == Purpose::Lab;
+        let token = match self.year {
+            _ if is_lab => LAB_TOKEN.to_owned(),
+            Some(year) => format!("{name}-{year}"),
+            None => name.clone(),
+        };
+        // etcd's maintainers support none of the versions that distributions package.
+        let version = if is_lab && !self.avoids_package {
+            version::PACKAGE.to_owned()
+        } else {
+            releases::RECOMMENDED.to_string()
+        };
+        let schedule = if is_lab { String::new() } else { BackupPolicy::default().schedule };
+
+        self.field_mut(Setting::Folder).suggest(&format!("./{name}"));
+        self.field_mut(Setting::Token).suggest(&token);
+        self.field_mut(Setting::Version).suggest(&version);
+        self.field_mut(Setting::Backups).suggest(&schedule);
+    }
 }
 
 /// The cluster that the answers describe.
@@ -133,15 +162,13 @@ pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
 /// # Errors
 /// Returns the first validation error, as a message for the user.
 pub fn cluster(cx: &Context) -> Result<Cluster, String> {
-    let form = &cx.answers.etcd.form;
-    let members = nodes::members(&cx.answers.nodes.form)?;
-    let name = form.text(NAME_FIELD).parse().map_err(|error| format!("The name {error}."))?;
-    let token = form.text(TOKEN_FIELD).parse().map_err(|error| format!("The token {error}."))?;
+    let state = &cx.answers.etcd;
+    let members = cx.answers.nodes.members()?;
+    let name = setting::parse_name(state.text(Setting::Name))?;
+    let token = setting::parse_token(state.text(Setting::Token))?;
     let login = cx.answers.access.login();
-    let data_dir = parse_data_dir(form.text(DATA_FIELD))?;
-    if form.text(FOLDER_FIELD).is_empty() {
-        return Err("Name a folder to save the cluster file in.".to_owned());
-    }
+    let data_dir = setting::parse_data_dir(state.data_dir())?;
+    Setting::Folder.check(cx)?;
 
     // The Certificates page reports what is wrong with its folder.
     let source = certificates::source(cx).unwrap_or(Source::Generated);
@@ -157,14 +184,6 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
         data_dir,
         members: members.collect(),
     })
-}
-
-fn parse_data_dir(text: &str) -> Result<PathBuf, String> {
-    let dir = PathBuf::from(text);
-    if !dir.is_absolute() || dir.parent().is_none() {
-        return Err(format!("The data directory must start with /, and {text:?} does not."));
-    }
-    Ok(dir)
 }
 
 /// The `[etcd]` section of the new cluster file. It restricts the peer port to certificates for
@@ -189,7 +208,7 @@ pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String>
 
 /// The cluster's name, or "a cluster" if it has none yet.
 pub fn name(cx: &Context) -> &str {
-    match cx.answers.etcd.form.text(NAME_FIELD) {
+    match cx.answers.etcd.text(Setting::Name) {
         "" => "a cluster",
         name => name,
     }
@@ -250,9 +269,7 @@ pub(crate) fn describe_saving(cx: &Context) -> String {
 /// Saves the cluster and moves the existing file aside, or else asks for another folder.
 pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
     if choice != Choice::MoveAside {
-        cx.page = PageId::Etcd;
-        cx.answers.etcd.form.focus = FOLDER_FIELD;
-        return Vec::new();
+        return reject(cx, Setting::Folder, "This folder has another cluster file.".to_owned());
     }
 
     let mut effects = save(cx);
@@ -272,33 +289,16 @@ pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> 
             return vec![Effect::Exit(Exit::MenuChoice)];
         }
         Err(SaveError::Exists { file }) => cx.dialogs.push_back(Dialog::move_aside(file)),
-        Err(SaveError::Other(message)) => cx.notice = Some(message),
+        Err(SaveError::Release(message)) if matches!(cx.page, PageId::Etcd | PageId::Clients) => {
+            return reject(cx, Setting::Source, message);
+        }
+        Err(SaveError::Release(message) | SaveError::Other(message)) => cx.notice = Some(message),
     }
     Vec::new()
 }
 
-/// Updates the fields and surveys that depend on the edited field.
-pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
-    let State { form, year, .. } = &mut cx.answers.etcd;
-    match index {
-        // Folder and token follow the name until the user changes them.
-        NAME_FIELD => {
-            let before = before.trim();
-            let name = form.text(NAME_FIELD).to_owned();
-            if form.text(FOLDER_FIELD) == format!("./{before}") {
-                form.set(FOLDER_FIELD, &format!("./{name}"));
-            }
-            if form.text(TOKEN_FIELD) == proposed_token(before, *year) {
-                form.set(TOKEN_FIELD, &proposed_token(&name, *year));
-            }
-            Vec::new()
-        }
-        // The survey looks for existing data in this directory, so it has to run again.
-        DATA_FIELD => nodes::retry_logins(cx),
-        VERSION_FIELD => {
-            version::restore_if_empty(&mut cx.answers.etcd, before);
-            Vec::new()
-        }
-        _ => Vec::new(),
-    }
+/// Opens the form of the settings, with `message` under a field.
+pub(crate) fn reject(cx: &mut Context, setting: Setting, message: String) -> Vec<Effect> {
+    cx.answers.etcd.field_mut(setting).error = Some(message);
+    vec![Effect::Open(Destination::Page(PageId::Settings))]
 }

@@ -46,8 +46,6 @@ pub struct State {
     pub paste_summary: Option<String>,
     /// The addresses that the last paste skipped or chose between.
     pub paste_notes: Vec<String>,
-    /// While the cluster has this name, the user has not chosen one.
-    suggested_cluster_name: String,
 }
 
 impl Default for State {
@@ -55,7 +53,6 @@ impl Default for State {
         let row = |n: usize| row(&default_name(n), "");
         let form = Form::new(COLUMNS, (1..=5).flat_map(row).collect());
         Self {
-            suggested_cluster_name: suggestions::cluster_name(&form),
             form,
             routes: BTreeMap::new(),
             aliases: BTreeMap::new(),

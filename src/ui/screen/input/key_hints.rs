@@ -160,7 +160,9 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
     if overlay == Overlay::Why && model.lesson().is_some() {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "other steps"));
     }
-    if matches!(overlay, Overlay::Log | Overlay::Script | Overlay::Diffs) {
+    if matches!(overlay, Overlay::Log | Overlay::Script | Overlay::Diffs)
+        && !model.run.nodes.is_empty()
+    {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));
     }
     key_hints.push(KeyHint::new(&[Command::Search], "search"));

@@ -34,7 +34,11 @@ fn needs_input(cx: &Context, page: PageId) -> bool {
 
 /// The page's index in `PAGES`.
 pub(crate) fn page_index(page: PageId) -> Option<usize> {
-    let page = if page == PageId::HostKeys { PageId::Access } else { page };
+    let page = match page {
+        PageId::HostKeys => PageId::Access,
+        PageId::Settings => PageId::Etcd,
+        page => page,
+    };
     PAGES.iter().position(|(p, _)| *p == page)
 }
 

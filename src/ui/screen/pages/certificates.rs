@@ -1,232 +1,207 @@
-//! The page for certificates: your own from the nodes or a folder, or new ones that quorate creates.
+//! The page for certificates: new ones that quorate creates, or your own from a folder or the nodes.
 
 mod actions;
+mod checks;
+mod folder;
 mod found;
-pub(crate) mod view;
+mod origins;
 
 use ratatui::buffer::Buffer;
 
 use crate::{
-    app::certificates::sorting::FolderContents,
-    event::words::number,
+    runtime::fetch::search::{SearchRequest, SearchResult},
     ui::screen::{
-        Context, Effect, Exit, KeyHint, Page,
-        answers::certificates::{
-            CHECKS, Choice, Focus, Folder, count_problems, current_focus, focus_order,
-            folder_contents, read,
+        Context, Effect, Exit, KeyHint, Overlay, Page,
+        answers::certificates::{self, Folder, Origin, View, on_nodes},
+        input::{controls::Controls, field::Field, focus::Focus, form::Form, keymap::Command},
+        widgets::{
+            form::FormView, frame::Question, layout::Parts, row_writer::RowWriter, sidebar,
+            theme::Theme,
         },
-        input::{
-            keymap::Command,
-            mouse,
-            old_form::{Form, LetterKeys},
-        },
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
-/// Has no state of its own: the wizard's answers are in [`Context`].
 #[derive(Debug, Default)]
-pub struct Certificates;
-
-fn shows_nodes(cx: &Context) -> bool {
-    cx.answers.certificates.on_nodes.is_shown()
+pub struct Certificates {
+    focus: Focus<Item>,
 }
 
-fn enter_label(focus: Focus) -> &'static str {
-    match focus {
-        Focus::Folder => "edit",
-        Focus::Row(_) => "ask for new ones",
-        Focus::Choice(Choice::Request) => "write request",
-        Focus::Choice(Choice::Reload) => "read again",
-        Focus::Choice(Choice::OtherFolder) => "name it",
-        Focus::Choice(Choice::Generate) => "create them",
-        Focus::Button => "continue",
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Item {
+    Origin(Origin),
+    Folder,
+    /// The first button of each view.
+    Continue,
+    Details,
+    Request,
+    Reload,
+}
+
+impl Certificates {
+    pub(crate) fn on_searched(
+        &self,
+        cx: &mut Context,
+        request: Box<SearchRequest>,
+        result: SearchResult,
+    ) -> Vec<Effect> {
+        self.follow_view(cx, |cx| on_nodes::on_searched(cx, request, result))
+    }
+
+    /// Runs `action`. If that leaves the view, the next one starts at its initial control.
+    fn follow_view(
+        &self,
+        cx: &mut Context,
+        action: impl FnOnce(&mut Context) -> Vec<Effect>,
+    ) -> Vec<Effect> {
+        let view = cx.answers.certificates.view;
+        let effects = action(cx);
+        let leaves_page = effects.iter().any(|effect| matches!(effect, Effect::Open(_)));
+        if leaves_page || cx.answers.certificates.view != view {
+            self.focus.reset();
+        }
+        effects
     }
 }
 
-fn status_without_folder(focus: Focus) -> &'static str {
-    match focus {
-        Focus::Folder => "Press Enter to name the folder with the files from your CA.",
-        Focus::Choice(_) => {
-            "A key and a signing request for each member, and an email to the CA team."
+impl Form for Certificates {
+    type Id = Item;
+
+    fn controls(&self, cx: &Context) -> Controls<Item> {
+        let state = &cx.answers.certificates;
+        let controls = match state.view {
+            View::Origins => origins::controls(state),
+            View::Folder => folder::controls(),
+            View::Found => found::controls(state),
+        };
+        controls.back().stepwise()
+    }
+
+    fn focus(&self) -> &Focus<Item> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
+        (*item == Item::Folder).then_some(&mut cx.answers.certificates.folder_field)
+    }
+
+    /// Drops the results for the previous text, including those that are still to come.
+    fn on_edit(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
+        cx.answers.certificates.folder = Folder::Unset;
+        cx.answers.certificates.on_nodes.turn_off();
+        Vec::new()
+    }
+
+    fn commit(&mut self, cx: &mut Context, _: &Item) -> Result<Vec<Effect>, String> {
+        Ok(certificates::read_if_changed(cx))
+    }
+
+    fn on_select(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        let state = &mut cx.answers.certificates;
+        if state.view == View::Origins {
+            state.on_nodes.continues_if_empty = false;
+            state.origin = Some(if let Item::Origin(origin) = item {
+                *origin
+            } else {
+                origins::selected(state)
+            });
         }
-        _ => "No folder named: quorate creates a CA, and one certificate for all.",
+        Vec::new()
+    }
+
+    fn on_pick(&mut self, cx: &mut Context, index: usize) {
+        cx.answers.certificates.on_nodes.shown = index;
+        cx.answers.certificates.on_nodes.is_accepted = false;
+    }
+
+    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        self.follow_view(cx, |cx| match item {
+            Item::Origin(origin) => actions::choose(cx, *origin),
+            Item::Folder | Item::Continue => actions::proceed(cx),
+            Item::Request => actions::request(cx),
+            Item::Reload => {
+                self.focus.reset();
+                certificates::read(cx)
+            }
+            Item::Details => {
+                cx.open_overlay(Overlay::Why);
+                Vec::new()
+            }
+        })
     }
 }
-
-/// How many checks have passed, and how many other problems the folder has.
-fn summarize_checks(contents: &FolderContents) -> String {
-    let cells = contents.columns.len() * CHECKS.len();
-    let message = match count_problems(contents) {
-        (0, 0) => format!("All {cells} checks passed."),
-        (0, warnings) => format!("All {cells} checks passed, {warnings} with a warning."),
-        (failures, 0) => format!("{failures} of {cells} checks failed."),
-        (failures, warnings) => {
-            format!("{failures} of {cells} checks failed, {warnings} gave a warning.")
-        }
-    };
-
-    let more = match contents.problems.len() {
-        0 => String::new(),
-        1 => " w lists one other problem.".to_owned(),
-        more => format!(" w lists {} other problems.", number(more)),
-    };
-    message + &more
-}
-
-/// Gives the form the focus only on the folder field, so that letter keys type text only there.
-fn update_form_focus(cx: &mut Context) {
-    cx.answers.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
-}
-
-crate::ui::screen::input::form::without_controls!(Certificates);
 
 impl Page for Certificates {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        let state = &cx.answers.certificates;
+        Some(match state.view {
+            View::Origins => origins::question(cx),
+            View::Folder => Question::new("Which folder has the certificates?"),
+            View::Found => found::question(&state.on_nodes),
+        })
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        if shows_nodes(cx) {
-            return found::key_hints(&cx.answers.certificates.on_nodes);
-        }
-        if cx.answers.certificates.form.editing() {
-            return vec![
-                KeyHint::new(&[Command::Enter], "read it"),
-                KeyHint::new(&[Command::Next], "complete"),
-                KeyHint::new(&[Command::Back], "undo"),
-            ];
-        }
-
-        let focus = current_focus(cx);
-        let cells: &[Command] = &[Command::Up, Command::Down, Command::Left, Command::Right];
-        let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter_label(focus))];
-        match focus {
-            Focus::Row(_) => key_hints.push(KeyHint::new(cells, "cell")),
-            _ => key_hints.extend([
-                KeyHint::new(&[Command::Up, Command::Down], "choose"),
-                KeyHint::new(&[Command::Left, Command::Right], ""),
-            ]),
-        }
-        if cx.answers.certificates.folder != Folder::Unset {
-            key_hints.push(KeyHint::new(&[Command::Retry], "again"));
-        }
-
+        let state = &cx.answers.certificates;
+        let mut key_hints = match state.view {
+            View::Origins => {
+                vec![KeyHint::new(&[Command::Enter], "continue"), KeyHint::arrows_up_down("choose")]
+            }
+            View::Folder => return folder::key_hints(cx, self.focused(cx)),
+            View::Found => found::key_hints(&state.on_nodes, self.focused(cx)),
+        };
         key_hints.extend([
-            KeyHint::new(&[Command::Next, Command::Previous], ""),
             KeyHint::new(&[Command::Why], "why"),
-            KeyHint::new(&[Command::Back], "back"),
+            KeyHint::new(&[Command::Back], ""),
             KeyHint::new(&[Command::Quit], "quit"),
         ]);
         key_hints
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        if shows_nodes(cx) {
-            return found::status_line(&cx.answers.certificates.on_nodes);
-        }
-        if cx.answers.certificates.form.editing() {
-            return "The folder with the files from your CA. Tab completes the name.".to_owned();
-        }
-
-        match &cx.answers.certificates.folder {
-            Folder::Unset => status_without_folder(current_focus(cx)).to_owned(),
-            Folder::Reading(_) => "Reading every file. Nothing is changed.".to_owned(),
-            Folder::Failed(..) if current_focus(cx) == Focus::Folder => {
-                "Press Enter to correct the name. Tab completes it.".to_owned()
-            }
-            Folder::Failed(_, error) => error.to_string(),
-            Folder::Read(_, contents) => summarize_checks(contents),
+        let state = &cx.answers.certificates;
+        match state.view {
+            View::Origins => origins::status_line(state).to_owned(),
+            View::Folder => folder::status_line(cx, self.focused(cx)),
+            View::Found => found::status_line(&state.on_nodes, self.focused(cx)),
         }
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        if shows_nodes(cx) {
-            return found::handle_command(cx, command);
-        }
-
-        let items = focus_order(cx);
-        let columns = folder_contents(cx).map_or(0, |contents| contents.columns.len());
-        let focused = current_focus(cx);
-        let state = &mut cx.answers.certificates;
-
         match command {
-            Command::Back => return actions::back(cx),
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            Command::Retry => return read(cx),
-            Command::Left if matches!(focused, Focus::Row(_)) => {
-                state.column = state.column.saturating_sub(1);
-            }
-            Command::Right if matches!(focused, Focus::Row(_)) => {
-                state.column = (state.column + 1).min(columns.saturating_sub(1));
-            }
-            Command::Up | Command::Left | Command::Previous => {
-                state.focus_index = state.focus_index.saturating_sub(1);
-            }
-            Command::Down | Command::Right | Command::Next => {
-                state.focus_index = (state.focus_index + 1).min(items.len().saturating_sub(1));
-            }
-            Command::Enter => return actions::enter(cx, focused),
-            _ => {}
+            Command::Back => self.follow_view(cx, actions::back),
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
         }
-
-        update_form_focus(cx);
-        Vec::new()
-    }
-
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        if shows_nodes(cx) {
-            return found::select(&mut cx.answers.certificates.on_nodes, index);
-        }
-        let index = index.min(focus_order(cx).len().saturating_sub(1));
-        let was_selected = mouse::select(&mut cx.answers.certificates.focus_index, index);
-        update_form_focus(cx);
-        was_selected
     }
 
     fn enter_changes_machines(&self, cx: &Context) -> bool {
-        if shows_nodes(cx) {
-            return false;
-        }
-        matches!(current_focus(cx), Focus::Row(_) | Focus::Choice(Choice::Request))
+        matches!(self.focused(cx), Some(Item::Request | Item::Origin(Origin::CompanyCa)))
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        if shows_nodes(cx) {
-            return found::draw(cx, theme, parts.body, buf);
+        let form = FormView::new(self, cx, theme);
+        let mut writer = RowWriter::new(parts.body, buf);
+        match cx.answers.certificates.view {
+            View::Origins => form.list_panel(&mut writer, "Certificates"),
+            View::Folder => folder::draw(&form, cx, theme, &mut writer),
+            View::Found => found::draw(&cx.answers.certificates.on_nodes, theme, &mut writer),
         }
-        view::draw(cx, theme, RowWriter::new(parts.body, buf));
-    }
-
-    fn sidebar_title(&self, cx: &Context) -> String {
-        if shows_nodes(cx) {
-            return "Certificates and keys".to_owned();
-        }
-        view::title(cx)
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        if shows_nodes(cx) {
-            return sidebar::paragraphs(writer, &found::WHY.map(str::to_owned));
-        }
-        sidebar::paragraphs(writer, &view::sidebar_lines(cx));
-    }
-
-    fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        if shows_nodes(cx) {
-            return None;
-        }
-        Some(&mut cx.answers.certificates.form)
-    }
-
-    fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        if shows_nodes(cx) {
-            return LetterKeys::Command;
-        }
-        cx.answers.certificates.form.letter_keys()
-    }
-
-    fn on_old_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
-        read(cx)
+        let state = &cx.answers.certificates;
+        let origin = match (state.view, self.focused(cx)) {
+            (View::Folder, _) => return sidebar::paragraphs(writer, &checks::details(cx)),
+            (_, Some(Item::Origin(origin))) => origin,
+            (View::Origins, _) => origins::selected(state),
+            (View::Found, _) => Origin::Nodes,
+        };
+        let paragraphs: Vec<_> = origins::explain(origin).lines().map(str::to_owned).collect();
+        sidebar::paragraphs(writer, &paragraphs);
     }
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        Some(actions::paste(cx, text))
+        let has_field = cx.answers.certificates.view == View::Folder;
+        (!has_field).then(|| self.follow_view(cx, |cx| actions::take_as_folder(cx, text)))
     }
 }

@@ -1,176 +1,145 @@
-//! The page for etcd's settings: name, token, folder, data directory, purpose, version and backups.
+//! Asks what the cluster is for, and shows the settings that follow from the answer.
 
-pub(crate) mod view;
+mod view;
 
 use ratatui::buffer::Buffer;
-use tui_input::InputRequest;
 
 use crate::{
-    cluster::{Identity, releases},
+    logic::connect::profile::Profile,
     ui::screen::{
-        BottomPane, Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
+        Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page, PageId,
         answers::{
             clients,
-            etcd::{
-                BACKUPS_FIELD, PURPOSE_FIELD, VERSION_FIELD, VersionChoice, cluster,
-                describe_saving, on_field_edited, on_file_exists, purpose, version,
-            },
-            nodes,
+            etcd::{self, Purpose, Setting},
         },
-        input::{
-            keymap::Command,
-            old_form::{Form, LetterKeys},
+        input::{controls::Controls, focus::Focus, form::Form, keymap::Command},
+        widgets::{
+            form::FormView,
+            frame::Question,
+            layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
+            row_writer::RowWriter,
+            theme::Theme,
         },
-        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
-/// The etcd page. Its state is in [`Context::answers`].
 #[derive(Debug, Default)]
-pub struct Etcd;
-
-/// Whether the selected row has options, which Left and Right switch between.
-fn is_choosing(cx: &Context) -> bool {
-    purpose::is_choosing(cx) || version::is_choosing(cx)
+pub struct Etcd {
+    focus: Focus<Item>,
 }
 
-crate::ui::screen::input::form::without_controls!(Etcd);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Item {
+    Purpose(Purpose),
+    Continue,
+    ChangeSettings,
+}
 
-impl Page for Etcd {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let form = &cx.answers.etcd.form;
-        if form.editing() {
-            return vec![
-                KeyHint::new(&[Command::Enter], "keep"),
-                KeyHint::new(&[Command::Next], form.tab_label()),
-                KeyHint::new(&[Command::Back], "undo"),
-            ];
+impl Form for Etcd {
+    type Id = Item;
+
+    fn controls(&self, cx: &Context) -> Controls<Item> {
+        let mut controls = Controls::new();
+        for purpose in Purpose::all() {
+            let (title, description) = match purpose {
+                Purpose::Application(app) => (app.to_string(), Profile::of(app).use_of_etcd),
+                Purpose::Lab => ("The lab".to_owned(), "the handout's cluster, with lessons"),
+                Purpose::Other => ("Something else".to_owned(), ""),
+            };
+            controls = controls.entry(Item::Purpose(purpose), title, description);
         }
 
-        let label = match version::current(&cx.answers.etcd) {
-            _ if form.on_button() => "continue",
-            _ if purpose::is_choosing(cx) => "keep",
-            Ok(VersionChoice::Recommended | VersionChoice::Package) if version::is_choosing(cx) => {
-                "keep"
-            }
-            _ => "edit",
-        };
-
-        let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter], label),
-            KeyHint::new(&[Command::Up, Command::Down, Command::Previous], ""),
-            KeyHint::new(&[Command::Last], if form.on_button() { "" } else { "to Continue" }),
-            KeyHint::new(&[Command::Why], "why"),
-            KeyHint::new(&[Command::Next], "field"),
-            KeyHint::new(&[Command::Retry], "check again"),
-            KeyHint::new(&[Command::Back], "back"),
-            KeyHint::new(&[Command::Quit], "quit"),
-        ];
-        if is_choosing(cx) {
-            key_hints.insert(1, KeyHint::new(&[Command::Left, Command::Right], "choose"));
-        }
-        key_hints
+        // The answer is the selection, because a draft or the lab's files can set it too.
+        let chosen = Item::Purpose(cx.answers.etcd.purpose());
+        let controls = controls.initial(chosen).entering_at(chosen).stepwise();
+        controls
+            .button(Item::Continue, "Continue")
+            .button(Item::ChangeSettings, "Change settings")
+            .back()
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        let form = &cx.answers.etcd.form;
-        if form.editing() && form.focus == VERSION_FIELD {
-            return format!("Type a version, such as {}.", releases::RECOMMENDED);
-        }
-
-        let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.answers.etcd.etcd()?)));
-        match answers {
-            Ok(_) if form.on_button() && clients::is_asked(cx) => {
-                "Next: which machines the firewalls admit.".to_owned()
-            }
-            Ok(_) if form.on_button() => describe_saving(cx),
-            Ok((_, etcd)) if form.focus == BACKUPS_FIELD => etcd.backup.map_or_else(
-                || "No scheduled backups. `quorate backup` saves one on request.".to_owned(),
-                |policy| format!("Each node keeps its last {} in {}.", policy.keep, policy.dir),
-            ),
-            Ok((_, etcd)) if form.focus == PURPOSE_FIELD => {
-                purpose::describe(&cx.answers.etcd, etcd.version)
-            }
-            Ok((_, etcd)) if form.focus >= VERSION_FIELD => {
-                version::describe(&cx.answers.etcd, &etcd)
-            }
-            Ok((cluster, _)) => {
-                let id = Identity::predict(&cluster).cluster;
-                format!("The cluster ID will be {id}. Change the token, and it changes.")
-            }
-            Err(message) => message,
-        }
+    fn focus(&self) -> &Focus<Item> {
+        &self.focus
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let choosing = is_choosing(cx);
-        let choose = if purpose::is_choosing(cx) { purpose::choose } else { version::choose };
-        if choosing && choose(&mut cx.answers.etcd, command) {
-            // If a machine cannot install the package, Right skips it and moves on to the next
-            // option: a version that the user types.
-            if version::avoid_package(cx) && command == Command::Right && version::is_choosing(cx) {
-                version::begin_version(&mut cx.answers.etcd);
-            }
-            return Vec::new();
-        }
-
-        let form = &mut cx.answers.etcd.form;
-        if form.move_focus(command) {
-            return Vec::new();
-        }
-        match command {
-            Command::Back => return vec![Effect::Open(Destination::Previous)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            Command::Retry => return nodes::retry_logins(cx),
-            Command::Enter if form.on_button() => match cluster(cx).and(cx.answers.etcd.etcd()) {
-                Ok(_) => return vec![Effect::Open(Destination::Next)],
-                Err(message) => cx.notice = Some(message),
-            },
-            Command::Enter if choosing => drop(form.move_focus(Command::Down)),
-            Command::Enter => form.begin(),
-            _ => {}
+    fn on_select(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        if let Item::Purpose(purpose) = item {
+            cx.answers.etcd.set_purpose(*purpose);
         }
         Vec::new()
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(cx, theme, RowWriter::new(parts.body, buf));
-    }
+    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        self.focus.reset();
+        let state = &mut cx.answers.etcd;
+        state.set_purpose(state.purpose());
 
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(draft::draw)
-    }
-
-    fn sidebar_title(&self, cx: &Context) -> String {
-        if view::is_release_field(cx) { "Which etcd?" } else { "Token" }.to_owned()
-    }
-
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        let lines =
-            if view::is_release_field(cx) { view::release_help(cx) } else { view::token_help(cx) };
-        sidebar::paragraphs(writer, &lines);
-    }
-
-    fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.answers.etcd.form)
-    }
-
-    fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        cx.answers.etcd.form.letter_keys()
-    }
-
-    fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
-        if version::is_choosing(cx) {
-            return version::begin_typing(&mut cx.answers.etcd, request);
+        if *item == Item::ChangeSettings {
+            return vec![Effect::Open(Destination::Page(PageId::Settings))];
         }
-        !purpose::is_choosing(cx) && cx.answers.etcd.form.begin_with(request)
+        match Setting::first_error(cx) {
+            Some((setting, message)) => etcd::reject(cx, setting, message),
+            None => vec![Effect::Open(Destination::Next)],
+        }
+    }
+}
+
+impl Page for Etcd {
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(Question::new("What is the cluster for?"))
     }
 
-    fn on_old_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
-        on_field_edited(cx, field, before)
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let changes = self.focused(cx) == Some(Item::ChangeSettings);
+        let shows_why = cx.window.0 >= MIN_WIDTH_FOR_SIDEBAR;
+        vec![
+            KeyHint::new(&[Command::Enter], if changes { "change" } else { "continue" }),
+            KeyHint::arrows_up_down("choose"),
+            KeyHint::new(&[Command::Next], "buttons"),
+            KeyHint::new(&[Command::Why], if shows_why { "" } else { "why" }),
+            KeyHint::new(&[Command::Diffs], "").with_help(&["cluster.toml"]),
+            KeyHint::new(&[Command::Back], ""),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let hint = match self.focused(cx) {
+            _ if cx.answers.certificates.on_nodes.is_fetching => return etcd::describe_saving(cx),
+            Some(Item::Continue) if clients::is_asked(cx) => {
+                "Next: which machines the firewalls admit."
+            }
+            Some(Item::Continue) => return etcd::describe_saving(cx),
+            Some(Item::ChangeSettings) => {
+                "The name, token, data directory, version, mirror and backups."
+            }
+            Some(Item::Purpose(_)) | None => "Your answer chooses the settings.",
+        };
+        hint.to_owned()
+    }
+
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Back => {
+                self.focus.reset();
+                vec![Effect::Open(Destination::Previous)]
+            }
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let mut writer = RowWriter::new(parts.body, buf);
+        FormView::new(self, cx, theme).list_panel(&mut writer, "Used for");
+        view::draw_result(cx, theme, &mut writer);
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        view::draw_why(cx, theme, writer);
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        on_file_exists(cx, choice)
+        etcd::on_file_exists(cx, choice)
     }
 }

@@ -1,13 +1,16 @@
 //! The Review page: the planned changes and the resulting cluster, for the user's approval.
 
-pub(crate) mod view;
+mod setup;
+mod steps;
+mod view;
+mod why;
 
 use ratatui::buffer::Buffer;
 
 use super::PageId;
 use crate::{
     app::confirmation::Confirmation,
-    event::{Intent, Severity, Step},
+    event::{Finding, Intent, Severity, Step},
     logic::{
         findings::{Tag, has_tag},
         script::layout,
@@ -15,17 +18,20 @@ use crate::{
     },
     ui::screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
-        JobError, Page, RunCommand, RunMode,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
+        JobError, Overlay, Page, RunCommand, RunMode,
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         problems::replaceable_node,
-        widgets::{diffs, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            diffs, frame::Question, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme,
+        },
     },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Review {
-    /// Index into [`Review::actions`].
-    pub choice: usize,
+    focus: Focus<ReviewAction>,
     /// The user wants to see the whole plan for practice machines.
     pub expanded: bool,
     /// Where the plan was saved.
@@ -80,42 +86,42 @@ impl Review {
     /// The available choices, in display order.
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
         if cx.request.operation.snapshot().is_some() {
-            return vec![ReviewAction::Cancel, ReviewAction::RunAll, ReviewAction::Guided];
+            return vec![ReviewAction::RunAll, ReviewAction::Guided, ReviewAction::Cancel];
         }
 
-        let mut actions = vec![ReviewAction::Cancel];
+        let mut actions = Vec::new();
         if cx.run.has_nothing_to_do() {
             actions.push(ReviewAction::Verify);
             if cx.resumes_at_verify() {
                 actions.push(ReviewAction::Guided);
             }
         } else {
+            actions.extend([ReviewAction::RunAll, ReviewAction::Guided]);
             if cx.can_save_plan() && !self.is_short(cx) {
                 actions.push(ReviewAction::Save);
             }
-            actions.extend([ReviewAction::RunAll, ReviewAction::Guided]);
         }
 
         if replaceable_node(cx).is_some() {
             actions.push(ReviewAction::Replace);
         }
+        actions.push(ReviewAction::Cancel);
         actions
     }
 
     /// Preselects guided mode for a lab's new cluster, or for an exercise with a guided repair.
     /// Otherwise preselects running all steps, which asks for confirmation on real machines. For a
     /// reset of real machines, Cancel is preselected.
-    fn select_default(&mut self, cx: &mut Context) {
-        let actions = self.actions(cx);
+    fn default_action(cx: &Context) -> ReviewAction {
         let is_reset = cx.run.has_intent(Intent::Reset);
         let is_lesson =
             cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
         let is_existing = cx.run.was_running && cx.run.has_existing_cluster();
         let is_lab_setup = cx.is_lab() && !is_existing && !cx.run.is_restore();
 
-        let preferred = if cx.run.has_nothing_to_do() {
+        if cx.run.has_nothing_to_do() {
             if cx.resumes_at_verify() { ReviewAction::Guided } else { ReviewAction::Verify }
-        } else if is_lesson && actions.contains(&ReviewAction::Guided) {
+        } else if is_lesson {
             ReviewAction::Guided
         } else if is_reset && !cx.practice() {
             ReviewAction::Cancel
@@ -123,12 +129,11 @@ impl Review {
             ReviewAction::Guided
         } else {
             ReviewAction::RunAll
-        };
-        self.choice = actions.iter().position(|action| *action == preferred).unwrap_or_default();
+        }
     }
 
     fn selected(&self, cx: &Context) -> ReviewAction {
-        self.actions(cx).get(self.choice).copied().unwrap_or(ReviewAction::Cancel)
+        self.focused(cx).unwrap_or(ReviewAction::Cancel)
     }
 
     fn enter_label(&self, cx: &Context) -> &'static str {
@@ -136,6 +141,7 @@ impl Review {
             ReviewAction::Cancel if cx.capabilities.back.is_some() => "back",
             ReviewAction::Cancel => "leave",
             ReviewAction::Save => "save",
+            ReviewAction::RunAll if setup::is_first(cx) => "run",
             ReviewAction::RunAll => "run all",
             ReviewAction::Guided => "guided",
             ReviewAction::Verify => "verify",
@@ -162,14 +168,40 @@ impl Review {
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Review);
+impl Form for Review {
+    type Id = ReviewAction;
+
+    fn controls(&self, cx: &Context) -> Controls<ReviewAction> {
+        let mut controls = Controls::new().initial(Self::default_action(cx));
+        for action in self.actions(cx) {
+            controls = controls.button(action, action.title(cx));
+        }
+        // Only the diff below the page shows which node is selected.
+        if self.bottom_pane(cx).is_some() {
+            controls.picker(cx.run.nodes.len(), cx.node)
+        } else {
+            controls
+        }
+    }
+
+    fn focus(&self) -> &Focus<ReviewAction> {
+        &self.focus
+    }
+
+    fn activate(&mut self, cx: &mut Context, action: &ReviewAction) -> Vec<Effect> {
+        run_action(*action, cx)
+    }
+}
 
 impl Page for Review {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        setup::is_first(cx).then(|| Question::new(setup::headline(cx)))
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], self.enter_label(cx)),
             KeyHint::new(&[Command::Left, Command::Right], "choose"),
-            KeyHint::new(&[Command::Up, Command::Down], ""),
             KeyHint::new(&[Command::Table], "table"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Quit], "quit"),
@@ -178,35 +210,29 @@ impl Page for Review {
         if self.is_short(cx) {
             key_hints.insert(2, KeyHint::new(&[Command::Diffs], "details"));
         } else if !cx.run.files.is_empty() {
-            key_hints.insert(3, KeyHint::new(&[Command::Diffs], "diffs"));
+            key_hints.insert(2, KeyHint::new(&[Command::Diffs], "diffs"));
         }
         if cx.capabilities.back.is_some() {
-            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+            key_hints.push(KeyHint::new(&[Command::Back], ""));
+        }
+        if cx.run.has_intent(Intent::Up) && !cx.run.has_existing_cluster() && !cx.hides_commands() {
+            key_hints.push(KeyHint::new(&[Command::Script], ""));
         }
         key_hints
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let last = self.actions(cx).len() - 1;
         match command {
-            Command::Left => self.choice = self.choice.saturating_sub(1),
-            Command::Right => self.choice = (self.choice + 1).min(last),
-            Command::Up => cx.select_previous_node(),
-            Command::Down => cx.select_next_node(),
-            Command::Diffs => {
-                self.expanded = true;
-                self.select_default(cx);
+            Command::Diffs => self.expanded = true,
+            Command::Script => {
+                cx.open_overlay(Overlay::Script);
+                return vec![Effect::Send(RunCommand::ListScripts)];
             }
-            Command::Enter => return run_action(self.selected(cx), cx),
             Command::Back => return cancel(cx),
             Command::Quit | Command::Interrupt => return leave(),
             _ => {}
         }
         Vec::new()
-    }
-
-    fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        mouse::select(&mut self.choice, index)
     }
 
     fn status_line(&self, cx: &Context) -> String {
@@ -222,7 +248,7 @@ impl Page for Review {
                 "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
             }
             ReviewAction::RunAll if cx.mode == RunMode::Live || cx.run.is_restore() => {
-                "Enter asks once more, then runs all steps. Nothing has been changed.".to_owned()
+                "quorate asks once more before it changes anything.".to_owned()
             }
             ReviewAction::RunAll => {
                 "Runs all steps without waiting. q stops safely, and you can continue later."
@@ -243,12 +269,12 @@ impl Page for Review {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
-        "About this plan".to_owned()
+    fn sidebar_title(&self, cx: &Context) -> String {
+        if setup::is_first(cx) { "Why" } else { "About this plan" }.to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &view::sidebar_lines(self, cx));
+        sidebar::paragraphs(writer, &why::paragraphs(self, cx));
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
@@ -258,20 +284,20 @@ impl Page for Review {
         if choice == Choice::StartRun {
             return start_run();
         }
-        self.select_default(cx);
+        self.focus.reset();
         Vec::new()
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
         self.expanded = false;
-        self.select_default(cx);
+        self.focus.reset();
         Vec::new()
     }
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
         let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
         let has_diff = settings.any(|file| file.counts() != (0, 0));
-        (has_diff && !self.is_short(cx)).then_some(diffs::draw_settings)
+        (has_diff && !self.is_short(cx) && !setup::is_first(cx)).then_some(diffs::draw_settings)
     }
 }
 
@@ -288,9 +314,10 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
             cx.dialogs.extend(name_confirmation(cx));
             Vec::new()
         }
-        // Only live runs need confirmation: guided mode waits anyway, and practice machines are
-        // disposable.
-        ReviewAction::RunAll if cx.mode == RunMode::Live => {
+        // Guided mode asks too, because Enter runs its steps. Practice machines are disposable.
+        ReviewAction::RunAll | ReviewAction::Guided
+            if cx.mode == RunMode::Live && !cx.run.has_nothing_to_do() =>
+        {
             cx.dialogs.push_front(Dialog::start_run());
             Vec::new()
         }
@@ -342,10 +369,14 @@ fn start_run() -> Vec<Effect> {
     vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
 }
 
-/// The costs of the plan with their remedies, and then the other warnings.
 pub fn preflight_warnings(cx: &Context) -> Vec<String> {
-    let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
-    let (costs, others): (Vec<_>, Vec<_>) = warnings.partition(|f| has_tag(&f.id, Tag::Cost));
+    warning_texts(cx.run.findings.iter().filter(|f| f.severity == Severity::Look))
+}
+
+/// The costs of the plan with their remedies, and then the other warnings.
+fn warning_texts<'a>(warnings: impl IntoIterator<Item = &'a Finding>) -> Vec<String> {
+    let (costs, others): (Vec<_>, Vec<_>) =
+        warnings.into_iter().partition(|f| has_tag(&f.id, Tag::Cost));
     let costs = costs.into_iter().map(|cost| format!("{} {}", cost.says, cost.remedy));
     costs.chain(others.into_iter().map(|f| f.says.clone())).collect()
 }

@@ -64,7 +64,6 @@ pub(crate) fn follow_recording(cx: &mut Context) {
     let Some(WizardAnswers { page, nodes, etcd }) = cx.run.wizard.clone() else { return };
     let rows = nodes.iter().map(|node| (node.name.to_string(), node.address.to_string())).collect();
     Draft { rows, etcd, ..Draft::default() }.fill_in(cx);
-    cx.answers.etcd.form.focus = cx.answers.etcd.form.fields.len();
 
     for WizardNode { name, address, via, login, .. } in nodes {
         cx.answers.nodes.routes.insert(name, SshRoute { via, ..SshRoute::default() });

@@ -86,7 +86,7 @@ fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
 }
 
 /// Takes a student who returns to a lab past the review: to the cluster if it is set up, or to
-/// the step that was left unfinished.
+/// the step that was left unfinished. Steps that change real machines need the review's question.
 fn continue_lab(model: &Model) -> Option<Effect> {
     let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
     if !is_from_welcome || !model.is_lab() || !model.run.has_intent(Intent::Up) {
@@ -98,7 +98,7 @@ fn continue_lab(model: &Model) -> Option<Effect> {
     }
     let is_unfinished =
         model.run.changes.is_empty() && model.live.earlier.unfinished().next().is_some();
-    is_unfinished.then_some(guided)
+    (is_unfinished && model.practice()).then_some(guided)
 }
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.

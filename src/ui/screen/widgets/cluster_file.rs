@@ -91,7 +91,7 @@ fn numbered_rows(file: &str, width: usize) -> Vec<NumberedRow> {
     rows
 }
 
-fn highlight<'a>(line: &'a str, theme: &Theme) -> Line<'a> {
+pub(super) fn highlight<'a>(line: &'a str, theme: &Theme) -> Line<'a> {
     match line.split_once('=') {
         Some((key, value)) => Line::from(vec![theme.muted(format!("{key}=")), value.into()]),
         None => Span::styled(line, theme.busy).into(),

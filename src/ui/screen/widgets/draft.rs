@@ -1,6 +1,6 @@
 //! The cluster file that the wizard's answers add up to.
 
-use super::{cluster_file, row_writer::RowWriter, theme::Theme};
+use super::{cluster_file, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     logic::spec::Spec,
     ui::screen::{
@@ -9,14 +9,27 @@ use crate::{
     },
 };
 
-/// Until the answers are complete, there is no file to show.
-pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
-    let Ok(cluster) = etcd::cluster(cx) else { return };
-    let Ok(settings) = etcd::section(cx, &cluster) else { return };
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let panel = Panel::new("cluster.toml").subtitle("from your answers").active(true);
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let file = match to_toml(cx) {
+        Ok(file) => file,
+        Err(message) => return writer.message(theme.error(), &message),
+    };
 
+    let lines = file.lines().filter(|line| !line.starts_with('#'));
+    let rows: Vec<_> = lines.flat_map(|line| text::wrap_code(line, writer.width())).collect();
+    cx.scroll.draw(&mut writer, |writer| {
+        writer.lines(rows.iter().map(|row| cluster_file::highlight(row, theme)));
+    });
+    writer.overflow_hint(theme.more("PgDn"));
+}
+
+fn to_toml(cx: &Context) -> Result<String, String> {
+    let cluster = etcd::cluster(cx)?;
+    let settings = etcd::section(cx, &cluster)?;
     let used_for = etcd::purpose::current(&cx.answers.etcd);
     let is_lab = etcd::purpose::is_lab(&cx.answers.etcd);
     let firewall = clients::policy(cx).ok().flatten();
-    let file = Spec { firewall, used_for, is_lab, ..Spec::new(cluster, settings) }.to_toml();
-    cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);
+    Ok(Spec { firewall, used_for, is_lab, ..Spec::new(cluster, settings) }.to_toml())
 }

@@ -12,10 +12,7 @@ use crate::{
     event::{Intent, Step, words::count},
     logic::run_view::cluster::ClusterHealth,
     ui::screen::{
-        Model, PageId, RunMode, StepStatus,
-        answers::{etcd, nodes},
-        edits::member_count,
-        health,
+        Model, PageId, RunMode, StepStatus, answers::etcd, edits::member_count, health,
         navigation::wizard,
     },
 };
@@ -44,7 +41,9 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
 fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let mut line = Line::from(vec![Span::styled("quorate", theme.accent), "  ".into()]);
     let Some((name, total)) = cluster(model) else {
-        line.push_span(theme.muted(env!("CARGO_PKG_VERSION")));
+        if !wizard::is_open(model) {
+            line.push_span(theme.muted(env!("CARGO_PKG_VERSION")));
+        }
         return line;
     };
 
@@ -52,6 +51,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
         _ if model.replay.as_ref().is_some_and(|replay| replay.following) => {
             Span::styled("READ-ONLY", theme.strong)
         }
+        RunMode::Live if wizard::is_open(model) => Span::default(),
         RunMode::Live => Span::styled("LIVE", theme.strong),
         // The cluster's default name already shows that these are practice machines.
         RunMode::Practice if name == "practice" => Span::default(),
@@ -76,9 +76,10 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
 /// The name and size of the cluster that is open, or that the wizard describes.
 fn cluster(model: &Model) -> Option<(String, usize)> {
     let Some(started) = &model.run.started else {
-        let total = nodes::touched_rows(&model.answers.nodes.form);
-        return (wizard::is_open(model) && total > 0)
-            .then(|| (etcd::name(model).to_string(), total));
+        // The cluster is named after its machines, whose names come with the logins.
+        let is_named = wizard::page_index(model.page) >= wizard::page_index(PageId::Certificates);
+        let total = model.answers.nodes.members().ok()?.len();
+        return is_named.then(|| (etcd::name(model).to_string(), total));
     };
     // While members join or leave, the cluster differs from its file.
     let total = match model.run.changes.voters().len() {
@@ -93,7 +94,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if matches!(model.page, PageId::Unreadable | PageId::Keys) {
         return Line::default();
     }
-    if model.run.started.is_none() || model.run.wizard.is_some() {
+    if model.run.started.is_none() || (wizard::is_open(model) && !has_changed(model)) {
         return theme.muted(NO_CHANGES).into();
     }
     if model.live.is_set_aside_for_exam() {

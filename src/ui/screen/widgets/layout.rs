@@ -8,7 +8,7 @@ const MIN_SIZE: (u16, u16) = (60, 16);
 /// The minimum width of the page beside the sidebar, in columns.
 const MIN_PAGE_WIDTH: u16 = 80;
 /// The minimum width of a window with a sidebar, in columns.
-pub(super) const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
+pub(crate) const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
 /// The maximum width of the sidebar, in columns.
 const MAX_SIDEBAR_WIDTH: u16 = 76;
 /// The maximum width of the sidebar in a replay, where it lists only the chapters.

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
-    event::state::TaskState,
+    event::{TaskPlan, state::TaskState},
     ui::screen::{Model, PageId},
 };
 
@@ -13,6 +13,16 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = model.selected() else { return };
     let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
+
+    if model.page == PageId::Review && !model.run.setup_scripts.is_empty() {
+        model.scroll.draw(&mut writer, |writer| {
+            for (_, task) in model.run.setup_scripts.iter().filter(|(on, _)| *on == node.plan.name)
+            {
+                write_scripts(task, theme, writer);
+            }
+        });
+        return writer.overflow_hint(theme.more("PgDn"));
+    }
 
     // Step by step, only the commands of the current step matter.
     let step = model.current_page().commands_step(model);
@@ -43,19 +53,8 @@ fn write_tasks<'a>(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
-    let available = writer.width().saturating_sub(4);
     for task in tasks {
-        let title = format!("{}  {}", task.plan.id, task.plan.title);
-        writer.line(Line::from(Span::styled(title, theme.strong)));
-        for (label, script) in
-            [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
-        {
-            writer.line(theme.muted(format!("  {label}")));
-            for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
-                writer.line(Line::raw(format!("    {line}")));
-            }
-        }
-
+        write_scripts(&task.plan, theme, writer);
         if task.holds {
             continue;
         }
@@ -64,6 +63,18 @@ fn write_tasks<'a>(
         for message in &task.says {
             let line = Line::from(vec!["  ".into(), symbol.clone(), format!(" {message}").into()]);
             writer.line(line);
+        }
+    }
+}
+
+fn write_scripts(task: &TaskPlan, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let available = writer.width().saturating_sub(4);
+    let title = format!("{}  {}", task.id, task.title);
+    writer.line(Line::from(Span::styled(title, theme.strong)));
+    for (label, script) in [("check", &task.holds), ("if it fails, run", &task.change)] {
+        writer.line(theme.muted(format!("  {label}")));
+        for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
+            writer.line(Line::raw(format!("    {line}")));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The search for certificates on the nodes, and the user's answer to what it finds.
 
-use super::Folder;
+use super::{Folder, View};
 use crate::{
     cluster::{Member, MemberName},
     event::words::list,
@@ -9,7 +9,7 @@ use crate::{
         search::{SearchRequest, SearchResult},
     },
     ui::screen::{
-        Context, Effect, Job, JobError, PageId,
+        Context, Destination, Effect, Job, JobError, PageId,
         answers::{
             access,
             etcd::purpose,
@@ -26,8 +26,10 @@ pub struct State {
     pub named: Option<NamedFolder>,
     /// Index of the offer on the page.
     pub shown: usize,
-    /// `None` until the user moves the selection.
-    pub choice: Option<Choice>,
+    /// The members at the time of the search.
+    members: Vec<Member>,
+    /// The user has pressed Enter on the preselected new CA, which waits for an empty result.
+    pub continues_if_empty: bool,
     /// The user has agreed that the shown offer's keys are copied.
     pub is_accepted: bool,
     /// The cluster is being saved, which copies them.
@@ -55,14 +57,6 @@ pub struct NamedFolder {
     pub path: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Choice {
-    Use,
-    SearchAgain,
-    Folder,
-    NewCa,
-}
-
 impl State {
     pub fn offers(&self) -> &[Offer] {
         match &self.search {
@@ -79,9 +73,8 @@ impl State {
         if self.is_accepted { self.offer() } else { None }
     }
 
-    /// Whether the page is about the nodes' files, rather than a folder on this computer.
-    pub fn is_shown(&self) -> bool {
-        matches!(self.search, Search::AwaitingLogins | Search::Running(_)) || self.offer().is_some()
+    pub fn is_searching(&self) -> bool {
+        matches!(self.search, Search::AwaitingLogins | Search::Running(_))
     }
 
     pub(crate) fn turn_off(&mut self) {
@@ -125,6 +118,16 @@ fn members(cx: &Context) -> Vec<Member> {
     .collect()
 }
 
+/// Searches again, unless the last search has the answer for the same members.
+pub(super) fn refresh(cx: &mut Context) -> Vec<Effect> {
+    let state = &cx.answers.certificates.on_nodes;
+    let is_complete = matches!(&state.search, Search::Done(result) if !result.offers.is_empty() || result.searched.len() == state.members.len());
+    if is_complete && state.members == members(cx) {
+        return Vec::new();
+    }
+    start(cx, state.named.clone())
+}
+
 /// Searches the `named` folder, or else the usual ones.
 pub(crate) fn start(cx: &mut Context, named: Option<NamedFolder>) -> Vec<Effect> {
     let state = &mut cx.answers.certificates.on_nodes;
@@ -159,27 +162,33 @@ pub(crate) fn advance(cx: &mut Context) -> Vec<Effect> {
         }
     }
     if nodes.is_empty() {
-        finish(cx, SearchResult::default());
-        return Vec::new();
+        return finish(cx, SearchResult::default());
     }
 
     let folder = state.named.as_ref().map(NamedFolder::on_node);
     let request = Box::new(SearchRequest { members, nodes, folder, ca: None });
+    cx.answers.certificates.on_nodes.members.clone_from(&request.members);
     cx.answers.certificates.on_nodes.search = Search::Running(request.clone());
     vec![Effect::Job(Job::SearchNodes(request))]
 }
 
 /// Takes the result of a search, unless a newer one has replaced it.
-pub(crate) fn on_searched(cx: &mut Context, request: Box<SearchRequest>, result: SearchResult) {
+pub(crate) fn on_searched(
+    cx: &mut Context,
+    request: Box<SearchRequest>,
+    result: SearchResult,
+) -> Vec<Effect> {
     if cx.answers.certificates.on_nodes.search == Search::Running(request) {
-        finish(cx, result);
+        finish(cx, result)
+    } else {
+        Vec::new()
     }
 }
 
-fn finish(cx: &mut Context, result: SearchResult) {
+fn finish(cx: &mut Context, result: SearchResult) -> Vec<Effect> {
     let has_lab_files = result.offers.iter().any(|offer| offer.is_in_home && offer.has_lab_names());
     if has_lab_files && cx.page == PageId::Certificates {
-        purpose::propose_lab(cx);
+        purpose::propose_lab(&mut cx.answers.etcd);
     }
 
     let state = &mut cx.answers.certificates;
@@ -192,13 +201,30 @@ fn finish(cx: &mut Context, result: SearchResult) {
         } else {
             format!("{node} has no certificate for a member in {path}.")
         };
-        state.folder = Folder::Failed(request.clone(), JobError::new(message));
+        state.fail(request.clone(), JobError::new(message));
     }
 
     if state.on_nodes.named.is_none() {
         state.on_nodes.has_found_any = !result.offers.is_empty();
     }
+    let is_named = state.on_nodes.named.is_some();
+    if result.offers.is_empty() {
+        if state.view == View::Found {
+            state.view = if is_named { View::Folder } else { View::Origins };
+        }
+    } else if is_named || state.origin.is_none() {
+        // A user who has begun to choose keeps the list, which gets one more entry.
+        state.view = View::Found;
+    }
+
+    let continues =
+        std::mem::take(&mut state.on_nodes.continues_if_empty) && result.offers.is_empty();
     state.on_nodes.search = Search::Done(result);
+    if continues && cx.page == PageId::Certificates {
+        vec![Effect::Open(Destination::Next)]
+    } else {
+        Vec::new()
+    }
 }
 
 /// A sentence about a search of all nodes that has found nothing.
@@ -212,6 +238,9 @@ pub(crate) fn describe_empty_search(cx: &Context) -> Option<String> {
     };
     Some(match result.searched.as_slice() {
         [] => "quorate could not look on the machines, because no login has worked.".to_owned(),
+        all if all.len() == members(cx).len() && state.named.is_none() => {
+            "The machines have none.".to_owned()
+        }
         all if all.len() == members(cx).len() => {
             format!("The machines have no certificates in {place}.")
         }

@@ -1,22 +1,17 @@
-//! The etcd page's table of machines, built from their surveys, with notes on what to expect.
+//! The etcd page's table of machines, built from their surveys, and the warnings about them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::{VersionChoice, cluster, purpose, version};
+use super::{cluster, purpose, version};
 pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Identity, MemberName, kubeadm},
-    event::{
-        Severity,
-        observation::room,
-        words::{all, capitalize, count},
-    },
+    event::{Severity, observation::room, words::count},
     logic::{
         findings::Diagnosis,
         steps::preflight::cross_node,
         survey::{Facts, facts::Data},
     },
-    pki::Verdict,
     ui::screen::{
         Context,
         answers::nodes::{self, LoginResult},
@@ -39,9 +34,7 @@ pub enum SurveyState<'a> {
 
 /// One entry per valid row, in row order.
 pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
-    let form = &cx.answers.nodes.form;
-    let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
-    let members: Vec<_> = members.collect();
+    let members = cx.answers.nodes.valid_members();
 
     let login = |address: Address| cx.answers.nodes.logins.get(&address);
     let surveys = members.iter().filter_map(|(_, address)| facts(login(*address)?));
@@ -69,12 +62,12 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
         .collect()
 }
 
-/// Why some machine cannot install the distribution's etcd package, as the start of a sentence.
+/// Why some machine cannot install the distribution's etcd package, as a sentence.
 pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
+    let members = cx.answers.nodes.members().unwrap_or_default();
     let mut surveys =
         members.iter().filter_map(|(_, address)| facts(cx.answers.nodes.logins.get(address)?));
-    surveys.find_map(|facts| {
+    let reason = surveys.find_map(|facts| {
         if facts.obstacles.lacks_apt {
             return Some("Without apt".to_owned());
         }
@@ -83,13 +76,14 @@ pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
         }
         let restriction = facts.obstacles.restrictions.packages?;
         Some(format!("Because {restriction}"))
-    })
+    })?;
+    Some(format!("{reason}, etcd has to be an upstream release."))
 }
 
 /// Whether every machine was surveyed, and passes the `test`.
 pub(super) fn all_surveyed(cx: &Context, test: fn(&Facts) -> bool) -> bool {
     let passes = |address| cx.answers.nodes.logins.get(address).and_then(facts).is_some_and(test);
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default();
+    let members = cx.answers.nodes.members().unwrap_or_default();
     members.iter().all(|(_, address)| passes(address))
 }
 
@@ -140,43 +134,38 @@ fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) 
             }
         }
         (Some(_), _) => ("data".to_owned(), true),
-        (None, _) if is_running => ("etcd running".to_owned(), true),
-        (None, _) if facts.installed.is_some() => ("packages".to_owned(), false),
-        (None, _) => ("nothing".to_owned(), false),
+        (None, _) if is_running => ("running".to_owned(), true),
+        (None, _) if facts.installed.is_some() => ("installed".to_owned(), false),
+        (None, _) => ("not installed".to_owned(), false),
     }
 }
 
-/// Notes derived from the surveys, with warnings last.
-pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
+/// What is wrong with the machines, or with the version for them.
+pub fn warnings(cx: &Context) -> Vec<String> {
     let Ok(cluster) = cluster(cx) else { return Vec::new() };
-    let surveys = surveys(cx, &cluster);
+    let state = &cx.answers.etcd;
+
+    let mut warnings = Vec::new();
+    if let Ok(release) = version::release(state)
+        && let Some(version) = release.or_else(|| package_version(cx))
+        && purpose::is_for_kubeadm(state)
+        && !kubeadm::accepts(version)
+    {
+        warnings.push(format!(
+            "kubeadm would refuse etcd {version}; it needs {} or newer.",
+            kubeadm::OLDEST
+        ));
+    }
+    if purpose::is_lab(state) {
+        warnings.extend(package_obstacle(cx));
+    }
+
+    warnings.extend(cross_node_warnings(&cluster, surveys(cx, &cluster)));
     let total = cluster.members.len();
-    let release = version::current(&cx.answers.etcd).ok().and_then(VersionChoice::version);
-
-    let mut notes = Vec::new();
-    if let Some(version) = release.or_else(|| common_package_version(&surveys, total)) {
-        notes.push(version_note(cx, version, release.is_none(), total));
-    }
-    if purpose::is_lab(&cx.answers.etcd) {
-        let message = "This is the lab's cluster. For real use, change \"Used for\".";
-        notes.push((Verdict::Ok, message.to_owned()));
-    }
-    if let Some(reason) = package_obstacle(cx) {
-        notes.push((Verdict::Ok, format!("{reason}, etcd has to be an upstream release.")));
-    }
-    let lacks_apt_lists =
-        surveys.values().any(|facts| !facts.has_apt_lists && facts.installed.is_none());
-    if release.is_none() && lacks_apt_lists {
-        let message = "Install first fetches apt's package lists, where they are missing.";
-        notes.push((Verdict::Ok, message.to_owned()));
-    }
-
-    notes.extend(cross_node_warnings(&cluster, surveys));
     if total % 2 == 0 || total < 3 {
-        let tolerance = nodes::describe_tolerance(total);
-        notes.push((Verdict::Look, format!("{}: {tolerance}.", count(total, "member"))));
+        warnings.push(format!("{}: {}.", count(total, "member"), nodes::describe_tolerance(total)));
     }
-    notes
+    warnings
 }
 
 /// The facts of each member whose machine has been surveyed.
@@ -188,41 +177,17 @@ fn surveys(cx: &Context, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
     surveys.collect()
 }
 
-/// The version of the distribution's package, if all `total` machines have or offer the same one.
-fn common_package_version(
-    surveys: &BTreeMap<MemberName, Facts>,
-    total: usize,
-) -> Option<EtcdVersion> {
-    let versions: BTreeSet<_> =
-        surveys.values().map(|facts| facts.installed.or(facts.offered)).collect();
-    let all_agree = surveys.len() == total && versions.len() == 1;
-    if all_agree { versions.first().copied().flatten() } else { None }
+/// The version of the distribution's package, if all machines have or offer the same one.
+pub fn package_version(cx: &Context) -> Option<EtcdVersion> {
+    let mut versions = cx.answers.nodes.valid_members().into_iter().map(|(_, address)| {
+        let facts = facts(cx.answers.nodes.logins.get(&address)?)?;
+        facts.installed.or(facts.offered)
+    });
+    let first = versions.next()??;
+    versions.all(|version| version == Some(first)).then_some(first)
 }
 
-fn version_note(
-    cx: &Context,
-    version: EtcdVersion,
-    is_package: bool,
-    total: usize,
-) -> (Verdict, String) {
-    let is_for_kubeadm = purpose::is_for_kubeadm(&cx.answers.etcd);
-    let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
-        (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
-        (true, false) => {
-            (Verdict::Look, format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()))
-        }
-        _ if is_package => (Verdict::Ok, ", the distribution's package.".to_owned()),
-        _ => (Verdict::Ok, ".".to_owned()),
-    };
-
-    let machines = capitalize(&all(total, "machine"));
-    (verdict, format!("{machines} will run etcd {version}{remark}"))
-}
-
-fn cross_node_warnings(
-    cluster: &Cluster,
-    surveys: BTreeMap<MemberName, Facts>,
-) -> Vec<(Verdict, String)> {
+fn cross_node_warnings(cluster: &Cluster, surveys: BTreeMap<MemberName, Facts>) -> Vec<String> {
     let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
     let diagnoses = cross_node::check_across_nodes(cluster, &surveyed);
 
@@ -231,7 +196,7 @@ fn cross_node_warnings(
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,
         };
-        (Verdict::Look, format!("{} {remedy}", finding.says))
+        format!("{} {remedy}", finding.says)
     });
     warnings.collect()
 }

@@ -5,7 +5,6 @@ use crate::{
     cluster::{ClusterName, MemberName},
     ui::screen::{
         Context,
-        answers::etcd::{self, NAME_FIELD},
         input::old_form::{Field, Form},
     },
 };
@@ -39,11 +38,7 @@ pub(crate) fn follow_own_names(cx: &mut Context) {
     }
 
     let suggested = cluster_name(form);
-    let before = std::mem::replace(&mut cx.answers.nodes.suggested_cluster_name, suggested.clone());
-    if cx.answers.etcd.form.text(NAME_FIELD) == before {
-        cx.answers.etcd.form.set(NAME_FIELD, &suggested);
-        etcd::on_field_edited(cx, NAME_FIELD, &before);
-    }
+    cx.answers.etcd.suggest_name(&suggested);
 }
 
 /// The name of the `n`th member, for machines that are not the lab's.

@@ -2,23 +2,21 @@
 
 use ratatui::text::{Line, Span};
 
+use super::{Review, preflight_warnings, setup, steps};
 use crate::{
-    base::units,
-    cluster::{MemberName, backup::BackupPolicy, kubeadm},
-    event::{Intent, Step, state::NodeState, words::number},
+    cluster::MemberName,
+    event::{Step, state::NodeState, words::number},
     logic::{
-        findings::{FindingId, placeholder},
+        findings::FindingId,
         record::change::{Cost, Subject},
         script::layout,
-        side_ports,
         steps::OperationKind,
     },
     ui::screen::{
-        Context, Overlay, backups, kubernetes,
-        pages::review::{Review, preflight_warnings},
+        Context,
         problems::unchecked_nodes,
         widgets::{
-            diffs, menu, names, overview,
+            names, overview,
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
@@ -51,11 +49,9 @@ fn renewal_note(cx: &Context) -> Option<String> {
 }
 
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let titles: Vec<_> = page.actions(cx).into_iter().map(|action| action.title(cx)).collect();
-    let (area, buf) = writer.take(writer.rows_left());
-    let area = menu::draw(cx, theme, &titles, Some(page.choice), area, buf);
-    let mut writer = RowWriter::new(area, buf);
-    if page.is_short(cx) {
+    if setup::is_first(cx) {
+        setup::draw(cx, theme, &mut writer);
+    } else if page.is_short(cx) {
         draw_overview(cx, theme, &mut writer);
     } else {
         draw_full_plan(cx, theme, &mut writer);
@@ -162,7 +158,7 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         lines.push(format!("quorate has found nothing that it would change on {machines}.").into());
     } else if cx.run.changes.is_empty() && !cx.run.has_existing_cluster() {
         lines.extend(earlier_etcd(cx, theme, width, max_rows / 2));
-        for (label, text) in step_changes(cx) {
+        for (label, text) in steps::changes(cx).into_iter().chain(steps::facts(cx)) {
             lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
         }
     } else {
@@ -215,20 +211,29 @@ fn optional_notes(cx: &Context, theme: &Theme, width: usize) -> Vec<Vec<Line<'st
     }
 
     if !cx.run.has_nothing_to_do() {
-        let nothing = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
-        let note =
-            format!("{nothing} is deleted. Anything in the way is renamed, with the date added.");
-        notes.push(muted_lines(&note, theme, width));
+        notes.push(muted_lines(&deletion_note(cx), theme, width));
     }
     notes
 }
 
-fn muted_lines(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(super) fn deletion_note(cx: &Context) -> String {
+    let deletions = [FindingId::AptCacheFull, FindingId::PackageReplaced];
+    let deletes = cx.run.findings.iter().any(|found| deletions.iter().any(|id| found.id == *id));
+    let nothing = if deletes { "Nothing else" } else { "Nothing" };
+    format!("{nothing} is deleted. Anything in the way is renamed, with the date added.")
+}
+
+pub(super) fn muted_lines(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     text::wrap(text, width, "", "").into_iter().map(|row| theme.muted(row).into()).collect()
 }
 
 /// What the setup stops and renames on each node. If that does not fit, the sidebar has it.
-fn earlier_etcd(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec<Line<'static>> {
+pub(super) fn earlier_etcd(
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+    max_rows: usize,
+) -> Vec<Line<'static>> {
     let nodes = cx.run.replacement_cost().into_iter().flat_map(|cost| &cost.evidence);
     let mut lines: Vec<_> =
         nodes.flat_map(|node| hanging(theme.muted("· "), node, width)).collect();
@@ -256,7 +261,7 @@ fn failed_logins(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> 
 }
 
 /// Wraps `text` beside its label.
-fn hanging(label: Span<'static>, text: &str, width: usize) -> Vec<Line<'static>> {
+pub(super) fn hanging(label: Span<'static>, text: &str, width: usize) -> Vec<Line<'static>> {
     let indent = Span::raw(" ".repeat(label.width()));
     let lines = text::wrap(text, width.saturating_sub(label.width()), "", "");
     let leads = std::iter::once(label).chain(std::iter::repeat(indent));
@@ -282,135 +287,6 @@ fn numbered_changes(
         lines.extend(change);
     }
     lines
-}
-
-/// A one-line summary of each step's changes.
-fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
-    if cx.run.has_intent(Intent::Reset) {
-        let text = "stops etcd; renames its data, settings and certificates";
-        return vec![("Reset", text.to_owned())];
-    }
-
-    let mut changes = vec![
-        ("Certificates", describe_certificates(cx)),
-        ("Install", describe_install(cx)),
-        ("Configure", describe_settings(cx)),
-    ];
-    let rules = cx.run.diagnoses().into_iter().find(|found| found.id() == FindingId::FirewallRules);
-    if let Some(tool) = rules.as_ref().and_then(|found| found.value(placeholder::tool)) {
-        changes.push(("Firewall", format!("opens etcd's ports in {tool}")));
-    }
-    changes.extend([
-        ("Start", describe_start(cx)),
-        ("Verify", "checks every member; writes through one, reads from another".to_owned()),
-    ]);
-
-    if rules.is_none()
-        && !cx.practice()
-        && let Some(port) = cx.spec.as_ref().and_then(|spec| side_ports::metrics_port(&spec.etcd))
-    {
-        changes.push(("Metrics", format!("on port {port}, for anyone who can reach the nodes")));
-    }
-    if let Some(BackupPolicy { schedule, keep, dir, .. }) = backups::policy(cx) {
-        changes.push(("Backups", format!("a timer ({schedule}); keeps the last {keep} in {dir}")));
-    }
-
-    if let Some(version) = cx.version()
-        && kubeadm::accepts(version)
-        && kubernetes::is_for_kubeadm(cx)
-    {
-        changes.push(("Kubernetes", format!("kubeadm accepts etcd {version}")));
-    }
-    if let Some((us, node)) = &cx.run.slowest_disk {
-        changes.push(("Disks", describe_disks(*us, node)));
-    }
-    changes
-}
-
-fn describe_install(cx: &Context) -> String {
-    match nodes_to_clean(cx).as_slice() {
-        [] => {}
-        [node] => return format!("cleans apt's cache: the disk of {node} is full"),
-        nodes => return format!("cleans apt's cache: the disks of {} are full", nodes.join(", ")),
-    }
-
-    let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-    let installed = !cx.run.nodes.is_empty() && surveys.all(|survey| survey.installed.is_some());
-    match cx.version() {
-        Some(version) if installed => format!("nothing to do: etcd {version} is already installed"),
-        Some(version) => format!("etcd {version}; not started yet"),
-        None => "etcd-server, etcd-client; apt's lists are fetched first".to_owned(),
-    }
-}
-
-fn describe_start(cx: &Context) -> String {
-    let is_replaced = cx.run.replacement_cost().is_some();
-    let surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-    let stopped: Vec<_> = surveys
-        .filter(|survey| is_replaced || !survey.runs())
-        .map(|survey| survey.node.as_str())
-        .collect();
-    if stopped.len() == cx.run.nodes.len() {
-        return "will start together, and at every boot".to_owned();
-    }
-
-    match stopped.as_slice() {
-        [] => "already running; will restart only for changed settings".to_owned(),
-        [one] => format!("will start on {one}; running on the others"),
-        [one, other] => format!("will start on {one} and {other}; running on the others"),
-        more => format!("will start on {} members; running on the others", number(more.len())),
-    }
-}
-
-/// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
-fn describe_disks(us: u64, slowest: &MemberName) -> String {
-    let latency = units::millis(us);
-    if us > 10_000 {
-        format!("{latency} for a flush, on average on {slowest}: slow for etcd")
-    } else {
-        format!("{latency} for a flush, on average; {slowest} is the slowest")
-    }
-}
-
-/// The nodes where apt's package cache has to make room for etcd.
-fn nodes_to_clean(cx: &Context) -> Vec<&str> {
-    let findings = cx.run.findings.iter().filter(|finding| finding.id == FindingId::AptCacheFull);
-    findings.filter_map(|finding| finding.node.as_ref()).map(MemberName::as_str).collect()
-}
-
-/// How many certificate files are new, who signed them, and until when they are valid.
-fn describe_certificates(cx: &Context) -> String {
-    let paths = [layout::CA, layout::CERT, layout::KEY];
-    if cx.run.files.is_empty() {
-        let names: Vec<_> = paths.iter().filter_map(|f| f.rsplit('/').next()).collect();
-        return format!("/etc/etcd: {}", names.join(", "));
-    }
-
-    let is_new =
-        |path: &str| cx.run.files.iter().any(|file| file.path == path && !file.diff.is_empty());
-    let files = match paths.into_iter().filter(|path| is_new(path)).count() {
-        0 => "nothing to do".to_owned(),
-        1 => "1 new file".to_owned(),
-        n => format!("{n} new files"),
-    };
-
-    let (Some(signer), Some((day, _))) = (&cx.signer, cx.certificate_expiry()) else {
-        return files + " in /etc/etcd, key readable only by root and etcd";
-    };
-    format!("{files}; signed by {signer}, expire {day}")
-}
-
-/// Summarizes the diff of etcd's settings, if the summary is the same for all machines.
-fn describe_settings(cx: &Context) -> String {
-    let path = layout::ENV_FILE;
-    let env_files = cx.run.files.iter().filter(|file| file.path == path);
-    let mut summaries: Vec<_> = env_files.map(diffs::summarize).collect();
-    summaries.dedup();
-    match summaries.as_slice() {
-        [] => format!("{path} and {}", layout::PROFILE),
-        [one] => format!("{path}: {one}"),
-        _ => format!("{path}: differs between machines; d shows it"),
-    }
 }
 
 /// Whether the plan ends an interrupted move to TLS. That may bring back the old members instead of
@@ -493,101 +369,4 @@ fn id_cell(cx: &Context, node: &NodeState) -> String {
         None if is_added(cx, &node.plan.address.peer_url()) => "new".to_owned(),
         None => "stays".to_owned(),
     }
-}
-
-/// The sidebar: what saving the plan is for, and how to start over.
-pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
-    if page.is_short(cx) {
-        return vec![
-            "Every machine was checked with read-only commands. Nothing has been changed.".to_owned(),
-            String::new(),
-            "Guided explains each step before it runs. You can also do a step by hand, in a shell with a \
-             checklist."
-                .to_owned(),
-            String::new(),
-            format!("To start over: quorate reset {}", cx.cluster_arg()),
-        ];
-    }
-
-    let unchecked = unchecked_nodes(cx);
-    let mut lines = Vec::new();
-    for problem in &unchecked {
-        lines.extend([format!("{} {}", problem.message, problem.remedy), String::new()]);
-    }
-    lines.extend(warnings::paragraphs(&cx.run.findings));
-
-    // List the details only in the overlay. A sidebar is beside the page, which already shows them.
-    if cx.overlay == Some(Overlay::Why) {
-        lines.extend(plan_details(cx));
-    }
-    if !cx.practice() && kubernetes::is_for_kubeadm(cx) {
-        lines.extend(kubernetes::refusal(cx.version()));
-    }
-
-    if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
-        lines.extend(saving_help(cx));
-    } else if unchecked.is_empty() {
-        lines.push(
-            "Every machine was checked with read-only commands. Nothing has been changed."
-                .to_owned(),
-        );
-    }
-
-    // A script and a reset make sense only for the first setup.
-    if !cx.run.has_existing_cluster() {
-        lines.extend(first_setup_help(cx));
-    }
-    lines
-}
-
-/// What the page may have to cut: the earlier etcd, the changes, and the release notes.
-fn plan_details(cx: &Context) -> Vec<String> {
-    let mut lines = Vec::new();
-    if let Some(cost) = cx.run.replacement_cost() {
-        lines.extend_from_slice(&cost.evidence);
-        lines.push(String::new());
-    }
-
-    if !cx.run.changes.is_empty() {
-        let numbered = cx.run.changes.rows().iter().zip(1..);
-        lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
-        lines.push(String::new());
-    }
-
-    for note in &cx.run.release_notes {
-        lines.extend([note.to_string(), String::new()]);
-    }
-    lines
-}
-
-fn saving_help(cx: &Context) -> Vec<String> {
-    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string()).unwrap_or_default();
-    let plan = cx.run.plan.clone().unwrap_or_default();
-    vec![
-        "Save the plan writes".to_owned(),
-        format!("  {name}/cluster.toml"),
-        format!("  {name}/plan-{plan}.txt"),
-        "and quits. In your maintenance window, run:".to_owned(),
-        format!("  quorate up {} \\", cx.cluster_arg()),
-        format!("    --plan {plan}"),
-        "It runs only if nothing has changed since this review; otherwise it tells you what has."
-            .to_owned(),
-    ]
-}
-
-fn first_setup_help(cx: &Context) -> Vec<String> {
-    let cluster = cx.cluster_arg();
-    vec![
-        String::new(),
-        "The same plan as a shell script:".to_owned(),
-        "  quorate plan --live --as sh \\".to_owned(),
-        format!("    {cluster}"),
-        String::new(),
-        "quorate calculates the IDs from the addresses and the token, a word that keeps clusters apart."
-            .to_owned(),
-        String::new(),
-        format!(
-            "To start over: `quorate reset {cluster}` moves data and files aside, and keeps the packages."
-        ),
-    ]
 }
