@@ -39,7 +39,7 @@ fn assert_shows(model: &Model, text: &str) {
     assert!(ui_text(model).contains(text), "no {text:?} on\n{}", ui_text(model));
 }
 
-/// The page, opened while the logins are still being tried.
+/// The wizard after Nodes, while the logins are still being tried.
 fn waiting() -> Model {
     let mut model = welcome();
     model.capabilities.fetch = true;
@@ -47,7 +47,6 @@ fn waiting() -> Model {
     let list = (1..=5).map(|n| format!("icc-etcd-{n} 192.0.2.{n}\n")).collect();
     update(&mut model, Msg::Paste(list));
     key(&mut model, Enter);
-    assert_eq!(model.page, PageId::Certificates);
     model
 }
 
@@ -236,15 +235,28 @@ fn a_folder_can_be_on_one_node_or_on_all() {
 }
 
 #[test]
-fn logins_that_turn_out_to_need_the_user_open_access_once() {
-    let mut model = waiting();
+fn a_drafts_logins_that_turn_out_to_need_the_user_open_access() {
+    let mut model = resume(&found());
+    assert_eq!(model.page, PageId::Certificates);
     let refused = LoginResult::Failed { stage: LoginStage::NewKey, reason: "new".to_owned() };
     finish_logins(&mut model, &refused);
-    assert_eq!(model.page, PageId::Access);
+    assert_shows(&model, "▸ Access");
+}
 
-    key(&mut model, Enter);
-    finish_logins(&mut model, &refused);
+#[test]
+fn machines_that_were_not_searched_are_not_said_to_have_no_certificates() {
+    let mut model = waiting();
+    let silent = LoginResult::Failed { stage: LoginStage::Connect, reason: "timeout".to_owned() };
+    finish_logins(&mut model, &silent);
     assert_shows(&model, "quorate could not look on the machines");
+}
+
+fn resume(before: &Model) -> Model {
+    let mut model = welcome();
+    model.capabilities.fetch = true;
+    model.pages.welcome.unfinished = Draft::from_context(before);
+    press(&mut model, &[Down, Down, Enter]);
+    model
 }
 
 #[test]
@@ -254,10 +266,7 @@ fn a_draft_asks_for_the_key_again_and_keeps_its_purpose() {
         key(&mut before, Enter);
         press(&mut before, keys);
 
-        let mut model = welcome();
-        model.capabilities.fetch = true;
-        model.pages.welcome.unfinished = Draft::from_context(&before);
-        press(&mut model, &[Down, Down, Enter]);
+        let mut model = resume(&before);
         let request = log_in(&mut model);
         deliver(&mut model, &request, vec![good(&request)]);
         assert_shows(&model, "▸ Use them");

@@ -122,7 +122,7 @@ pub(crate) fn nodes() -> Model {
 pub(crate) fn etcd() -> Model {
     let mut model = nodes();
     key(&mut model, KeyCode::Enter);
-    for address in ["198.18.30.33", "198.18.30.35"] {
+    for address in ["198.18.30.33", "198.18.30.35", "198.18.30.36"] {
         let tried = logged_in(RootAccess::Sudo, 12, Some(facts(0)));
         update(
             &mut model,
