@@ -52,7 +52,7 @@ fn a_click_selects_an_entry_on_every_page_that_has_some() {
         (PageId::Welcome, "Set up your own", "▸ Set up your own"),
         (PageId::Nodes, "icc-etcd-2", "▸ 2"),
         (PageId::Access, "User", "▸ User"),
-        (PageId::Certificates, "Read again", "▸ Read again"),
+        (PageId::Certificates, "Read again", "reading every file"),
         (PageId::Etcd, "Patroni", "▸ Patroni"),
         (PageId::Settings, "Data directory", "▸ Data directory"),
         (PageId::Clients, "This computer", "▸ This computer"),

@@ -74,8 +74,9 @@ impl Field {
 
     /// Replaces the default. Does nothing once the user has touched the field.
     pub fn suggest(&mut self, text: &str) {
-        if self.is_suggestion {
+        if self.is_suggestion && self.input.value() != text {
             self.input = Input::new(text.to_owned());
+            self.error = None;
         }
     }
 

@@ -215,7 +215,7 @@ impl Page for Review {
         if cx.capabilities.back.is_some() {
             key_hints.push(KeyHint::new(&[Command::Back], ""));
         }
-        if cx.run.has_intent(Intent::Up) && !cx.run.has_existing_cluster() && !cx.hides_commands() {
+        if has_scripts(cx) {
             key_hints.push(KeyHint::new(&[Command::Script], ""));
         }
         key_hints
@@ -224,7 +224,7 @@ impl Page for Review {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
             Command::Diffs => self.expanded = true,
-            Command::Script => {
+            Command::Script if has_scripts(cx) => {
                 cx.open_overlay(Overlay::Script);
                 return vec![Effect::Send(RunCommand::ListScripts)];
             }
@@ -299,6 +299,11 @@ impl Page for Review {
         let has_diff = settings.any(|file| file.counts() != (0, 0));
         (has_diff && !self.is_short(cx) && !setup::is_first(cx)).then_some(diffs::draw_settings)
     }
+}
+
+/// Only a setup knows all its scripts in advance, and a course can hide them.
+fn has_scripts(cx: &Context) -> bool {
+    cx.run.has_intent(Intent::Up) && !cx.run.has_existing_cluster() && !cx.hides_commands()
 }
 
 /// Carries out the choice that Enter was pressed on, or asks for confirmation first.

@@ -65,7 +65,7 @@ fn about_action(action: ReviewAction, cx: &Context) -> Vec<String> {
              from there. x shows the exact scripts."
         }
         ReviewAction::Guided => {
-            "Each step has a lesson. You can also do a step by hand, in a shell with a checklist."
+            "You start each step yourself. You can also do one by hand, in a shell with a checklist."
         }
         _ => "Every machine was checked with read-only commands.",
     };
