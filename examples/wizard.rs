@@ -29,11 +29,18 @@ use quorate::{
 /// The survey output of a fresh machine.
 const SURVEY: &str = include_str!("../src/logic/survey/samples/survey-fresh.txt");
 
-/// [`SURVEY`], with this computer's time.
-fn current_survey() -> String {
+/// [`SURVEY`], with this computer's time, and a host name such as `db32`.
+fn current_survey(member: &Member) -> String {
     let now = UNIX_EPOCH.elapsed().unwrap_or_default();
     let clock = format!("clock {:.9}", now.as_secs_f64());
-    let lines = SURVEY.lines().map(|line| if line.starts_with("clock ") { &clock } else { line });
+    let address = member.address.to_string();
+    let hostname = format!("hostname db{}", address.rsplit(['.', ':']).next().unwrap_or_default());
+
+    let lines = SURVEY.lines().map(|line| match line.split_once(' ') {
+        Some(("clock", _)) => &clock,
+        Some(("hostname", _)) => &hostname,
+        _ => line,
+    });
     lines.flat_map(|line| [line, "\n"]).collect()
 }
 
@@ -47,7 +54,7 @@ impl Connector for FakeConnector {
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
 
-        let host = Box::new(ScriptedHost::default().expect("survey", 0, &current_survey()));
+        let host = Box::new(ScriptedHost::default().expect("survey", 0, &current_survey(member)));
         let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
         Ok(Connection { host, user, auth_method: AuthMethod::NotRequired, root })
     }

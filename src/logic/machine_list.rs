@@ -43,16 +43,27 @@ pub struct MachineList {
     pub notes: Vec<String>,
 }
 
+/// Why a text is refused, in a sentence.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct ParseError(String);
+
+impl From<ParseError> for String {
+    fn from(error: ParseError) -> Self {
+        error.0
+    }
+}
+
 /// Finds at least one machine in `text`.
 ///
 /// # Errors
 /// If there is none, or if an inventory or an SSH configuration has a mistake.
-pub fn parse(text: &str) -> Result<MachineList, String> {
+pub fn parse(text: &str) -> Result<MachineList, ParseError> {
     check_paste_size(text)?;
     let text = normalize(text);
-    let list = if let Some(list) = plain::parse(&text)? {
+    let list = if let Some(list) = plain::parse(&text).map_err(ParseError)? {
         list
-    } else if let Some(list) = described::parse(&text)? {
+    } else if let Some(list) = described::parse(&text).map_err(ParseError)? {
         list
     } else {
         outputs::parse(&text).unwrap_or_else(|| guess::parse(&text))
@@ -61,9 +72,11 @@ pub fn parse(text: &str) -> Result<MachineList, String> {
     if !list.entries.is_empty() {
         Ok(list)
     } else if list.notes.is_empty() {
-        Err("No machine found. Give a host as for ssh, or a name and an address.".to_owned())
+        Err(ParseError(
+            "No machine found. Give a host as for ssh, or a name and an address.".to_owned(),
+        ))
     } else {
-        Err(format!("No machine found. {}", list.notes.join(" ")))
+        Err(ParseError(format!("No machine found. {}", list.notes.join(" "))))
     }
 }
 
@@ -71,18 +84,19 @@ pub fn parse(text: &str) -> Result<MachineList, String> {
 ///
 /// # Errors
 /// The first mistake.
-pub fn parse_machines(text: &str) -> Result<Vec<Machine>, String> {
+pub fn parse_machines(text: &str) -> Result<Vec<Machine>, ParseError> {
     let entries = parse(text)?.entries;
-    entries.iter().map(|entry| entry.machine().map_err(|error| error.message)).collect()
+    entries.iter().map(|entry| entry.machine().map_err(|error| ParseError(error.message))).collect()
 }
 
 /// Reads exactly one machine.
 ///
 /// # Errors
 /// The first mistake.
-pub fn parse_machine(text: &str) -> Result<Machine, String> {
-    let [machine] = <[Machine; 1]>::try_from(parse_machines(text)?)
-        .map_err(|all| format!("This is a list of {} machines; give one.", all.len()))?;
+pub fn parse_machine(text: &str) -> Result<Machine, ParseError> {
+    let [machine] = <[Machine; 1]>::try_from(parse_machines(text)?).map_err(|all| {
+        ParseError(format!("This is a list of {} machines; give one.", all.len()))
+    })?;
     Ok(machine)
 }
 
@@ -106,12 +120,12 @@ pub fn parse_lists(text: &str, limit: usize) -> Vec<(String, MachineList)> {
 }
 
 /// Returns the refusal for a paste above the size limit.
-pub(crate) fn check_paste_size(text: &str) -> Result<(), String> {
+pub(crate) fn check_paste_size(text: &str) -> Result<(), ParseError> {
     match text.len().div_ceil(1024) {
         0..=MAX_PASTE_KIB => Ok(()),
-        size => Err(format!(
+        size => Err(ParseError(format!(
             "Nothing pasted: the text is {size} KiB, and the limit is {MAX_PASTE_KIB} KiB."
-        )),
+        ))),
     }
 }
 

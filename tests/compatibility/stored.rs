@@ -7,6 +7,7 @@ mod v0_3;
 mod v0_3_dev;
 mod v0_4;
 mod v0_5;
+mod v0_6;
 
 use std::{
     fs,
@@ -110,6 +111,19 @@ fn resume_draft(path: &Path) -> (Draft, Model) {
     model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     (draft, model)
+}
+
+/// Asserts that the wizard has the members of an older draft, and would save its other answers.
+fn assert_has_answers(model: &Model, mut draft: Draft) {
+    let members = model.answers.nodes.members().unwrap().into_iter();
+    let rows: Vec<_> = members.map(|(name, ip)| (name.to_string(), ip.to_string())).collect();
+    assert_eq!(rows, std::mem::take(&mut draft.older).rows);
+    assert_eq!(Draft { machines: Vec::new(), ..Draft::from_context(model).unwrap() }, draft);
+}
+
+/// The lines of the wizard's Nodes page.
+fn lines(model: &Model) -> Vec<&str> {
+    model.answers.nodes.filled_rows().map(|row| row.entry.line.as_str()).collect()
 }
 
 fn screen(model: &Model) -> String {

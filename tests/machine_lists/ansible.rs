@@ -78,7 +78,10 @@ fn compare(listing: &Value, Inventory { text, etcd_group, .. }: &Inventory) -> b
     let mut expected: Vec<_> = hosts.map(|name| expected_row(listing, name)).collect();
     let pasted = parse_machines(text);
     if expected.iter().filter_map(|row| row.login.user.as_ref()).any(|user| user.contains("{{")) {
-        assert!(pasted.as_ref().is_err_and(|cause| cause.contains("Jinja")), "{text}\n{pasted:?}");
+        assert!(
+            pasted.as_ref().is_err_and(|cause| cause.to_string().contains("Jinja")),
+            "{text}\n{pasted:?}"
+        );
         return false;
     }
 

@@ -91,7 +91,10 @@ fn a_refusal_names_its_cause() {
         ("Host n*\n User jo", "only patterns"),
     ] {
         let pasted = parse(text);
-        assert!(pasted.as_ref().is_err_and(|error| error.contains(cause)), "{cause}: {pasted:?}");
+        assert!(
+            pasted.as_ref().is_err_and(|error| error.to_string().contains(cause)),
+            "{cause}: {pasted:?}"
+        );
     }
 }
 

@@ -94,7 +94,10 @@ fn a_mistake_is_named_and_nothing_is_dropped() {
         ("db1 db2", "list of 2 machines"),
     ] {
         let result = parse_machine(text);
-        assert!(result.as_ref().is_err_and(|error| error.contains(cause)), "{text}: {result:?}");
+        assert!(
+            result.as_ref().is_err_and(|error| error.to_string().contains(cause)),
+            "{text}: {result:?}"
+        );
     }
     for text in ["", "please do n1", "rm -rf /", "11"] {
         assert!(parse(text).is_err(), "{text}");

@@ -168,7 +168,7 @@ fn the_wizard_makes_a_cluster_file() {
     let mut session = Session::start(&program("wizard"), &[], (80, 24));
     session.wait_for("Practice on this computer: what you need");
     session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
+    session.wait_for("Which machines will run etcd?");
     let list = "a=https://198.18.30.32:2380,b=https://198.18.30.33:2380,c=https://198.18.30.342380";
     session.press(&format!("\x1b[200~{list}\x1b[201~"));
     session.wait_for("Enter correct");

@@ -24,8 +24,8 @@ use tempfile::TempDir;
 use crate::shared::session::Session;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
-/// The description of *Continue* on the etcd page.
-const CONTINUE: &str = "then checks the machines";
+const CERTIFICATES: &str = "Use my files";
+const PURPOSE: &str = "What is the cluster for?";
 
 /// A home directory with an ssh configuration and quorate's state.
 struct Home(TempDir);
@@ -64,31 +64,33 @@ impl Home {
         ];
         Session::start_with_env(Path::new(QUORATE), arguments, size, &environment)
     }
+
+    fn open_nodes(&self, size: (u16, u16)) -> Session {
+        let mut session = self.open(&[], size);
+        session.wait_for("Enter practice");
+        session.press("\x1b[B\r");
+        session.wait_for("Which machines will run etcd?");
+        session
+    }
 }
 
-/// Pastes host aliases, saves the file, and fails to connect. The answers must survive going back
+/// Types host aliases without a pause, saves the file, and fails to connect. The answers must survive going back
 /// and quitting.
 #[test]
 fn from_nothing_to_a_cluster_file_and_back() {
     let home = Home::new();
-    let mut session = home.open(&[], (80, 24));
-    session.wait_for("Enter practice");
-    session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
-    session.press("\x1b[200~etcd-a etcd-b etcd-c\x1b[201~");
-    for address in ["127.0.9.1", "127.0.9.2", "127.0.9.3"] {
-        session.wait_for(address);
-    }
-    session.wait_for("refused the connection");
-    session.wait_for("▸ Continue");
+    let mut session = home.open_nodes((80, 24));
+    session.press("etcd-a\retcd-b\retcd-c\r\r");
+    session.wait_for(CERTIFICATES);
     session.press("\r");
-    session.wait_for("Without a folder, quorate creates");
-    session.press("\r");
-    session.wait_for("The cluster ID will be");
-    // Change the name first, because the folder is derived from it.
-    session.press("\rx\r");
+    session.wait_for(PURPOSE);
+    session.press("\t\t\r");
+    session.wait_for("Release from");
+    // The folder is derived from the name.
+    session.press("x\r");
     session.wait_for("./x");
-    session.choose("\x1b[B", CONTINUE);
+    session.press("\x1b");
+    session.wait_for(PURPOSE);
     session.press("\r");
     session.wait_for("cannot be used");
     let text = fs::read_to_string(home.path("x/cluster.toml")).expect("it is saved");
@@ -98,12 +100,14 @@ fn from_nothing_to_a_cluster_file_and_back() {
     let key = fs::metadata(home.path("x/kubernetes-key.pem")).expect("a key is made");
     assert_eq!(key.permissions().mode() & 0o077, 0, "others may not read it");
     session.press("\x1b");
-    session.wait_for("Saved in        ./x");
+    session.wait_for(PURPOSE);
     session.press("\x1b");
-    session.wait_for("Without a folder, quorate creates");
+    session.wait_for(CERTIFICATES);
     session.press("\x1b");
-    session.wait_for("1  etcd-a       127.0.9.1");
-    session.press("q");
+    session.wait_for("How do you log in?");
+    session.press("\x1b");
+    session.wait_for("etcd-a   127.0.9.1");
+    session.press("\x03");
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("Your answers for x are saved"), "{screen}");
@@ -113,8 +117,8 @@ fn from_nothing_to_a_cluster_file_and_back() {
     session.wait_for("▸ Continue x");
     session.wait_for("checked, no changes yet");
     session.press("\r");
-    session.wait_for("1  etcd-a       127.0.9.1");
-    session.press("q");
+    session.wait_for("etcd-a   127.0.9.1");
+    session.press("\x03");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();
 }
@@ -125,20 +129,15 @@ fn promise_4_nothing_is_deleted_another_cluster_file_is_moved_aside() {
     let home = Home::new();
     fs::create_dir(home.path("etcd")).expect("a directory");
     fs::write(home.path("etcd/cluster.toml"), "# mine\n").expect("a file");
-    let mut session = home.open(&[], (80, 24));
-    session.wait_for("Enter practice");
-    session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
+    let mut session = home.open_nodes((80, 24));
     session.press("\x1b[200~etcd-a\netcd-b\netcd-c\x1b[201~");
     for address in ["127.0.9.1", "127.0.9.2", "127.0.9.3"] {
         session.wait_for(address);
     }
-    session.wait_for("▸ Continue");
     session.press("\r");
-    session.wait_for("Without a folder, quorate creates");
+    session.wait_for(CERTIFICATES);
     session.press("\r");
-    session.wait_for("The cluster ID will be");
-    session.choose("\x1b[B", CONTINUE);
+    session.wait_for(PURPOSE);
     session.press("\r");
     session.wait_for("There is already a cluster file");
     assert_eq!(fs::read_to_string(home.path("etcd/cluster.toml")).expect("it"), "# mine\n");
@@ -158,11 +157,8 @@ fn promise_4_nothing_is_deleted_another_cluster_file_is_moved_aside() {
 #[test]
 fn a_killed_wizard_keeps_the_answers() {
     let home = Home::new();
-    let mut session = home.open(&[], (80, 24));
-    session.wait_for("Enter practice");
-    session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
-    session.press("\x1b[200~n1 127.0.9.7\x1b[201~");
+    let mut session = home.open_nodes((80, 24));
+    session.press("\x1b[200~n1 127.0.9.7\r\x1b[201~");
     session.wait_for("127.0.9.7");
     session.signal(rustix::process::Signal::TERM);
     session.wait_for_exit();
@@ -170,7 +166,7 @@ fn a_killed_wizard_keeps_the_answers() {
     let mut session = home.open(&[], (80, 24));
     session.wait_for("▸ Continue etcd");
     session.press("\r");
-    session.wait_for("1  n1           127.0.9.7");
+    session.wait_for("n1     127.0.9.7");
     session.press("\x03");
     session.wait_for_exit();
     session.assert_terminal_restored();
@@ -287,21 +283,17 @@ fn certificates_are_imported_and_missing_ones_requested() {
     let c = issue_certificate(&ca, "etcd-c", 3, false);
     write("three.pem", &[c.cert_pem.as_slice(), c.key_pem.reveal()].concat());
 
-    let mut session = home.open(&[], (80, 24));
-    session.wait_for("Enter practice");
-    session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
+    let mut session = home.open_nodes((80, 24));
     session.press("\x1b[200~etcd-a\retcd-b\retcd-c\x1b[201~");
     for address in ["127.0.9.1", "127.0.9.2", "127.0.9.3"] {
         session.wait_for(address);
     }
-    session.wait_for("▸ Continue");
     session.press("\r");
-    session.wait_for("Without a folder, quorate creates");
-    session.press("\x1b[A\x1b[A~/i\t");
+    session.wait_for(CERTIFICATES);
+    session.press("\x1b[B\r");
+    session.wait_for("Which folder");
+    session.press("~/i\t");
     session.wait_for("~/icc/");
-    session.press("\t");
-    session.wait_for("No more folders in ~/icc/, and 5 files.");
     session.press("\r");
     session.wait_for("two.p12");
     session.press("falsch\r");
@@ -309,11 +301,11 @@ fn certificates_are_imported_and_missing_ones_requested() {
     session.press("geheim\r");
     session.wait_for("1 root, 3 certificates, 3 keys");
     session.wait_for("etcd-c is valid for etcd-c.icc.example, not for");
-    session.wait_for("Continue (1 ✗ to fix)");
-    session.press("\r");
+    session.wait_for("of 24 checks failed");
+    session.press("\t\t\t\t");
     session.wait_for("Enter write request");
     session.press("\r");
-    session.wait_for("Saved in ./etcd/requests");
+    session.wait_for("are in ./etcd/requests");
     let requests = fs::read_dir(home.path("etcd/requests")).expect("it is there");
     let mut names: Vec<_> =
         requests.flatten().map(|file| file.file_name().to_string_lossy().into_owned()).collect();
@@ -324,13 +316,13 @@ fn certificates_are_imported_and_missing_ones_requested() {
     // The CA returns no key. The key is next to the CSR.
     let request = fs::read(home.path("etcd/requests/etcd-c.csr")).expect("the request");
     write("answer.pem", &sign_request(&request).expect("a bundle"));
-    session.press("r");
+    session.choose("\t", "▸ Read again");
+    session.press("\r");
     // The passphrase was asked once.
     session.wait_for("All 24 checks passed");
     session.wait_for("Found in ./etcd/requests, with the requests: etcd-c-key.pem.");
     session.press("\r");
-    session.wait_for("The cluster ID will be");
-    session.choose("\x1b[B", CONTINUE);
+    session.wait_for(PURPOSE);
     session.press("\r");
     session.wait_for("cannot be used");
     let text = fs::read_to_string(home.path("etcd/cluster.toml")).expect("it is saved");
@@ -343,7 +335,7 @@ fn certificates_are_imported_and_missing_ones_requested() {
     let chain = fs::read(home.path("etcd/etcd-c.pem")).expect("it is written");
     assert_eq!(X509::stack_from_pem(&chain).expect("PEM").len(), 2, "with its intermediate");
     session.press("\x1b");
-    session.wait_for("Saved in        ./etcd");
+    session.wait_for(PURPOSE);
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();
@@ -406,10 +398,7 @@ fn the_page_names_a_jump_host_that_a_pattern_of_addresses_sets() {
     let config = format!("Host 127.0.9.*\n  ProxyJump {jump}\n");
     fs::write(home.path(".ssh/config"), config).expect("a file");
 
-    let mut session = home.open(&[], (120, 40));
-    session.wait_for("Enter practice");
-    session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
+    let mut session = home.open_nodes((120, 40));
     session.press("\x1b[200~[etcd]\n7 ansible_host=127.0.9.1\x1b[201~");
     session.wait_for(&format!("{} (ProxyJump", jump.port()));
 }

@@ -15,7 +15,7 @@ use quorate::{
             clients,
             draft::Draft,
             etcd::{Purpose, Setting},
-            nodes::LoginResult,
+            nodes::{LoginResult, SshRoute},
         },
         update,
     },
@@ -130,9 +130,9 @@ fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
 #[test]
 fn a_jump_host_is_not_offered_as_this_computer() {
     let mut model = answered();
-    for name in ["icc-etcd-1", "icc-etcd-2"] {
-        let route = model.answers.nodes.routes.entry(name.parse().expect("a name")).or_default();
-        route.via.push("gate".to_owned());
+    for (_, address) in model.answers.nodes.valid_members().into_iter().take(2) {
+        let route = SshRoute { via: vec!["gate".to_owned()], ..SshRoute::default() };
+        model.answers.nodes.set_route(address, route);
     }
     assert_shows(&model, "its address is not known");
     assert_eq!(saved_clients(&mut model).as_deref(), Some("10.0.5.7 10.0.5.8 10.0.6.0/24"));

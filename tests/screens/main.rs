@@ -3,7 +3,6 @@
 #![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 
 mod access;
-mod address_lists;
 mod backups;
 mod by_hand;
 mod calm;
@@ -27,6 +26,7 @@ mod live;
 mod logs;
 mod mouse;
 mod node_certificates;
+mod nodes;
 mod operations;
 mod predictions;
 mod progress;

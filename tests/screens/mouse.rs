@@ -50,7 +50,7 @@ fn click(model: &mut Model, label: &str) -> Vec<Effect> {
 fn a_click_selects_an_entry_on_every_page_that_has_some() {
     for (page, label, selected) in [
         (PageId::Welcome, "Set up your own", "▸ Set up your own"),
-        (PageId::Nodes, "icc-etcd-2", "▸ 2"),
+        (PageId::Nodes, "icc-etcd-2", "▸ 198.18.30.33"),
         (PageId::Access, "User", "▸ User"),
         (PageId::Certificates, "Read again", "reading every file"),
         (PageId::Etcd, "Patroni", "▸ Patroni"),

@@ -192,7 +192,7 @@ fn the_wizards_pages_are_replayed_as_they_were_answered_but_without_a_password()
     let mut wizard = super::wizard::etcd();
     wizard.answers.etcd.field_mut(Setting::Name).set("on-stage");
     wizard.answers.etcd.field_mut(Setting::Source).set("https://me:secret@m.example");
-    let nodes = &["╭ Nodes", "198.18.30.32", "✓ 11 ms", "✓ ops", "✓ sudo  Deb 12"];
+    let nodes = &["╭ Machines", "198.18.30.32", "icc-etcd-1", "✓ Debian 12", "5 members"];
     let etcd = &["╭ Settings", "on-stage", "https://m.example", "18 GB", "▸ Kubernetes"];
     let mut model = replayed(HEALTHY, 0);
     let entries = replay::wizard::entries(&wizard);

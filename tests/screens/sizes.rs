@@ -12,7 +12,7 @@ use quorate::{
 };
 
 use super::{
-    AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, access, address_lists,
+    AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, access,
     backups::backups,
     certificates,
     changes::changes,
@@ -68,7 +68,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
     match page {
         PageId::Welcome => super::welcome::states(),
         PageId::Building => building().into(),
-        PageId::Nodes => vec![nodes(), address_lists::long_error()],
+        PageId::Nodes => [nodes()].into_iter().chain(super::nodes::states()).collect(),
         PageId::HostKeys => access::host_keys::states(),
         PageId::Access => access::login::states(),
         PageId::Certificates => {

@@ -1,4 +1,4 @@
-//! The wizard's Welcome, Nodes and etcd pages.
+//! The way through the wizard, its drafts, and the Building page.
 
 mod pages;
 
@@ -6,9 +6,8 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
     ui::screen::{
-        Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, MenuItem, Model, Msg,
-        OpenedFrom, PageId,
-        answers::{draft::Draft, etcd::Setting, nodes::SshRoute},
+        Context, Effect, Exit, Job, JobResult, MenuItem, Model, Msg, OpenedFrom, PageId,
+        answers::{draft::Draft, etcd::Setting},
         update,
     },
 };
@@ -19,7 +18,6 @@ use crate::shared::snapshots::assert_snapshot;
 
 #[test]
 fn the_wizard() {
-    snapshot("nodes", nodes());
     snapshot("etcd", etcd());
 }
 
@@ -115,86 +113,14 @@ fn answers_kept_by_an_older_release_still_open() {
     assert_eq!(model.page, PageId::Etcd);
     let fields = [0, 1, 2, 3].map(|at| model.answers.etcd.text(Setting::ALL[at]).to_owned());
     assert_eq!(fields, ["icc-etcdx", "./icc-etcdx", "etcd-cluster-07", "/var/lib/etcd2"]);
-    let rows = [0, 1, 4, 5].map(|at| model.answers.nodes.form.text(at).to_owned());
-    assert_eq!(rows, ["etcd-a", "127.0.9.1", "etcd-c", "127.0.9.3"]);
+    let members = model.answers.nodes.valid_members().into_iter();
+    let rows: Vec<_> = members.map(|(name, ip)| format!("{name} {ip}")).collect();
+    assert_eq!(rows, ["etcd-a 127.0.9.1", "etcd-b 127.0.9.2", "etcd-c 127.0.9.3"]);
     let draft = Draft::from_context(&model).expect("answers");
     assert_eq!(draft.name(), "icc-etcdx");
     let kept = serde_json::to_value(&draft).expect("JSON");
     let keys: Vec<_> = kept["etcd"].as_object().expect("a table").keys().collect();
     assert_eq!(keys, ["data_dir", "folder", "name", "token"], "no word from the screen");
-}
-
-/// Resolved ssh aliases fill in addresses, but never overwrite typed input.
-#[test]
-fn host_aliases_get_the_addresses_they_stand_for() {
-    let mut model = welcome();
-    key(&mut model, KeyCode::Down);
-    key(&mut model, KeyCode::Enter);
-    let effects = update(&mut model, Msg::Paste("etcd-a\netcd-b.lab.example\netcd-c\n".to_owned()));
-    let asked: Vec<_> = effects
-        .iter()
-        .filter_map(|effect| match effect {
-            Effect::Job(Job::TryLogin(LoginRequest { alias, address: None, .. })) => {
-                Some(alias.as_str())
-            }
-            _ => None,
-        })
-        .collect();
-    assert_eq!(asked, ["etcd-a", "etcd-b.lab.example", "etcd-c"]);
-    let way = |host: &str, address: Option<&str>| SshRoute {
-        host: Some(host.to_owned()),
-        address: address.map(|address| address.parse().expect("one")),
-        via: vec!["bastion.example".to_owned()],
-        ..SshRoute::default()
-    };
-    for (name, way) in [
-        ("etcd-a", way("etcd-a", Some("192.0.2.1"))),
-        ("etcd-b", way("etcd-b.lab.example", Some("192.0.2.2"))),
-        ("etcd-c", SshRoute::default()),
-    ] {
-        update(
-            &mut model,
-            Msg::Progress(JobProgress::RouteResolved {
-                name: name.parse().expect("one"),
-                route: way,
-            }),
-        );
-    }
-    snapshot("nodes-aliases", {
-        let mut copy = welcome();
-        copy.page = PageId::Nodes;
-        copy.answers.nodes = model.answers.nodes.clone();
-        copy
-    });
-    assert_eq!(model.answers.nodes.form.text(1), "192.0.2.1");
-    assert_eq!(model.answers.nodes.form.text(3), "192.0.2.2");
-    assert_eq!(model.answers.nodes.form.text(5), "");
-}
-
-/// Each error in a row is explained, and Continue jumps to it.
-#[test]
-fn an_operator_who_errs_in_every_field_is_told_in_words() {
-    let mut model = welcome();
-    key(&mut model, KeyCode::Down);
-    key(&mut model, KeyCode::Enter);
-    for (paste, says) in [
-        ("N1 192.0.2.1", "the name contains 'N'"),
-        ("n1 192.0.2.300", "192.0.2.300"),
-        ("n1 0.0.0.0", "cannot be reached from other machines"),
-        ("n1 192.0.2.1:2380", "has a port"),
-        ("n1 192.0.2.1\nn1 192.0.2.2", "repeats n1"),
-        ("n1 192.0.2.1\nn2 192.0.2.1", "repeats n1"),
-    ] {
-        update(&mut model, Msg::Paste(paste.to_owned()));
-        model.answers.nodes.form.focus = model.answers.nodes.form.fields.len();
-        assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
-        assert_eq!(model.page, PageId::Nodes, "{paste}");
-        assert!(ui_text(&model).contains(says), "{paste}: {}", ui_text(&model));
-    }
-    // Terminals send pasted line breaks as CR.
-    update(&mut model, Msg::Paste("n1 192.0.2.1\rn2 192.0.2.2\r\nn3 192.0.2.3\r".to_owned()));
-    (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
-    assert_eq!(model.page, PageId::Etcd);
 }
 
 /// At the review, Back and Esc return to the wizard, and q quits.

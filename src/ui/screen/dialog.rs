@@ -9,7 +9,6 @@ pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     Artifact, CertificateFiles, DrillStep, Effect, Exit, Job, JobError, Model, RunCommand,
-    answers::nodes::PastedMembers,
     input::{
         key_hints::KeyHint,
         keymap::Command,
@@ -21,6 +20,7 @@ use crate::{
     app::confirmation::{self, Confirmation},
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
+    logic::machine_list::MachineList,
     logic::training::exercise::Exercise,
     runtime::{
         fetch::offer::Offer,
@@ -95,7 +95,7 @@ pub enum DialogKind {
     /// Confirms moving an existing cluster file aside.
     MoveAside { file: String },
     /// Asks which of several pasted lists has the members. Each has its title.
-    PastedLists(Vec<(String, PastedMembers)>),
+    PastedLists(Vec<(String, MachineList)>),
 }
 
 impl DialogKind {
@@ -362,9 +362,9 @@ impl Dialog {
 }
 
 /// `None` if the list is empty.
-fn pasted_list_label(title: &str, members: &PastedMembers) -> Option<String> {
-    let (_, first) = members.rows.first()?;
-    Some(match members.rows.len() - 1 {
+fn pasted_list_label(title: &str, members: &MachineList) -> Option<String> {
+    let first = &members.entries.first()?.line;
+    Some(match members.entries.len() - 1 {
         0 => format!("{title}: {first}"),
         more => format!("{title}: {first} and {more} more"),
     })

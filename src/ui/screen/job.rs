@@ -25,6 +25,7 @@ use crate::{
     event::words::capitalize,
     logic::{
         connect::{Client, Connection, client_status::ClientStatus, outcome::Outcome},
+        machine_list::Machine,
         script::Script,
         status::Status,
         survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
@@ -118,7 +119,7 @@ pub enum JobProgress {
     /// One of the user's clusters, with its status.
     ClusterFound(ClusterSummary),
     /// A node's SSH route, resolved from the SSH config.
-    RouteResolved { name: MemberName, route: SshRoute },
+    RouteResolved { machine: Box<Machine>, route: SshRoute },
     /// How much of a backup has been transferred.
     Transfer { bytes: u64, total: u64 },
     /// Progress of building the practice machines.
@@ -210,10 +211,8 @@ pub enum JobResult {
 /// A node to log in to, as entered in the wizard.
 pub struct LoginRequest {
     pub name: MemberName,
-    /// The host alias to look up in the SSH config.
-    pub alias: String,
-    /// The typed or pasted way to log in.
-    pub target: Box<super::answers::nodes::SshTarget>,
+    pub machine: Box<Machine>,
+    /// The address that is known so far.
     pub address: Option<Address>,
     /// The cluster as entered so far.
     pub cluster: Box<Cluster>,

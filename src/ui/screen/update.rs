@@ -196,8 +196,8 @@ fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect> {
 fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -> Vec<Effect> {
     match progress {
         JobProgress::ClusterFound(known) => pages.welcome.on_cluster_found(known),
-        JobProgress::RouteResolved { name, route } => {
-            return nodes::on_route_resolved(cx, name, route);
+        JobProgress::RouteResolved { machine, route } => {
+            return nodes::on_route_resolved(cx, &machine, &route);
         }
         JobProgress::Transfer { bytes, total } => pages.backups.on_progress(bytes, total),
         JobProgress::Build { percent, task } => pages.building.set_progress(cx, percent, task),
@@ -242,6 +242,7 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
 
         // The wizard.
         JobResult::LoginFinished { address, login } => {
+            nodes::learn_host_name(cx, address, &login);
             let mut effects = access::on_login_result(cx, address, login);
             effects.extend(certificates::on_nodes::advance(cx));
             return effects;

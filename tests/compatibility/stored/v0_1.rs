@@ -15,7 +15,7 @@ use quorate::{
 };
 use tempfile::TempDir;
 
-use super::{copy_folder, files, folded, resume_draft, says, screen, text};
+use super::{assert_has_answers, copy_folder, files, folded, resume_draft, says, screen, text};
 
 fn stored(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.1").join(path)
@@ -183,7 +183,7 @@ fn assert_same(model: &Model, mut draft: Draft) {
     let answers = |draft: &Draft| draft.etcd.values().cloned().collect::<BTreeSet<_>>();
     assert_eq!(answers(&now), answers(&draft));
     draft.etcd.clone_from(&now.etcd);
-    assert_eq!(now, draft);
+    assert_has_answers(model, draft);
 }
 
 #[test]
@@ -210,7 +210,13 @@ fn half_finished_wizards_go_on_with_every_answer() {
     }
     let (draft, model) = taken_up("host-aliases");
     assert_same(&model, draft);
-    let aliases: Vec<_> = model.answers.nodes.aliases.values().map(String::as_str).collect();
+    let aliases: Vec<_> = model
+        .answers
+        .nodes
+        .rows()
+        .iter()
+        .filter_map(|row| row.machine()?.alias.as_deref())
+        .collect();
     assert_eq!(aliases, ["etcd-1.lab", "etcd-2.lab", "etcd-3.lab"]);
     assert_eq!(model.answers.access.user(), "root");
 }

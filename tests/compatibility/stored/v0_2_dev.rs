@@ -9,10 +9,10 @@ use quorate::{
     cluster::{EtcdVersion, etcd::Source, file},
     event::{Ended, table},
     runtime::history::cluster_lock,
-    ui::screen::{PageId, answers::draft::Draft},
+    ui::screen::PageId,
 };
 
-use super::{folded, resume_draft, screen, text};
+use super::{assert_has_answers, folded, resume_draft, screen, text};
 
 /// Name, member ID and peer URL, after the repair.
 const MEMBERS: [[&str; 3]; 3] = [
@@ -65,7 +65,7 @@ fn the_log_of_a_repair_loses_nothing_and_ends_with_the_new_member() {
 fn a_wizard_draft_keeps_its_version_and_source() {
     let (draft, model) = resume_draft(&sample("wizard.json"));
     assert_eq!(model.page, PageId::Etcd);
-    assert_eq!(Draft::from_context(&model), Some(draft));
+    assert_has_answers(&model, draft);
     let shown = screen(&model);
     assert!(shown.contains("3.5.36") && shown.contains("prod/releases"), "{shown}");
 }

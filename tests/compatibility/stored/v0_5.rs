@@ -15,11 +15,12 @@ use std::{
 
 use quorate::{
     event::Ended,
+    logic::machine_list::Machine,
     runtime::{
         backup::Metadata,
         history::{cluster_lock, connections},
     },
-    ui::screen::{PageId, answers::draft::Draft},
+    ui::screen::{PageId, answers::nodes::Row},
 };
 use serde_json::Value;
 
@@ -85,10 +86,11 @@ fn a_backups_metadata_loses_nothing() {
 fn a_wizard_draft_keeps_each_rows_login() {
     let (draft, model) = resume_draft(&sample("wizard.json"));
     assert_eq!(model.page, PageId::Nodes);
-    assert_eq!(Draft::from_context(&model).map(|resumed| resumed.ssh), Some(draft.ssh));
+    let machines = model.answers.nodes.rows().iter().filter_map(Row::machine);
+    assert!(machines.map(Machine::ssh_target).eq(draft.older.ssh.into_values()));
 
     let shown = screen(&model);
-    assert!(shown.contains("ssh -l deploy -p 2222"), "{shown}");
+    assert!(shown.contains("deploy@198.18.100.33:2222"), "{shown}");
 }
 
 #[test]

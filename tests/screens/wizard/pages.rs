@@ -132,7 +132,6 @@ pub(crate) fn etcd() -> Model {
             }),
         );
     }
-    (0..4).for_each(|_| key(&mut model, KeyCode::Down));
     (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
     assert_eq!(model.page, PageId::Etcd);
     model

@@ -40,6 +40,26 @@ fn nothing_is_wrong_with_a_fresh_machine() {
 }
 
 #[test]
+fn a_name_that_the_wizard_would_choose_gets_no_warning() {
+    let (cluster, inputs) = (lab(), NodeInputs::default());
+    let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
+    let facts = Facts { hostname: "PG_1".to_owned(), ..Facts::assumed(Release::Bookworm) };
+    for (name, warns) in [("pg-1", false), ("db1", false), ("member-2", false), ("db2", true)] {
+        let mut member = cluster.members[0].clone();
+        member.name = name.parse().unwrap();
+        member.ssh_host = Some("db1.example.org".to_owned());
+        let node = NodeContext {
+            cluster: &cluster,
+            member: &member,
+            files: &files,
+            facts: &facts,
+            inputs: &inputs,
+        };
+        assert_eq!(check_hostname(&node).is_some(), warns, "{name}");
+    }
+}
+
+#[test]
 fn each_fault_produces_exactly_its_finding() {
     use Severity::{Look, Stop};
     type Fault = (&'static str, Severity, fn(&mut Facts));

@@ -3,10 +3,7 @@
 
 use std::{collections::BTreeSet, net::IpAddr};
 
-use super::{
-    etcd::purpose,
-    nodes::{self, LoginResult},
-};
+use super::{etcd::purpose, nodes::LoginResult};
 use crate::{
     cluster::{
         MemberName,
@@ -36,13 +33,13 @@ pub(crate) struct FirewalledNode<'a> {
 }
 
 pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
-    let members = nodes::members(&cx.answers.nodes.form).unwrap_or_default().into_iter();
+    let members = cx.answers.nodes.members().unwrap_or_default().into_iter();
     let firewalled = members.filter_map(|(name, address)| {
         let LoginResult::LoggedIn { facts, caller, .. } = cx.answers.nodes.logins.get(&address)?
         else {
             return None;
         };
-        let is_direct = cx.answers.nodes.routes.get(&name).is_none_or(|route| route.via.is_empty());
+        let is_direct = cx.answers.nodes.route(address).is_none_or(|route| route.via.is_empty());
         let firewall = facts.as_ref()?.firewall.as_ref()?;
         let own_address = if is_direct { *caller } else { None };
         Some(FirewalledNode { name, firewall, own_address })

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 use super::{
     Answers, certificates,
     etcd::Setting,
-    nodes::{COLUMNS, SshTarget},
+    nodes::{self, Row, SavedRow},
 };
 use crate::{
     cluster::MemberName,
+    logic::machine_list::{Entry, SshTarget},
     ui::screen::{
         Context, Effect, PageId,
-        input::old_form::{Field, Form},
         navigation::wizard::{self, PAGES, go_to},
     },
 };
@@ -24,13 +24,9 @@ use crate::{
 pub struct Draft {
     /// The number of pages answered.
     pub done: usize,
-    /// Names and addresses, as typed.
-    pub rows: Vec<(String, String)>,
-    /// Host aliases for ssh, where they differ from the member's name.
-    pub aliases: BTreeMap<MemberName, String>,
-    /// The way to log in, by the row's name, where it is not just the address.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub ssh: BTreeMap<String, SshTarget>,
+    pub machines: Vec<SavedRow>,
+    #[serde(flatten)]
+    pub older: OlderRows,
     /// The SSH user; empty if none was given.
     pub user: String,
     /// The path of the SSH key, as typed.
@@ -51,6 +47,35 @@ pub struct Draft {
     pub admits_this_computer: bool,
 }
 
+/// The machines in a draft of quorate 0.6 or earlier.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OlderRows {
+    /// Names and addresses, as typed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rows: Vec<(String, String)>,
+    /// Host aliases for ssh, where they differ from the member's name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub aliases: BTreeMap<MemberName, String>,
+    /// The way to log in, by the row's name, where it is not just the address.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub ssh: BTreeMap<String, SshTarget>,
+}
+
+impl OlderRows {
+    /// Leaves out the rows that have only the name that the wizard suggested.
+    fn to_saved(&self) -> impl Iterator<Item = SavedRow> {
+        self.rows.iter().zip(1..).filter_map(|((name, address), number)| {
+            let alias = name.parse().ok().and_then(|name: MemberName| self.aliases.get(&name));
+            let target = self.ssh.get(name).cloned().unwrap_or_default();
+            let entry = Entry::new(name, alias.unwrap_or(name), address, &target);
+            let is_used = !entry.line.is_empty()
+                && (!address.is_empty() || entry.line != format!("icc-etcd-{number}"));
+            is_used.then(|| SavedRow { entry, ..SavedRow::default() })
+        })
+    }
+}
+
 impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     pub fn from_context(cx: &Context) -> Option<Self> {
@@ -63,15 +88,10 @@ impl Draft {
     }
 
     pub(crate) fn capture(cx: &Context, done: usize) -> Self {
-        let rows = cx.answers.nodes.form.fields.chunks(COLUMNS).map(|row| {
-            let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
-            (text(0), text(1))
-        });
         Self {
             done,
-            rows: rows.collect(),
-            aliases: cx.answers.nodes.aliases.clone(),
-            ssh: cx.answers.nodes.targets.clone(),
+            machines: cx.answers.nodes.rows().iter().filter_map(Row::to_saved).collect(),
+            older: OlderRows::default(),
             user: cx.answers.access.user().to_owned(),
             key_file: cx.answers.access.key_file().to_owned(),
             certificates: cx.answers.certificates.chosen_folder().to_owned(),
@@ -89,14 +109,8 @@ impl Draft {
 
     /// Puts the answers into the pages' forms.
     pub(crate) fn fill_in(&self, cx: &mut Context) {
-        let fields = self
-            .rows
-            .iter()
-            .flat_map(|(name, address)| [Field::new("name", name), Field::new("address", address)]);
-        cx.answers.nodes.form = Form::new(COLUMNS, fields.collect());
-        cx.answers.nodes.form.focus = cx.answers.nodes.form.fields.len();
-        cx.answers.nodes.aliases.clone_from(&self.aliases);
-        cx.answers.nodes.targets.clone_from(&self.ssh);
+        let rows = self.machines.iter().cloned().chain(self.older.to_saved());
+        cx.answers.nodes = nodes::State::restore(rows);
 
         cx.answers.access.set_user(&self.user);
         cx.answers.access.set_key_file(&self.key_file);

@@ -14,7 +14,7 @@ pub use self::{
     purpose::Purpose,
     setting::Setting,
 };
-use super::{certificates, clients, nodes};
+use super::{certificates, clients};
 use crate::{
     app::new_cluster::{NewCluster, SaveError, Source},
     cluster::{
@@ -173,8 +173,8 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     // The Certificates page reports what is wrong with its folder.
     let source = certificates::source(cx).unwrap_or(Source::Generated);
     let members = members.into_iter().map(|(name, address)| {
-        let nodes::SshTarget { host, login } = cx.answers.nodes.ssh_target(&name);
-        Member { name, address, login, ssh_host: host }
+        let target = cx.answers.nodes.ssh_target(&name, cx.answers.access.user());
+        Member { name, address, login: target.login, ssh_host: target.host }
     });
     Ok(Cluster {
         name,

@@ -30,6 +30,12 @@ pub(crate) trait Form {
         Ok(Vec::new())
     }
 
+    /// Lets Enter in a field take up an offer, such as the correction of a typo. `None` commits
+    /// the field as usual.
+    fn on_enter(&mut self, _: &mut Context, _: &Self::Id) -> Option<Vec<Effect>> {
+        None
+    }
+
     /// Called after each key or paste that has changed a field's text.
     fn on_edit(&mut self, _: &mut Context, _: &Self::Id) -> Vec<Effect> {
         Vec::new()

@@ -5,9 +5,12 @@ use strum::VariantArray;
 use crate::{
     base::sanitize::without_url_credentials,
     event::RunEvent,
-    logic::record::{
-        Detail, Entry,
-        wizard::{WizardAnswers, WizardLogin, WizardNode, WizardPage},
+    logic::{
+        machine_list,
+        record::{
+            Detail, Entry,
+            wizard::{WizardAnswers, WizardLogin, WizardNode, WizardPage},
+        },
     },
     runtime::ssh::connect::{AuthMethod, RootAccess},
     ui::screen::{
@@ -15,7 +18,7 @@ use crate::{
         answers::{
             draft::Draft,
             etcd::{self, SurveyState},
-            nodes::{self, LoginResult, SshRoute},
+            nodes::{LoginResult, SavedRow, SshRoute},
         },
     },
 };
@@ -38,11 +41,11 @@ pub fn entries(cx: &Context) -> Vec<Entry> {
 
 fn logged_nodes(cx: &Context) -> Vec<WizardNode> {
     let answers = &cx.answers.nodes;
-    let members = nodes::members(&answers.form).unwrap_or_default();
+    let members = answers.members().unwrap_or_default();
 
     let mut nodes = Vec::new();
     for ((name, address), machine) in members.into_iter().zip(etcd::machines(cx)) {
-        let via = answers.routes.get(&name).map(|route| route.via.clone()).unwrap_or_default();
+        let via = answers.route(address).map(|route| route.via.clone()).unwrap_or_default();
         let login = answers.logins.get(&address).and_then(logged_login);
         let survey = match machine.survey {
             SurveyState::Done(survey) => Some(*survey),
@@ -62,11 +65,19 @@ fn logged_login(login: &LoginResult) -> Option<WizardLogin> {
 /// Opens the wizard's page, if the recording is at one.
 pub(crate) fn follow_recording(cx: &mut Context) {
     let Some(WizardAnswers { page, nodes, etcd }) = cx.run.wizard.clone() else { return };
-    let rows = nodes.iter().map(|node| (node.name.to_string(), node.address.to_string())).collect();
-    Draft { rows, etcd, ..Draft::default() }.fill_in(cx);
+    let row = |node: &WizardNode| SavedRow {
+        entry: machine_list::Entry {
+            line: node.address.to_string(),
+            ..machine_list::Entry::default()
+        },
+        found_address: None,
+        host_name: Some(node.name.clone()),
+    };
+    let machines = nodes.iter().map(row).collect();
+    Draft { machines, etcd, ..Draft::default() }.fill_in(cx);
 
-    for WizardNode { name, address, via, login, .. } in nodes {
-        cx.answers.nodes.routes.insert(name, SshRoute { via, ..SshRoute::default() });
+    for WizardNode { address, via, login, .. } in nodes {
+        cx.answers.nodes.set_route(address, SshRoute { via, ..SshRoute::default() });
         if let Some(login) = login {
             cx.answers.nodes.logins.insert(address, replayed_login(login));
         }

@@ -3,7 +3,10 @@
 use tui_input::InputRequest;
 
 use super::keys;
-use crate::ui::screen::{Effect, Model, PageId, answers::nodes, dialog, input::word::Word, pages};
+use crate::{
+    logic::machine_list,
+    ui::screen::{Effect, Model, PageId, dialog, input::word::Word, pages},
+};
 
 pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     model.notice = None;
@@ -16,7 +19,7 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
 
     // Terminals send a carriage return for each line end of pasted text.
     let text = &text.replace("\r\n", "\n").replace('\r', "\n");
-    let size = nodes::check_paste_size(text);
+    let size = machine_list::check_paste_size(text).map_err(String::from);
     // Host keys come in console logs of any size.
     if (size.is_ok() || model.page == PageId::HostKeys)
         && let Some(effects) = offer(model, text)

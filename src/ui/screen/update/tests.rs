@@ -459,14 +459,3 @@ fn a_reset_that_leaves_the_lock_ends_with_the_remedy_instead_of_a_new_setup() {
         "{summary}"
     );
 }
-
-#[test]
-fn a_pasted_machine_that_was_tried_before_gets_its_ssh_route_again() {
-    let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
-    let is_login = |effect: &&Effect| matches!(effect, Effect::Job(Job::TryLogin(_)));
-
-    for _ in 0..2 {
-        let effects = update(&mut model, Msg::Paste("n1 192.0.2.1\n".to_owned()));
-        assert_eq!(effects.iter().filter(is_login).count(), 1);
-    }
-}

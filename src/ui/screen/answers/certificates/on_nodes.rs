@@ -10,11 +10,7 @@ use crate::{
     },
     ui::screen::{
         Context, Destination, Effect, Job, JobError, PageId,
-        answers::{
-            access,
-            etcd::purpose,
-            nodes::{self, LoginResult},
-        },
+        answers::{access, etcd::purpose, nodes::LoginResult},
     },
 };
 
@@ -110,9 +106,9 @@ impl NamedFolder {
 
 fn members(cx: &Context) -> Vec<Member> {
     let shared = cx.answers.access.login();
-    let rows = nodes::members(&cx.answers.nodes.form).unwrap_or_default().into_iter();
+    let rows = cx.answers.nodes.members().unwrap_or_default().into_iter();
     rows.map(|(name, address)| {
-        let target = cx.answers.nodes.ssh_target(&name);
+        let target = cx.answers.nodes.ssh_target(&name, cx.answers.access.user());
         Member { name, address, login: target.login.or(&shared), ssh_host: target.host }
     })
     .collect()

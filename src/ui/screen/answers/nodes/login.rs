@@ -2,15 +2,12 @@
 
 use std::net::IpAddr;
 
-use super::{
-    SshTarget, State,
-    rows::{COLUMNS, RowError, member, rows},
-};
+use super::{Lookup, Row, RowId, State};
 use crate::{
-    cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
-    logic::survey::Facts,
+    cluster::{Address, Cluster, Login, Member, TlsPaths, file::DATA_DIR},
+    logic::{machine_list::Machine, survey::Facts},
     runtime::ssh::connect::{AuthMethod, RootAccess},
-    ui::screen::{Context, Effect, Job, LoginRequest, input::old_form::Field},
+    ui::screen::{Context, Effect, Job, LoginRequest, PageId},
 };
 
 /// How ssh reaches a host, according to the user's own configuration.
@@ -20,7 +17,7 @@ pub struct SshRoute {
     pub host: Option<String>,
     /// The settings that ssh gets besides that name.
     pub login: Login,
-    /// The machine's name in `known_hosts`, if that is not just its address.
+    /// The machine's name in `known_hosts`.
     pub key_name: Option<String>,
     /// The address the name resolves to, if this computer knows it.
     pub address: Option<Address>,
@@ -28,12 +25,6 @@ pub struct SshRoute {
     pub via: Vec<String>,
     /// The name or address that ssh finally connects to.
     pub target: Option<String>,
-}
-
-impl SshRoute {
-    fn unresolved(target: &SshTarget) -> Self {
-        Self { host: target.host.clone(), login: target.login.clone(), ..Self::default() }
-    }
 }
 
 /// The result of trying to log in to a node.
@@ -79,82 +70,107 @@ pub enum LoginStage {
 
 /// The cluster so far: the valid rows, and the answers from the other pages.
 fn draft_cluster(cx: &Context) -> Option<Cluster> {
-    let form = &cx.answers.nodes.form;
     let data = cx.answers.etcd.data_dir();
-    let member = |row| {
-        let (name, address) = member(form, row).ok()?;
-        Some(Member { name, address, login: Login::default(), ssh_host: None })
-    };
+    let member =
+        |(name, address)| Member { name, address, login: Login::default(), ssh_host: None };
     Some(Cluster {
         name: "sketch".parse().ok()?,
         token: "sketch".parse().ok()?,
         login: cx.answers.access.login(),
         tls: TlsPaths { ca: "".into(), cert: "".into(), key: "".into() },
         data_dir: if data.starts_with('/') { data } else { DATA_DIR }.into(),
-        members: (0..rows(form)).filter_map(member).collect(),
+        members: cx.answers.nodes.valid_members().into_iter().map(member).collect(),
     })
+}
+
+impl State {
+    /// Lets every login start again, after they were canceled.
+    pub fn forget_logins(&mut self) {
+        self.logins.clear();
+        self.forget_running();
+    }
+
+    fn forget_running(&mut self) {
+        self.logins.retain(|_, login| *login != LoginResult::Pending);
+        for row in self.rows.iter_mut().filter(|row| matches!(row.lookup, Lookup::Running)) {
+            row.lookup = Lookup::NotStarted;
+        }
+    }
+
+    /// Why the row's machine does not answer, as a lower-case clause.
+    pub(crate) fn connect_error(&self, row: &Row) -> Option<&str> {
+        match self.logins.get(&row.address()?)? {
+            LoginResult::Failed { stage: LoginStage::Connect, reason } => Some(reason),
+            _ => None,
+        }
+    }
+
+    /// Lets the row be tried again if its machine was not found, or did not answer.
+    pub(crate) fn forget_failure(&mut self, id: RowId) {
+        let has_failed = self.row(id).is_some_and(|row| {
+            self.connect_error(row).is_some() || (row.route().is_some() && row.address().is_none())
+        });
+        if has_failed && let Some(row) = self.row_mut(id) {
+            row.lookup = Lookup::NotStarted;
+        }
+    }
 }
 
 /// Repeats every login and survey that is not still running.
 pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
     cx.answers.nodes.logins.retain(|_, login| *login == LoginResult::Pending);
-    cx.answers.nodes.routes.clear();
     start_logins(cx)
 }
 
-/// Tries every row not tried yet. If a row has only a name, looks for its address in ssh's
-/// configuration.
+/// Looks up and tries every valid row that has not been tried yet.
 pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
     let Some(cluster) = draft_cluster(cx) else { return Vec::new() };
-    let State { form, logins, routes, aliases, targets, .. } = &mut cx.answers.nodes;
+    let nodes = &mut cx.answers.nodes;
     let mut effects = Vec::new();
-    for row in 0..rows(form) {
-        let (name, address) = match member(form, row) {
-            Ok((name, address)) if !logins.contains_key(&address) => (name, Some(address)),
-            Err(RowError::Empty) => match form.text(row * COLUMNS).parse::<MemberName>() {
-                Ok(name) if !routes.contains_key(&name) => (name, None),
-                _ => continue,
-            },
-            _ => continue,
-        };
 
-        let target = targets.get(name.as_str()).cloned().unwrap_or_default();
-        match address {
-            Some(address) => drop(logins.insert(address, LoginResult::Pending)),
-            None => drop(routes.insert(name.clone(), SshRoute::unresolved(&target))),
+    // The timeout of a mistyped port must not replace the result for the corrected one.
+    if std::mem::take(&mut nodes.has_outdated_login) {
+        effects.push(Effect::CancelLogins);
+        nodes.forget_running();
+    }
+
+    let mut names = nodes.names();
+    for index in 0..nodes.rows.len() {
+        let row = &nodes.rows[index];
+        let address = row.address();
+        let is_due = matches!(row.lookup, Lookup::NotStarted)
+            || address.is_some_and(|address| !nodes.logins.contains_key(&address));
+        let (Some(name), Some(machine)) = (names.remove(&row.id), row.machine()) else { continue };
+        if !is_due || nodes.problem(row).is_some() {
+            continue;
         }
 
-        let alias = aliases.get(&name).map_or(name.as_str(), String::as_str).to_owned();
-        effects.push(Effect::Job(Job::TryLogin(LoginRequest {
-            name,
-            alias,
-            target: Box::new(target),
-            address,
-            cluster: Box::new(cluster.clone()),
-        })));
+        let (machine, cluster) = (Box::new(machine.clone()), Box::new(cluster.clone()));
+        effects.push(Effect::Job(Job::TryLogin(LoginRequest { name, machine, address, cluster })));
+        if row.route().is_none() {
+            nodes.rows[index].lookup = Lookup::Running;
+        }
+        nodes.logins.extend(address.map(|address| (address, LoginResult::Pending)));
     }
     effects
 }
 
-/// Stores the SSH route to a member, and fills in its address if the row has none yet.
+/// Stores the route in the row that still has this machine, and continues if the user waits for it.
 pub(crate) fn on_route_resolved(
     cx: &mut Context,
-    name: MemberName,
-    route: SshRoute,
+    machine: &Machine,
+    route: &SshRoute,
 ) -> Vec<Effect> {
-    let form = &mut cx.answers.nodes.form;
-    let row = (0..rows(form)).find(|row| form.text(row * COLUMNS) == name.as_str());
-    if let (Some(row), Some(address)) = (row, route.address) {
-        let index = row * COLUMNS + 1;
-        let is_editing = form.editing() && form.focus == index;
-        if !is_editing
-            && form.text(index).is_empty()
-            && let Some(field) = form.fields.get_mut(index)
+    let nodes = &mut cx.answers.nodes;
+    for row in nodes.rows.iter_mut().filter(|row| row.machine() == Some(machine)) {
+        row.lookup = Lookup::Done(Box::new(route.clone()));
+        let Some(address) = route.address.filter(|_| machine.address.is_none()) else { continue };
+        if let Some(before) = row.found_address.replace(address).filter(|before| *before != address)
         {
-            *field = Field::new("address", &address.to_string());
-            cx.answers.nodes.logins.entry(address).or_insert(LoginResult::Pending);
+            nodes.logins.remove(&before);
         }
+        nodes.logins.entry(address).or_insert(LoginResult::Pending);
     }
-    cx.answers.nodes.routes.insert(name, route);
-    Vec::new()
+
+    if nodes.is_waiting && cx.page == PageId::Nodes { super::submit(cx) } else { Vec::new() }
 }

@@ -124,6 +124,9 @@ impl<F: Form> FormDriver for F {
 
         match outline.focused() {
             Some(Control::Field { .. }) => {
+                if let Some(effects) = self.on_enter(cx, &id) {
+                    return effects;
+                }
                 let page = cx.page;
                 let Some(mut effects) = accept(self, cx, &id) else { return Vec::new() };
                 if cx.page == page && cx.dialogs.is_empty() && self.focused(cx) == Some(id) {
