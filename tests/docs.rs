@@ -140,8 +140,8 @@ fn every_command_in_the_table_is_understood() {
             other => other,
         });
         let words: Vec<_> = words.collect();
-        // Without a subcommand, `certs` prints its help.
-        if words != ["quorate", "certs"]
+        // Without a subcommand, `certs` prints its help. A cluster alone parses only if it exists.
+        if !matches!(words[..], ["quorate", "certs" | "CLUSTER"])
             && let Err(error) = Cli::try_parse_from(&words)
         {
             panic!("{first}: {error}");

@@ -58,13 +58,16 @@ pub(super) fn with_hint(report: Report) -> Report {
     let hint = || Hint::find(&words).map(|hint| hint.to_string());
 
     let message = match error {
-        ClusterFileError::NoDefault => hint::for_each_cluster(&words)
-            .map(|lines| format!("no ./{CLUSTER_FILE}; name one of your clusters:\n{lines}")),
+        ClusterFileError::NoDefault => hint().or_else(|| {
+            let lines = hint::for_each_cluster(&words)?;
+            Some(format!("no ./{CLUSTER_FILE}; name one of your clusters:\n{lines}"))
+        }),
         ClusterFileError::UnknownName(_) => hint().or_else(|| {
             let clusters = cluster_list::arguments().join(", ");
             (!clusters.is_empty()).then(|| format!("{error}\nYour clusters: {clusters}"))
         }),
         ClusterFileError::Missing(_) | ClusterFileError::Misnamed { .. } => hint(),
+        ClusterFileError::NotAMember { .. } => hint().map(|hint| format!("{error}; {hint}")),
         _ => None,
     };
     message.map_or(report, usage_error)

@@ -35,6 +35,7 @@ impl Hint {
             .or_else(|| for_typo(&line, words))
             .or_else(|| for_flag(&line))
             .or_else(|| for_member(&line))
+            .or_else(|| for_missing_operand(&line))
             .or_else(|| for_order(&line, words))?;
         hint.words.iter().all(|word| word != RESET).then_some(hint)
     }
@@ -92,10 +93,14 @@ fn for_command(line: &TypedLine) -> Option<Hint> {
     let words = line.verbs.iter().chain(&line.operands).map(String::as_str).collect_vec();
     guesses::COMMANDS.iter().find_map(|guess| {
         let mut beginnings = guess.typed.split(", ").map(|typed| typed.split(' ').collect_vec());
-        let operand = words.get(beginnings.find(|typed| words.starts_with(typed))?.len()).copied();
+        let rest = words.get(beginnings.find(|typed| words.starts_with(typed))?.len()..)?;
+        let operand = rest.first().copied();
         let cluster = line.cluster.clone().or_else(|| cluster_with_member(operand?));
 
-        let mut words = fill(guess.line, cluster.as_deref(), operand);
+        // A leftover word may be a misspelled cluster, which must not turn into the default one.
+        let used = guess.line.split(' ').filter(|word| matches!(*word, "NODE" | "FILE")).count();
+        let placeholder = (rest.len() > used).then_some("CLUSTER");
+        let mut words = fill(guess.line, cluster.as_deref().or(placeholder), operand);
         // Flags such as `--dir` choose the machines.
         if line.verb() == "practice" {
             words.extend_from_slice(&line.flags);
@@ -129,6 +134,10 @@ fn for_flag(line: &TypedLine) -> Option<Hint> {
 
     // Dropping a second unknown flag could change what the line does.
     let flag = line.unknown_flags.iter().exactly_one().ok()?.as_str();
+    if flag == "--watch" {
+        return Some(Hint::new("to watch the cluster", Vec::from_iter(line.cluster.clone())));
+    }
+
     let mut words = line.in_order();
     if guesses::FORMAT_FLAGS.contains(&flag) {
         words.remove(words.iter().position(|word| word == "json")?);
@@ -163,7 +172,7 @@ fn for_dry_run(line: &TypedLine) -> Option<Hint> {
 
 /// A member's name, given to a command that takes a cluster.
 fn for_member(line: &TypedLine) -> Option<Hint> {
-    let member = line.operands.iter().exactly_one().ok()?;
+    let member = line.operands.first()?;
     let cluster = line.cluster.clone().or_else(|| cluster_with_member(member))?;
     if !has_member(&cluster, member) {
         return None;
@@ -184,6 +193,18 @@ fn for_member(line: &TypedLine) -> Option<Hint> {
     } else {
         Hint::checked(&purpose, words)
     }
+}
+
+/// A cluster alone, given to a command that needs more.
+fn for_missing_operand(line: &TypedLine) -> Option<Hint> {
+    let cluster = line.cluster.as_deref().filter(|_| line.operands.is_empty())?;
+    let (purpose, template) = match line.verb() {
+        "shell" => ("name a member first", "shell NODE CLUSTER"),
+        "replace" => ("name a member first", "replace NODE CLUSTER"),
+        "restore" => ("name a snapshot first", "restore FILE CLUSTER"),
+        _ => return None,
+    };
+    Some(Hint::new(purpose, fill(template, Some(cluster), None)))
 }
 
 /// The cluster before the command or its other arguments, as in `shell prod web1`.

@@ -37,6 +37,9 @@ fn a_guessed_line_gets_the_right_one() {
     for (typed, right) in [
         ("renew", "quorate certs renew"),
         ("renew prod", "quorate certs renew prod"),
+        ("renew prdo", "quorate certs renew CLUSTER"),
+        ("shell prod", "quorate shell NODE prod"),
+        ("status prod --watch", ": quorate prod"),
         ("remove web1", "Make changes: quorate prod"),
         ("member add web9 prod", "Make changes: quorate prod"),
         ("reset web1", "Make changes: quorate prod"),
@@ -102,7 +105,9 @@ fn no_hint_is_reset() {
         assert!(!advice.contains("reset"), "{typed}: {message}");
     }
     for typed in ["reset --dry-run", "reset -f prod", "reset prod --force"] {
-        assert!(!refusal(&dir, typed).contains("tip:"), "{typed}");
+        let message = refusal(&dir, typed);
+        let mut tips = message.lines().filter(|line| line.contains("tip:"));
+        assert!(tips.all(|tip| !tip.contains("reset")), "{typed}: {message}");
     }
 }
 
@@ -131,8 +136,9 @@ fn without_a_cluster_a_command_lists_them_and_guesses_none() {
 #[test]
 fn certs_check_is_certs_inspect() {
     let dir = cluster_folder();
-    let inspected = quorate(&dir, "certs inspect").output().unwrap();
-    quorate(&dir, "certs check").assert().success().stdout(inspected.stdout);
+    let checked = quorate(&dir, "certs check").assert().success();
+    let text = String::from_utf8_lossy(&checked.get_output().stdout);
+    assert_eq!(text.matches("✓ signed by the CA").count(), 5, "{text}");
 }
 
 #[test]

@@ -94,6 +94,9 @@ pub(crate) fn a_release_replaces_a_freshly_installed_package_in_one_run(lab: &La
     // The second node also has the client, and the third has a disk for the data.
     lab.run_on(N3, "mkdir /var/lib/etcd /srv/disk && mount --bind /srv/disk /var/lib/etcd\n");
     lab.run_on_all(INSTALL_PACKAGE);
+    // The package leaves an existing folder to root, so its etcd has failed there.
+    lab.run_on(N3, "! test -e /var/lib/etcd/default && chown etcd: /var/lib/etcd\n");
+    lab.run_on_all("systemctl start etcd && ls /var/lib/etcd/default/member/wal\n");
     lab.run_on(N2, "apt install -y -q etcd-client </dev/null\n");
     let mut cluster = Scenario::file_only(lab, 3);
     cluster.version = Some(VERSION);
