@@ -285,12 +285,17 @@ mod tests {
 
     use super::*;
     use crate::{
-        cluster::file::edit::Edit,
+        cluster::{Login, file::edit::Edit},
         pki::{Pairs, issue_for},
     };
 
     const SAMPLE: &str = include_str!("../../tests/fixtures/cluster.toml");
-    const ADD: Edit<'_> = Edit::AddMember { name: "n6", address: "192.0.2.6", ssh_host: "" };
+    const ADD: Edit<'_> = Edit::AddMember {
+        name: "n6",
+        address: "192.0.2.6",
+        ssh_host: "",
+        login: &Login { user: None, port: None, identity: None, known_hosts: None },
+    };
 
     fn folder(pairs: Pairs) -> (TempDir, PathBuf) {
         let dir = tempfile::tempdir().unwrap();

@@ -18,7 +18,7 @@ use crate::{
     runtime::{
         engine::{connector::ssh::SshConnector, status::StatusReader},
         history::known,
-        import::{self, Discovery, Entry},
+        import::{self, Discovery, Entry, ImportError},
     },
 };
 
@@ -40,6 +40,14 @@ pub struct SavedCluster {
     pub verdict: String,
     /// Whether the members answer with the saved files, which the cluster page needs.
     pub can_open: bool,
+}
+
+/// The cluster file that an import's folder already has. Fails if `dir` cannot be a folder.
+pub(crate) fn existing_file(dir: &Path) -> Result<Option<PathBuf>> {
+    let file = path::absolute(dir.join(CLUSTER_FILE))?;
+    let exists =
+        file.try_exists().map_err(|error| ImportError::Io { path: dir.to_owned(), error })?;
+    Ok(exists.then_some(file))
 }
 
 /// A cluster that was found, but is not saved yet.

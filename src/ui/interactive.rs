@@ -4,6 +4,7 @@
 mod backups;
 pub(crate) mod building;
 mod keys;
+mod new_members;
 #[warn(clippy::disallowed_methods)] // pure
 mod next_run;
 mod reload;
@@ -43,7 +44,9 @@ use crate::{
         ssh::{network::Network, ssh_config},
     },
     ui::{
-        screen::{self, Capabilities, Context, Model, OpenedFrom, PageId, RunMode, live},
+        screen::{
+            self, Capabilities, Context, Model, OpenedFrom, PageId, PlanOrigin, RunMode, live,
+        },
         terminal,
     },
 };
@@ -72,7 +75,6 @@ impl SharedLogin {
 pub(crate) type Origin<'a> = Option<(OpenedFrom, Option<&'a SharedLogin>)>;
 
 /// What a run shares with the runs before and after it.
-#[derive(Clone, Copy)]
 struct Session<'a> {
     login: &'a SharedLogin,
     back: Option<OpenedFrom>,
@@ -81,6 +83,7 @@ struct Session<'a> {
     is_unattended: bool,
     last_seen: Option<&'a ClusterState>,
     history: &'a History,
+    plan_origin: Option<Box<PlanOrigin>>,
 }
 
 /// Shows one run after another until the user leaves. Each reads the files again. They share a log,
@@ -103,6 +106,7 @@ pub(crate) fn run_loop(
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
     let mut history = History::default();
+    let mut plan_origin = None;
     let own_login = SharedLogin::new(connector);
     let login = origin.and_then(|(_, login)| login).unwrap_or(&own_login);
     let mut key_offer = KeyOffer::new(login, origin.map(|(page, _)| page));
@@ -128,9 +132,11 @@ pub(crate) fn run_loop(
             is_unattended: false,
             last_seen: last_seen.as_ref(),
             history: &history,
+            plan_origin,
         };
         let preface = std::mem::take(&mut preface);
-        let outcome = run_once(terminal, &loaded, config.clone(), session, &mut log, preface)?;
+        let mut outcome = run_once(terminal, &loaded, config.clone(), session, &mut log, preface)?;
+        plan_origin = outcome.origin.take();
         last_seen.clone_from(&outcome.cluster);
         history.clone_from(&outcome.history);
         if let ControlFlow::Break(action) = next.decide(outcome) {
@@ -173,6 +179,7 @@ pub(crate) fn run_unattended(loaded: &LoadedCluster) -> Result<Exit> {
         is_unattended: true,
         last_seen: None,
         history: &History::default(),
+        plan_origin: None,
     };
     session.edits.add_certificates(loaded, &mut config)?;
 
@@ -205,10 +212,11 @@ fn run_once(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    Session { login, back, edits, opens_drill, is_unattended, last_seen, history }: Session<'_>,
+    session: Session<'_>,
     shared_log: &mut Option<RunLog>,
     preface: Vec<Entry>,
 ) -> Result<terminal::Outcome> {
+    let Session { login, back, edits, opens_drill, is_unattended, .. } = session;
     let now = Timestamp::now();
     set_start_time(&mut config, now);
     let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
@@ -252,8 +260,9 @@ fn run_once(
         capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
         ..cluster_context(loaded, now)
     });
-    model.run.earlier = last_seen.cloned();
-    model.run.history.clone_from(history);
+    model.run.earlier = session.last_seen.cloned();
+    model.run.history.clone_from(session.history);
+    model.inherit(session.plan_origin);
 
     let backend = terminal::RunBackend {
         events,
@@ -310,7 +319,10 @@ fn cluster_context(loaded: &LoadedCluster, now: Timestamp) -> Context {
 /// Keeps a run from beginning new changes, after the user has left its screen with `exit`.
 fn stop_run(terminal: &mut terminal::Session, run: &Run, exit: screen::Exit) -> Result<()> {
     // The run may take a while to stop, unless it only waits at its plan or for the user.
-    if !matches!(exit, screen::Exit::Back | screen::Exit::Check | screen::Exit::Rerun) {
+    if !matches!(
+        exit,
+        screen::Exit::Back | screen::Exit::Check | screen::Exit::Rerun | screen::Exit::Requested
+    ) {
         terminal.release()?;
     }
     run.send(RunCommand::Stop { at_once: exit == screen::Exit::Terminated });

@@ -27,6 +27,7 @@ pub mod operations;
 pub mod other_ca;
 mod page;
 pub mod pages;
+mod plan_origin;
 pub mod predictions;
 pub mod problems;
 pub mod replay;
@@ -47,6 +48,7 @@ pub use self::{
     msg::{Effect, Exit, Msg, ReplaySource},
     navigation::{Destination, breadcrumbs::StepStatus},
     pages::{PageId, Pages},
+    plan_origin::PlanOrigin,
     status_line::status_line,
     update::{follow_replay, update},
     view::view,

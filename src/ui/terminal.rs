@@ -48,7 +48,8 @@ use crate::{
         steps::Request,
     },
     ui::screen::{
-        Appearance, Exit, JobResult, Model, Msg, RunCommand, view, widgets::exit_summary,
+        Appearance, Exit, JobResult, Model, Msg, PlanOrigin, RunCommand, view,
+        widgets::exit_summary,
     },
 };
 
@@ -63,7 +64,7 @@ pub struct RunBackend {
 }
 
 /// How the user left the screen.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct Outcome {
     pub exit: Exit,
     /// `None` if the run had not ended yet.
@@ -74,6 +75,7 @@ pub struct Outcome {
     pub cluster: Option<ClusterState>,
     /// What has happened so far, for the next run to continue.
     pub history: History,
+    pub origin: Option<Box<PlanOrigin>>,
 }
 
 /// Shows a run until the user leaves. The session prints a summary at its end.
@@ -109,6 +111,7 @@ pub fn run_screen_with(
     }
     Ok(Outcome {
         exit,
+        origin: model.take_origin(exit),
         ended: model.run.ended,
         cluster: model.run.last_seen_cluster(),
         history: model.cx.run.history,

@@ -282,6 +282,7 @@ fn tui() -> Vec<Test> {
         operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),
         operator::promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard => installed(3),
         operator::a_changed_host_key_is_shown_as_a_failed_login_with_its_replacement => cluster(3),
+        operator::a_rejected_answer_and_back_from_the_plan_return_to_the_form => cluster(3),
         operator::a_declined_host_key_ends_the_change_and_an_open_page_locks_nothing => installed(3),
         operator::a_cluster_without_tls_is_moved_to_it_in_the_wizard => bare(3),
         operator::etcds_password_is_not_asked_for_again_after_the_import => bare(3),

@@ -95,9 +95,11 @@ fn the_cluster_page_shows_the_last_backup_and_a_failed_one() {
 }
 
 #[test]
-fn enter_saves_or_rehearses_and_shows_progress() {
+fn a_backup_is_saved_or_rehearsed_with_its_progress() {
     snapshot("backups", backups());
     let mut model = backups();
+    assert!((0..5).all(|_| enter(&mut model).is_empty()), "Enter alone rehearses nothing");
+    key(&mut model, KeyCode::Down);
     assert!(matches!(
         enter(&mut model).as_slice(),
         [Effect::Job(Job::Backup(BackupJob::Rehearse(_)))]
@@ -118,7 +120,8 @@ fn enter_saves_or_rehearses_and_shows_progress() {
 #[test]
 fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     let mut model = backups();
-    key(&mut model, KeyCode::Right);
+    enter(&mut model);
+    key(&mut model, KeyCode::End);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Open(_)))]));
     let effects = report(&mut model, BackupReport::Opened(verified()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));

@@ -170,7 +170,12 @@ pub(super) fn connect_page(rules: &str) -> Model {
 }
 
 fn open_edit(model: &mut Model, file: &str, answers: &str) {
-    key(model, KeyCode::Char('a'));
+    if model.page == PageId::Backups {
+        key(model, KeyCode::Up);
+        enter(model);
+    } else {
+        super::letter(model, 'a');
+    }
     assert_eq!(model.page, PageId::Edit, "{}", ui_text(model));
     read_file(model, file);
     type_text(model, answers);
@@ -207,7 +212,7 @@ fn connect_offers_to_admit_the_application_only_behind_a_firewall() {
 fn an_edit_shuts_out_only_the_clients_that_it_names() {
     let with_table = format!("{SAMPLE}[firewall]\nclients = ['10.0.1.1', '10.0.1.2']\n");
     for (file, answers, expected) in [
-        (SAMPLE, "10.0.5.7", "10.0.5.7 10.0.9.0/24"),
+        (SAMPLE, "10.0.5.7\n", "10.0.5.7 10.0.9.0/24"),
         (SAMPLE, "\n10.0.9.0/24", ""),
         (&with_table, "10.0.5.7\t10.0.1.1", "10.0.1.2 10.0.5.7"),
     ] {
@@ -269,7 +274,7 @@ fn prometheus_is_offered_a_metrics_port_and_the_clients_keep_their_rules() {
         ("http://0.0.0.0:9379", "http://0.0.0.0:9379"),
     ] {
         let mut model = prometheus();
-        open_edit(&mut model, &with_metrics(before), "10.0.7.7");
+        open_edit(&mut model, &with_metrics(before), "10.0.7.7\n");
         let file = edited(&mut model);
         assert_eq!(file.etcd.settings["listen-metrics-urls"], after);
         let policy = file.firewall.expect("a table");
@@ -314,10 +319,11 @@ fn the_review_of_a_first_setup_lists_the_backup_timer() {
 }
 
 #[test]
-fn enter_on_an_address_to_add_leads_to_the_plan() {
+fn enter_passes_the_addresses_to_remove_and_leads_to_the_plan() {
     let mut model = monitoring();
+    enter(&mut model);
     let screen = super::ui_text(&model);
-    assert!(screen.contains("▸ Add") && screen.contains("Enter see the plan"), "{screen}");
+    assert!(screen.contains("▸ Remove") && screen.contains("Enter see the plan"), "{screen}");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects[..], [Effect::Job(Job::Edit(_))]));
 }

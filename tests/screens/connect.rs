@@ -19,7 +19,7 @@ use quorate::{
     ui::screen::{Effect, Job, JobError, JobResult, Model, Msg, PageId, update},
 };
 
-use super::{AGREES, key, model_at, snapshot, ui_text, words};
+use super::{AGREES, edits::type_text, key, model_at, snapshot, ui_text, words};
 
 const DAY: i64 = 24 * 60 * 60;
 
@@ -61,13 +61,13 @@ pub(super) fn page() -> Model {
 
 pub(super) fn naming() -> Model {
     let mut model = page();
-    key(&mut model, KeyCode::Right);
-    "queue".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
+    type_text(&mut model, "\t\t\nqueue");
     model
 }
 
-/// Presses Enter, and returns the client that the page asks for.
+/// Presses Enter, confirms, and returns the client that the page asks for.
 pub(super) fn submit(model: &mut Model) -> Client {
+    type_text(model, "\nyes");
     let effects = press(model, KeyCode::Enter);
     let client = effects.into_iter().find_map(|effect| match effect {
         Effect::Job(Job::Connect(client)) => Some(client),
@@ -149,6 +149,14 @@ fn every_application_shows_where_its_files_go() {
     assert_eq!(issued, Application::all().count() + 1, "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Cluster);
+}
+
+#[test]
+fn enter_alone_issues_no_key() {
+    for mut model in [page(), naming()] {
+        assert!((0..5).all(|_| press(&mut model, KeyCode::Enter).is_empty()));
+        assert!(ui_text(&model).contains("Connect this application?"), "{}", ui_text(&model));
+    }
 }
 
 #[test]

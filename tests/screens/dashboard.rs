@@ -268,7 +268,7 @@ fn after_the_loss_of_all_data_backups_shows_the_outage_and_selects_the_newest_re
     assert_eq!(scene.model.page, PageId::Backups);
     assert_shows(
         &scene.model,
-        &[" NO QUORUM ", "[Restore]", "/new.db"],
+        &[" NO QUORUM ", "▸ Restore", "/new.db"],
         &["HEALTHY", "▸ Back up now"],
     );
 }

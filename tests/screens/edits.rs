@@ -5,21 +5,25 @@ use std::path::Path;
 use crossterm::event::KeyCode;
 use quorate::{
     app::edits::{ClusterFile, EditJob, EditReport},
-    event::{Finding, Severity},
+    event::{Ended, Finding, RunEvent, Severity},
     logic::{
         findings::{Key, found, values},
         record::Record,
         spec::Spec,
         steps::Operation,
     },
+    runtime::ssh::prompt::Prompt,
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
-        RunCommand, edits::EditKind, update,
+        RunCommand,
+        edits::{EditKind, NewMember, NewMemberError},
+        update,
     },
 };
 
 use super::{
-    FOREIGN_DATA, HEALTHY, NO_PACKAGES, changes::changes, key, model_at, snapshot, ui_text,
+    FOREIGN_DATA, HEALTHY, NO_PACKAGES, changes::changes, key, model_at, operations::emit,
+    snapshot, ui_text, words,
 };
 
 const SAMPLE: &str = include_str!("../fixtures/cluster.toml");
@@ -47,7 +51,7 @@ pub(super) fn read_file(model: &mut Model, text: &str) {
     update(model, Msg::Done(JobResult::Edit(Ok(EditReport::Read(Box::new(file))))));
 }
 
-fn menu() -> Model {
+pub(super) fn menu() -> Model {
     let mut model = changes();
     (model.capabilities.edit, model.capabilities.backups) = (true, true);
     model
@@ -69,7 +73,7 @@ fn answered(kind: EditKind, answers: &str) -> Model {
 fn an_older_copy_of_the_cluster_file_is_not_edited() {
     for position in 0..EditKind::ALL.len() {
         let mut model = menu();
-        super::operations::emit(&mut model, found(Key::OLDER_FILE, None, values!()));
+        emit(&mut model, found(Key::OLDER_FILE, None, values!()));
         (0..position).for_each(|_| key(&mut model, KeyCode::Down));
         assert!(enter(&mut model).is_empty() && enter(&mut model).is_empty(), "no job");
         assert!(ui_text(&model).contains("This cluster file is older"), "{}", ui_text(&model));
@@ -79,7 +83,174 @@ fn an_older_copy_of_the_cluster_file_is_not_edited() {
 }
 
 pub(super) fn adding() -> Model {
-    answered(EditKind::AddMember, "\n192.0.2.37")
+    answered(EditKind::AddMember, "192.0.2.37")
+}
+
+pub(super) fn upgrading() -> Model {
+    answered(EditKind::Upgrade, "")
+}
+
+/// Submits the machines, and lets each login find this host name. A DNS name leads to 192.0.2.99.
+fn log_in(model: &mut Model, host_name: Result<&str, NewMemberError>) -> Vec<Effect> {
+    let result = login_result(model, host_name);
+    update(model, result)
+}
+
+fn login_result(model: &mut Model, host_name: Result<&str, NewMemberError>) -> Msg {
+    let machines = enter(model).into_iter().find_map(|effect| match effect {
+        Effect::Job(Job::FindMembers(machines)) => Some(machines),
+        _ => None,
+    });
+    let machines = machines.ok_or_else(|| ui_text(model)).expect("a login");
+    let result = host_name.map(|name| {
+        let members = machines.iter().map(|machine| NewMember {
+            host_name: name.parse().ok(),
+            address: machine.address.unwrap_or("192.0.2.99".parse().expect("an address")),
+            ssh_host: machine.ssh_host(),
+            login: machine.login.clone(),
+        });
+        members.collect()
+    });
+    Msg::Done(JobResult::MembersFound { machines, result })
+}
+
+#[track_caller]
+fn assert_shows(model: &Model, text: &str) {
+    assert!(words(&ui_text(model)).contains(text), "{text}\n{}", ui_text(model));
+}
+
+/// Does what the front end does when `effects` close the screen, and `next` follows.
+fn switch(mut model: Model, effects: &[Effect], mut next: Model) -> Model {
+    let exit = effects.iter().find_map(|effect| match effect {
+        Effect::Exit(exit) => Some(*exit),
+        _ => None,
+    });
+    let exit = exit.expect("the screen closes");
+    next.capabilities = model.capabilities;
+    next.capabilities.back =
+        (exit == Exit::Requested).then_some(OpenedFrom::Cluster { in_wizard: false });
+    next.inherit(model.take_origin(exit));
+    next
+}
+
+/// The run that plans a new setting, after `ms` milliseconds.
+fn plan_of_setting(answers: &str, ms: u64) -> Model {
+    let mut form = answered(EditKind::Setting, answers);
+    let effects = update(&mut form, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
+    switch(form, &effects, model_at(NO_PACKAGES, ms))
+}
+
+#[test]
+fn back_from_a_plan_returns_to_the_filled_form_while_the_cluster_is_checked() {
+    let mut plan = plan_of_setting("max-wals\n7\n", 500);
+    assert_eq!(plan.page, PageId::Review);
+    let effects = update(&mut plan, Msg::Key(KeyCode::Esc.into()));
+    let mut model = switch(plan, &effects, Model::default());
+    type_text(&mut model, "0");
+    for line in super::AGREES.lines() {
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+        assert_shows(&model, "Setting max-wals ▸ Value 70");
+    }
+
+    key(&mut model, KeyCode::Esc);
+    assert_shows(&model, "▸ Change a setting");
+    for code in [KeyCode::Up, KeyCode::Enter, KeyCode::Esc, KeyCode::Down, KeyCode::Enter] {
+        key(&mut model, code);
+    }
+    assert_shows(&model, "▸ Setting max-wals Value 70");
+}
+
+#[test]
+fn a_plan_that_has_started_does_not_lead_back_to_its_form() {
+    let mut plan = plan_of_setting("max-wals\n7\n", 500);
+    emit(&mut plan, RunEvent::Went);
+    assert!(plan.take_origin(Exit::Back).is_none());
+}
+
+pub(super) fn rejected(flag: &str, value: &str, message: &str) -> Model {
+    let mut plan = plan_of_setting(&format!("{flag}\n{value}\n"), 0);
+    let values = values!(flag = flag, value = value, version = "3.4.23");
+    let mut refusal = found(Key::REJECTED_SETTING, None, values);
+    refusal.evidence.push(message.to_owned());
+    emit(&mut plan, refusal);
+    let verdict = Record::new(1, RunEvent::Judged { ended: Ended::Refused });
+    let effects = update(&mut plan, Msg::Run(Box::new(verdict)));
+
+    let mut model = switch(plan, &effects, model_at(super::AGREES, u64::MAX));
+    read_file(&mut model, SAMPLE);
+    model
+}
+
+#[test]
+fn a_setting_that_etcd_rejects_is_an_error_under_its_field() {
+    snapshot("edit-rejected", rejected("quota-backend-bytes", "4G", "parse error"));
+    for (flag, value, message, field, advice) in [
+        ("quota-backend-bytes", "4G", "parse error", "Value 4G", "4294967296"),
+        ("heartbeat-interval", "200ms", "parse error", "Value 200ms", "Give milliseconds"),
+        ("max-walls", "7", "flag provided but not defined", "Setting max-walls", "no setting of"),
+    ] {
+        let model = rejected(flag, value, message);
+        assert_shows(&model, &format!("▸ {field} ✗ etcd 3.4.23 does not accept"));
+        assert_shows(&model, advice);
+    }
+}
+
+#[test]
+fn a_declined_host_key_returns_to_the_form_with_a_message() {
+    let mut model = adding();
+    assert!(log_in(&mut model, Err(NewMemberError::DeclinedKey("n6".to_owned()))).is_empty());
+    assert_shows(&model, "✗ The host key of n6 was not accepted");
+    assert_shows(&model, "▸ 192.0.2.37");
+
+    let mut plan = plan_of_setting("max-wals\n7\n", 0);
+    let [host, key_type, fingerprint] = ["n2", "ssh-ed25519", "SHA256:x"].map(str::to_owned);
+    let prompt = Prompt::HostKey { host, address: None, key_type, fingerprint, replaces: None };
+    update(&mut plan, Msg::Prompt { id: 0, prompt });
+    let effects = enter(&mut plan);
+    let model = switch(plan, &effects, Model::default());
+    assert_shows(&model, "▸ Value 7 ✗ The host key of n2 was not accepted");
+}
+
+#[test]
+fn a_new_member_is_one_line_and_has_its_machines_name_unless_it_is_given_one() {
+    for (typed, host_name, entry) in [
+        ("192.0.2.37", "db6", "name = db6 address = 192.0.2.37"),
+        ("192.0.2.37", "icc-etcd-1", "name = member-6 address = 192.0.2.37"),
+        ("queen 192.0.2.37", "db6", "name = queen address = 192.0.2.37"),
+        ("192.0.2.37\tqueen", "db6", "name = queen address = 192.0.2.37"),
+        (
+            "jo@192.0.2.37:2222",
+            "db6",
+            "name = db6 address = 192.0.2.37 ssh_user = jo ssh_port = 2222",
+        ),
+        ("qa.example.org", "", "name = qa address = 192.0.2.99 ssh_host = qa.example.org"),
+        ("192.0.2.7\t\t192.0.2.37", "db6", "name = db6 address = 192.0.2.37 ssh_host = 192.0.2.7"),
+    ] {
+        let effects = log_in(&mut answered(EditKind::AddMember, typed), Ok(host_name));
+        let added = written(&effects).1.strip_prefix(SAMPLE).expect("the old text stays");
+        assert_eq!(words(added), format!("[[members]] {entry}"), "{typed}");
+    }
+}
+
+#[test]
+fn a_login_leads_to_no_plan_once_the_user_has_typed_or_left() {
+    for code in [KeyCode::Backspace, KeyCode::Esc] {
+        let mut model = adding();
+        let result = login_result(&mut model, Ok("db6"));
+        assert!(matches!(update(&mut model, Msg::Key(code.into()))[..], [Effect::CancelLogins]));
+        assert!(update(&mut model, result).is_empty());
+    }
+}
+
+#[test]
+fn text_that_is_typed_before_the_file_is_read_stays_and_tab_completes_the_release() {
+    let mut model = menu();
+    (0..2).for_each(|_| key(&mut model, KeyCode::Down));
+    type_text(&mut model, "\n3.5.30\n/sr");
+    read_file(&mut model, SAMPLE);
+    assert_shows(&model, "Version 3.5.30");
+    let effects = update(&mut model, Msg::Key(KeyCode::Tab.into()));
+    assert!(matches!(&effects[..], [Effect::Job(Job::CompletePath { prefix })] if prefix == "/sr"));
 }
 
 pub(super) fn unreadable() -> Model {
@@ -103,8 +274,9 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
     snapshot("changes-all", menu());
     snapshot("edit-add", adding());
     for (kind, answers, line) in [
-        (EditKind::AddMember, "\n192.0.2.37", "+ name = \"icc-etcd-6\""),
-        (EditKind::AddMember, "queen\n192.0.2.37", "+ name = \"queen\""),
+        (EditKind::Setting, "snapshot-count=5000\n", "+ snapshot-count = 5000"),
+        (EditKind::Setting, "--snapshot-count 5000\n", "+ snapshot-count = 5000"),
+        (EditKind::Setting, "log-level = \"warn\"\n", "+ log-level = \"warn\""),
         (EditKind::RemoveMember, "icc-etcd-2", "- address = \"192.0.2.33\""),
         (EditKind::Upgrade, "\n", "+ version = \"3.5.36\""),
         (EditKind::Setting, "ETCD_SNAPSHOT_COUNT\n5000", "+ snapshot-count = 5000"),
@@ -118,7 +290,7 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
             panic!("no job on\n{}", ui_text(&model));
         };
         assert_eq!((before.as_str(), after.contains(&line[2..])), (SAMPLE, line.starts_with('+')));
-        assert_eq!(new_member.is_some(), kind == EditKind::AddMember);
+        assert_eq!(*new_member, None);
         assert!(enter(&mut model).is_empty(), "one job at a time");
         let effects = update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
@@ -134,20 +306,20 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
 #[test]
 fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
     for (kind, answers, message) in [
-        (EditKind::AddMember, "\n", "The address is empty"),
-        (EditKind::AddMember, "\n192.0.2.32", "192.0.2.32 is already used"),
-        (EditKind::AddMember, "a\"b\n192.0.2.37", "contains '\"'"),
+        (EditKind::AddMember, "", "Type the machine's name or address."),
+        (EditKind::AddMember, "192.0.2.32", "192.0.2.32 is already used"),
+        (EditKind::AddMember, "192.0.2.37\ta\"b", "contains '\"'"),
         (EditKind::RemoveMember, "", "Type the name of the member to remove."),
         (EditKind::RemoveMember, "icc-etcd-9", "The cluster has no member icc-etcd-9."),
         (EditKind::Upgrade, "3.6\n", "is not an etcd release"),
         (EditKind::Setting, "\n1", "Type the setting's name."),
         (EditKind::Setting, "max-wals\n", "the file does not set max-wals"),
-        (EditKind::Setting, "data-dir\n/srv", "use data_dir"),
+        (EditKind::Setting, "data-dir", "use data_dir"),
         (EditKind::Renew, "0", "Type a number of days from 1 to 3650."),
     ] {
         let mut model = answered(kind, answers);
         assert!(enter(&mut model).is_empty(), "{answers}");
-        assert!(ui_text(&model).contains(message), "{message}\n{}", ui_text(&model));
+        assert_shows(&model, &words(message));
         assert!(update(&mut model, Msg::Key(KeyCode::Esc.into())).is_empty());
         assert_eq!(model.page, PageId::Changes);
     }
@@ -156,14 +328,12 @@ fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
 #[test]
 fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
     let mut model = adding();
-    enter(&mut model);
+    log_in(&mut model, Ok("n6"));
     let effects =
         update(&mut model, Msg::Done(JobResult::Edit(Err(JobError::new("it was changed")))));
     assert!(matches!(effects[..], [Effect::Job(Job::Edit(EditJob::Read))]));
     read_file(&mut model, &format!("# newer\n{SAMPLE}"));
     assert!(ui_text(&model).contains("✗ It was changed."));
-    key(&mut model, KeyCode::Up);
-    type_text(&mut model, "n6\n");
     let effects = enter(&mut model);
     let [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] = effects.as_slice() else {
         panic!("a job")
@@ -322,11 +492,12 @@ fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
 fn two_members_are_added_with_one_plan_or_not_at_all() {
     let report = |model: &mut Model, report| update(model, Msg::Done(JobResult::Edit(report)));
     for has_failed in [false, true] {
-        let mut model = answered(EditKind::AddMember, "\n192.0.2.37, 192.0.2.38");
-        let (first, second) = (enter(&mut model), report(&mut model, Ok(EditReport::Done)));
+        let mut model = answered(EditKind::AddMember, "192.0.2.37, 192.0.2.38");
+        let (first, second) =
+            (log_in(&mut model, Ok("icc-etcd-6")), report(&mut model, Ok(EditReport::Done)));
         let (first, second) = (written(&first), written(&second));
         assert_eq!((first.0, first.2), (SAMPLE, Some("icc-etcd-6")));
-        assert_eq!((second.0, second.2), (first.1, Some("icc-etcd-7")));
+        assert_eq!((second.0, second.2), (first.1, Some("member-7")));
         assert!(second.1.contains("192.0.2.38"));
         if has_failed {
             let undo = report(&mut model, Err(JobError::new("no certificate")));

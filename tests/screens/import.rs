@@ -36,10 +36,10 @@ fn job(model: &mut Model) -> ImportJob {
 
 pub(super) fn found() -> Model {
     let mut model = asking();
-    type_text(&mut model, "jo@n1\nprod");
+    type_text(&mut model, "jo@n1:2222\nprod");
     assert_eq!(
         job(&mut model),
-        ImportJob::Discover { login: "jo@n1".into(), folder: "prod".into() }
+        ImportJob::Discover { machine: "jo@n1:2222".into(), folder: "prod".into() }
     );
     assert!(enter(&mut model).is_empty(), "one job at a time");
     let found = FoundCluster {
@@ -53,17 +53,17 @@ pub(super) fn found() -> Model {
 }
 
 #[test]
-fn keys_are_copied_only_if_the_user_chooses_that() {
+fn the_default_copies_the_keys_that_the_cluster_page_needs() {
     snapshot("import", asking());
     snapshot("import-found", found());
-    assert_eq!(job(&mut found()), ImportJob::Save { copy_keys: false });
+    assert_eq!(job(&mut found()), ImportJob::Save { copy_keys: true });
     let mut model = found();
     key(&mut model, KeyCode::Down);
-    assert_eq!(job(&mut model), ImportJob::Save { copy_keys: true });
+    assert_eq!(job(&mut model), ImportJob::Save { copy_keys: false });
 }
 
 #[test]
-fn a_failure_keeps_the_answers() {
+fn after_a_failure_the_machine_is_corrected_and_back_forgets_nothing() {
     let mut model = asking();
     type_text(&mut model, "n1\n");
     job(&mut model);
@@ -74,28 +74,64 @@ fn a_failure_keeps_the_answers() {
         )))),
     );
     assert!(ui_text(&model).contains("✗ No etcd is running on n1."));
+    key(&mut model, KeyCode::Backspace);
+    type_text(&mut model, "2");
+    key(&mut model, KeyCode::Esc);
+    assert_eq!(model.page, PageId::Welcome);
+    type_text(&mut model, "\n\n");
     assert_eq!(
         job(&mut model),
-        ImportJob::Discover { login: "n1".into(), folder: "./etcd".into() }
+        ImportJob::Discover { machine: "n2".into(), folder: "./etcd".into() }
     );
+}
+
+fn report(model: &mut Model, report: ImportReport) -> Vec<Effect> {
+    update(model, Msg::Done(JobResult::Import(report)))
+}
+
+pub(super) fn saved(can_open: bool) -> Model {
+    let mut model = found();
+    job(&mut model);
+    let saved = SavedCluster {
+        file: "/prod/cluster.toml".into(),
+        verdict: "`backup` works.".into(),
+        can_open,
+    };
+    let effects = report(&mut model, ImportReport::Saved(saved));
+    assert_eq!(matches!(effects[..], [.., Effect::Exit(Exit::MenuChoice)]), can_open);
+    model
 }
 
 #[test]
 fn the_cluster_page_opens_only_if_the_members_answer() {
-    for can_open in [false, true] {
-        let mut model = found();
-        let saved = SavedCluster {
-            file: "/prod/cluster.toml".into(),
-            verdict: "`backup` works.".into(),
-            can_open,
-        };
-        update(&mut model, Msg::Done(JobResult::Import(ImportReport::Saved(saved))));
-        assert!(ui_text(&model).contains("`backup` works."));
-        assert_eq!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::MenuChoice)]), can_open);
-        assert_eq!(
-            model.menu_choice,
-            can_open.then(|| MenuItem::Imported("/prod/cluster.toml".into()))
-        );
-        assert_eq!(model.page == PageId::Welcome, can_open);
-    }
+    let model = saved(true);
+    assert_eq!(model.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
+    assert_eq!(model.page, PageId::Welcome);
+
+    let mut model = saved(false);
+    assert!(ui_text(&model).contains("`backup` works."));
+    enter(&mut model);
+    assert_eq!((model.page, &model.menu_choice), (PageId::Welcome, &None));
+}
+
+pub(super) fn existing() -> Model {
+    let mut model = asking();
+    type_text(&mut model, "n1\nprod\n");
+    let name = "prod".parse().expect("a name");
+    report(&mut model, ImportReport::Exists { name, file: "/prod/cluster.toml".into() });
+    model
+}
+
+#[test]
+fn a_folder_that_has_a_cluster_is_opened_or_exchanged() {
+    snapshot("import-exists", existing());
+    let mut model = existing();
+    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::MenuChoice)]));
+    assert_eq!(model.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
+
+    let mut model = existing();
+    type_text(&mut model, "no\nqa");
+    let effects = update(&mut model, Msg::Key(KeyCode::Tab.into()));
+    assert!(matches!(effects[..], [Effect::Job(Job::CompletePath { .. })]));
+    assert_eq!(job(&mut model), ImportJob::Discover { machine: "n1".into(), folder: "qa".into() });
 }

@@ -63,10 +63,10 @@ fn a_click_selects_an_entry_on_every_page_that_has_some() {
         (PageId::Drill, "End the drill", "▸ End the drill"),
         (PageId::Exercises, "Predictions", "├ Predictions"),
         (PageId::Changes, "Restart", "▸ Restart"),
-        (PageId::Backups, " MB  ", "[Rehearse]"),
+        (PageId::Backups, " MB  ", "Enter rehearse"),
         (PageId::Connect, "APISIX", "▸ APISIX"),
-        (PageId::Edit, "Name  ", "▸ Name"),
-        (PageId::Import, "Copy the keys and", "▸ Copy the keys"),
+        (PageId::Edit, "Release from", "▸ Release from"),
+        (PageId::Import, "Save without", "▸ Save without"),
     ] {
         let mut model = page_states(page).remove(0);
         model.overlay = None;

@@ -116,10 +116,17 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             model_at(AGREES, end),
         ],
         PageId::Exercises => vec![exercises::page()],
-        PageId::Changes => vec![changes()],
+        PageId::Changes => vec![edits::menu(), changes()],
         PageId::Connect => vec![connect::page(), connect::naming(), clients::connect_page("")],
-        PageId::Edit => vec![edits::adding(), clients::monitoring()],
-        PageId::Import => vec![import::found(), import::asking()],
+        PageId::Edit => vec![
+            edits::upgrading(),
+            edits::adding(),
+            edits::rejected("max-wals", "x", ""),
+            clients::monitoring(),
+        ],
+        PageId::Import => {
+            vec![import::found(), import::asking(), import::existing(), import::saved(false)]
+        }
         PageId::Unreadable => vec![edits::unreadable()],
         PageId::Disposable => vec![disposable()],
         PageId::Keys => vec![missing_key()],

@@ -10,10 +10,14 @@ use color_eyre::eyre::Result;
 use serde_json::json;
 
 use crate::{
-    app::{self, Exit, importing::PendingImport},
+    app::{
+        self, Exit,
+        importing::{self, PendingImport},
+    },
     base::input_file::{self, FileKind},
     cli::{args::GlobalArgs, error::usage_error, output::print_note, stream},
     cluster::Login,
+    logic::script::quote,
     runtime::{engine::connector::ssh::SshConnector, import::Entry},
     ui::plain::{ask, lines::Paint},
 };
@@ -21,7 +25,7 @@ use crate::{
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
     /// Any machine of the cluster whose member is up
-    #[arg(value_name = "[USER@]HOST")]
+    #[arg(value_name = "[USER@]HOST[:PORT]")]
     pub host: String,
     /// The folder for the cluster file; its name becomes the cluster's
     #[arg(long, value_name = "DIR")]
@@ -57,9 +61,23 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     check_file(args.known_hosts.as_deref(), FileKind::KNOWN_HOSTS)?;
 
     let mut entry = Entry::parse(&args.host).map_err(app::Error::from)?;
-    entry.login.port = args.port;
-    entry.login.identity = args.identity.as_ref().map(path::absolute).transpose()?;
+    entry.login.port = args.port.or(entry.login.port);
+    if let Some(identity) = &args.identity {
+        entry.login.identity = Some(path::absolute(identity)?);
+    }
     entry.login.known_hosts = args.known_hosts.as_ref().map(path::absolute).transpose()?;
+
+    // The same import can be repeated to add the keys, so a cluster file is no error yet.
+    if importing::existing_file(&args.into)?.is_some() {
+        let folder = args.into.join("").display().to_string();
+        let note = format!(
+            "{folder} already has a cluster file, which the import does not replace. To open that \
+             cluster: quorate {}",
+            quote(&folder)
+        );
+        print_note(global, &note)?;
+    }
+
     let ssh = SshConnector::new(Login::default(), global.prompter(), args.accept_new_host_keys);
     let import = PendingImport::discover(&ssh, &entry, &args.into)?;
 

@@ -3,7 +3,7 @@
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, TableLike, Value};
 
 use super::{FileError, Problem, etcd::flag_name};
-use crate::cluster::TlsPaths;
+use crate::cluster::{Login, TlsPaths};
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
@@ -15,6 +15,7 @@ pub(crate) enum Edit<'a> {
         name: &'a str,
         address: &'a str,
         ssh_host: &'a str,
+        login: &'a Login,
     },
     RemoveMember(&'a str),
     Certificates(&'a TlsPaths),
@@ -69,12 +70,20 @@ impl Edit<'_> {
     fn apply_to_document(self, document: &mut DocumentMut) -> Option<()> {
         let root = document.as_table_mut();
         match self {
-            Self::AddMember { name, address, ssh_host } => {
-                let mut keys = vec![("name", name), ("address", address)];
-                if !ssh_host.is_empty() {
-                    keys.push(("ssh_host", ssh_host));
-                }
-                add_member(root, keys.into_iter())
+            Self::AddMember { name, address, ssh_host, login } => {
+                let keys = [
+                    ("name", Some(name.into())),
+                    ("address", Some(address.into())),
+                    ("ssh_host", (!ssh_host.is_empty()).then(|| ssh_host.into())),
+                    ("ssh_user", login.user.as_deref().map(Value::from)),
+                    ("ssh_port", login.port.map(|port| i64::from(port).into())),
+                    (
+                        "ssh_identity",
+                        login.identity.as_ref().map(|key| key.display().to_string().into()),
+                    ),
+                ];
+                let keys = keys.into_iter().filter_map(|(key, value)| Some((key, value?)));
+                add_member(root, keys.collect())
             }
             Self::RemoveMember(name) => remove_member(document, name),
             Self::Certificates(paths) => set_certificates(root, paths),
@@ -103,8 +112,7 @@ pub(crate) fn list_items(list: &str) -> impl Iterator<Item = &str> {
     list.split(|c: char| c == ',' || c.is_whitespace()).filter(|item| !item.is_empty())
 }
 
-fn add_member<'a>(root: &mut Table, keys: impl Iterator<Item = (&'a str, &'a str)>) -> Option<()> {
-    let member: InlineTable = keys.collect();
+fn add_member(root: &mut Table, member: InlineTable) -> Option<()> {
     match root.get_mut("members")? {
         Item::ArrayOfTables(members) => members.push(member.into_table()),
         inline => {
@@ -331,7 +339,12 @@ mod tests {
     const SAMPLE: &str = include_str!("../../../tests/fixtures/cluster.toml");
     const HEAD: &str = "version = 1\nname = \"a\"\ntoken = \"t\"\n\
                         tls = { ca = \"c\", cert = \"c\", key = \"k\" }\n";
-    const ADD: Edit<'_> = Edit::AddMember { name: "n9", address: "10.0.0.9", ssh_host: "" };
+    const ADD: Edit<'_> = Edit::AddMember {
+        name: "n9",
+        address: "10.0.0.9",
+        ssh_host: "",
+        login: &Login { user: None, port: None, identity: None, known_hosts: None },
+    };
     const ADDED: &str = "\n[[members]]\nname = \"n9\"\naddress = \"10.0.0.9\"\n";
 
     fn edited(text: &str, edit: Edit<'_>) -> String {

@@ -66,6 +66,8 @@ pub struct ClientStatus {
     pub problem: Option<Problem>,
     /// The old CA that the members have to keep accepting for this client, as PEM.
     pub kept_ca: Option<String>,
+    /// When the client's certificate expires, if it has one.
+    pub expires_unix: Option<i64>,
     /// No member of the cluster file listens at any address in the client's settings.
     knows_no_member: bool,
     /// The cluster file has an address that the client's settings lack. `connect` tests every address.
@@ -111,6 +113,7 @@ impl ClientStatus {
             client: connection.client.clone(),
             problem,
             kept_ca,
+            expires_unix: connection.expires_unix,
             knows_no_member,
             lacks_address: !way_in.hosts.is_empty() && !required.hosts.is_subset(&way_in.hosts),
             can_move_in_stages: way_in.hosts.len() > 1,

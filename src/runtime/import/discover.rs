@@ -1,6 +1,6 @@
 //! Surveys the first machine, and then the machines in its etcd's member list.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path};
 
 use openssl::asn1::Asn1Time;
 
@@ -12,11 +12,10 @@ use super::{
 };
 use crate::{
     base::parallel::in_parallel,
-    cluster::{
-        Address, ClusterName, Login, Member, file::flag_name, member::check_host, url::host_of,
-    },
+    cluster::{Address, ClusterName, Login, Member, file::flag_name, url::host_of},
     event::observation::KnownMember,
     logic::{
+        machine_list::{Machine, parse_machine},
         script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
             self, Facts,
@@ -33,7 +32,10 @@ use crate::{
             Connector, connector::ssh::SshConnector, etcd::discover::query_on_node, exec::run_one,
             observe,
         },
-        ssh::{Cancel, Host, ssh_config::Settings},
+        ssh::{
+            Cancel, Host,
+            ssh_config::{Settings, expand_tilde},
+        },
     },
 };
 
@@ -52,19 +54,15 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Parses `HOST` or `USER@HOST`.
+    /// Reads one machine, as the wizard does. Its member list has the name and the address.
     ///
     /// # Errors
-    /// If either part is invalid.
+    /// If the text does not describe exactly one machine.
     pub fn parse(text: &str) -> Result<Self, ImportError> {
-        let (user, host) = text.trim().rsplit_once('@').unwrap_or(("", text.trim()));
-        let login = Login::of(user).map_err(|why| ImportError::Login(format!("the user {why}")))?;
-        let why = match check_host(host) {
-            _ if host.is_empty() => "is missing".to_owned(),
-            Err(error) => error.problem(),
-            Ok(()) => return Ok(Self { host: host.to_owned(), login }),
-        };
-        Err(ImportError::Login(format!("the host {why}")))
+        let Machine { host, login, .. } = parse_machine(text).map_err(ImportError::Login)?;
+        let identity = login.identity.map(|file| expand_tilde(&file.to_string_lossy()));
+        let identity = identity.map(|file| path::absolute(&file).unwrap_or(file));
+        Ok(Self { host, login: Login { identity, ..login } })
     }
 
     /// A stand-in for the machine's member, for the first login.

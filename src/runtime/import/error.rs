@@ -7,7 +7,8 @@ use crate::{cluster::MemberName, pki::WriteError, runtime::fetch::FetchError};
 /// Messages follow "failed to import the cluster: ".
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    #[error("{0}; use HOST or USER@HOST")]
+    /// The reason is a sentence.
+    #[error("name one machine, as [USER@]HOST[:PORT]. {0}")]
     Login(String),
     #[error("{host}: {reason}")]
     Host { host: String, reason: String },

@@ -230,17 +230,23 @@ fn any_name_becomes_a_label_and_never_a_path() {
 }
 
 #[test]
-fn a_login_is_a_host_with_an_optional_user() {
-    let entry = Entry::parse(" jo@n1.lab ").unwrap();
-    assert_eq!((entry.host.as_str(), entry.login.user.as_deref()), ("n1.lab", Some("jo")));
-    for (text, why) in [
-        ("", "the host is missing"),
-        ("-oProxyCommand=x", "the host starts with '-'"),
-        ("192.0.2.1:22", "the host has a port"),
-        ("n1;n2", "the host contains ';'"),
-        ("j o@n1", "the user \"j o\""),
+fn the_first_machine_is_one_line_as_for_ssh() {
+    for (text, host, user, port) in [
+        (" jo@n1.lab ", "n1.lab", Some("jo"), None),
+        ("192.0.2.1:2222", "192.0.2.1", None, Some(2222)),
+        ("ssh -p 2222 jo@n1", "n1", Some("jo"), Some(2222)),
+        ("n1 192.0.2.1", "192.0.2.1", None, None),
+        ("2001:db8::1", "2001:db8::1", None, None),
+        ("127.0.0.1", "127.0.0.1", None, None),
+        ("localhost", "localhost", None, None),
+        ("My_Alias", "My_Alias", None, None),
+        ("jo@corp.example@n1", "n1", Some("jo@corp.example"), None),
     ] {
-        assert!(Entry::parse(text).unwrap_err().to_string().starts_with(why), "{text}");
+        let Entry { host: parsed, login } = Entry::parse(text).expect(text);
+        assert_eq!((parsed.as_str(), login.user.as_deref(), login.port), (host, user, port));
+    }
+    for text in ["", "-oProxyCommand=x", "n1:0", "n1;n2", "j o@n1"] {
+        assert!(matches!(Entry::parse(text), Err(ImportError::Login(_))), "{text}");
     }
 }
 

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, mpsc::Sender},
 };
 
-use super::{backups, replay::default_options};
+use super::{backups, new_members, replay::default_options};
 use crate::{
     app::{
         Result, applications, artifacts,
@@ -18,6 +18,7 @@ use crate::{
         recordings,
         report_file::{self, SavedReport},
         run::Run,
+        user_files::completion::complete,
     },
     base::parallel::in_parallel,
     event::Intent,
@@ -200,7 +201,7 @@ impl Services for RunServices {
     fn run(
         &self,
         job: Job,
-        _: &Cancel,
+        cancel: &Cancel,
         progress: &mut dyn FnMut(JobProgress),
     ) -> Option<JobResult> {
         Some(match job {
@@ -226,6 +227,15 @@ impl Services for RunServices {
                 JobResult::Backup(Box::new(report))
             }
             Job::Edit(job) => JobResult::Edit(self.edits.run(job).map_err(JobError::new)),
+            Job::FindMembers(machines) => {
+                let find =
+                    |machine| new_members::find(&self.loaded, machine, &self.connector, cancel);
+                let result = machines.iter().map(find).collect();
+                (!cancel.is_cancelled()).then_some(JobResult::MembersFound { machines, result })?
+            }
+            Job::CompletePath { prefix } => {
+                JobResult::PathCompleted { completion: complete(&prefix), prefix }
+            }
             Job::FindOtherCa(node) => {
                 let connector = self.connector.non_interactive();
                 let offer =
@@ -253,7 +263,6 @@ impl Services for RunServices {
             | Job::Save { .. }
             | Job::ReadFolder(_)
             | Job::SearchNodes(_)
-            | Job::CompletePath { .. }
             | Job::WriteCsrs { .. }
             | Job::Import(_) => return None,
         })

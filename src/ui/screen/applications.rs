@@ -70,3 +70,16 @@ pub(crate) fn diagnoses(cx: &Context) -> impl Iterator<Item = Diagnosis> {
 pub(crate) fn are_checked(cx: &Context) -> bool {
     cx.applications.statuses.is_some()
 }
+
+/// The dialog that comes before any of the client's files is written.
+pub(crate) fn question(client: &Client, needs_key: bool) -> (&'static str, Vec<String>) {
+    let text = if needs_key {
+        format!(
+            "{client} gets its settings and a private key, unless its key is still good. Anyone \
+             with that key can connect to the cluster."
+        )
+    } else {
+        format!("{client} gets its settings. It needs no private key.")
+    };
+    ("Connect this application?", vec![text])
+}

@@ -75,3 +75,10 @@ pub fn listing(cx: &Context) -> Option<(&BackupStatus, i64)> {
 pub(crate) fn policy(cx: &Context) -> Option<&crate::cluster::backup::BackupPolicy> {
     cx.spec.as_ref()?.etcd.backup.as_ref()
 }
+
+/// The dialog that Enter on a backup opens.
+pub(crate) fn question() -> (&'static str, Vec<String>) {
+    let text = "A rehearsal restores it into a scratch etcd on one node, and leaves the cluster \
+                alone. A restore first shows its plan, and what would be lost.";
+    ("Rehearse or restore this backup?", vec![text.to_owned()])
+}

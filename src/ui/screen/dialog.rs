@@ -20,8 +20,7 @@ use crate::{
     app::confirmation::{self, Confirmation},
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
-    logic::machine_list::MachineList,
-    logic::training::exercise::Exercise,
+    logic::{connect::Client, machine_list::MachineList, steps::backup::status::BackupEntry, training::exercise::Exercise},
     runtime::{
         fetch::offer::Offer,
         ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
@@ -90,6 +89,10 @@ pub enum DialogKind {
     OtherCa(Box<Offer>),
     /// Confirms replacing the CA in the cluster's folder.
     NewCa,
+    /// Confirms writing an application's files, which can include a new private key.
+    Connect { client: Client, needs_key: bool },
+    /// Asks what to do with a backup.
+    Backup(BackupEntry),
     /// Shows why a fix could not write its files. The status line is too short for that.
     NotSaved(JobError),
     /// Confirms moving an existing cluster file aside.
@@ -111,6 +114,8 @@ impl DialogKind {
             Self::Install { .. } => &[Choice::Install, Choice::Cancel],
             Self::MoveAside { .. } => &[Choice::OtherFolder, Choice::MoveAside],
             Self::OtherCa(_) => &[Choice::Cancel, Choice::UseCertificates],
+            Self::Connect { .. } => &[Choice::Cancel, Choice::Connect],
+            Self::Backup(_) => &[Choice::Cancel, Choice::Rehearse, Choice::Restore],
             Self::NewCa => &[Choice::Cancel, Choice::CreateCa],
             Self::Remedy { .. } => &[Choice::Cancel, Choice::Write],
             Self::PastedLists(lists) => Choice::LISTS.get(..lists.len()).unwrap_or(Choice::LISTS),
@@ -418,11 +423,17 @@ fn decline(model: &mut Model) -> Vec<Effect> {
 }
 
 /// Replies to an SSH prompt. If the user declines a host key while a change from the Cluster page
-/// is being planned, this also stops the run and goes back, which discards the edit.
-fn answer(model: &Model, pending: &PendingPrompt, reply: Reply) -> Vec<Effect> {
-    let is_declined = matches!((&pending.prompt, &reply), (Prompt::HostKey { .. }, Reply::No));
+/// is being planned, this also stops the run and goes back to the form.
+fn answer(model: &mut Model, pending: &PendingPrompt, reply: Reply) -> Vec<Effect> {
+    let is_declined = matches!(reply, Reply::No);
     let mut effects = vec![Effect::Reply { id: pending.id, reply }];
-    if is_declined && model.is_from_cluster_page() && model.needs_review() {
+    if let Prompt::HostKey { host, .. } = &pending.prompt
+        && is_declined
+        && model.is_from_cluster_page()
+        && model.needs_review()
+        && !model.page.is_below_cluster()
+    {
+        model.note_declined_key(host);
         effects.extend([
             Effect::Send(RunCommand::Stop { at_once: false }),
             Effect::Exit(super::Exit::Back),

@@ -1,9 +1,10 @@
 //! The kinds of change that first edit the cluster file or the certificates, and then show a plan.
 
 use crate::{
+    cluster::{Address, Login, MemberName},
     event::observation::KnownMember,
     logic::spec::Application,
-    ui::screen::{Context, widgets::member_table},
+    ui::screen::{Context, JobError, widgets::member_table},
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,6 +48,46 @@ impl EditKind {
         }
     }
 
+    /// The paragraphs of *Why*, with the commands that make the same change.
+    pub(crate) fn why(self, cx: &Context) -> Vec<String> {
+        let reason = match self {
+            Self::AddMember => {
+                "A new member votes only once it has all the data. If it has no certificate, \
+                 quorate issues one with the CA's key."
+            }
+            Self::RemoveMember => {
+                "A member counts toward the quorum until it is removed, even if it is down."
+            }
+            Self::Upgrade => "A cluster goes up one minor version at a time, and not back.",
+            Self::Setting => {
+                "etcd reads its settings when it starts. quorate tries them on scratch data \
+                 before it restarts a member."
+            }
+            Self::Renew => "The CA stays the same, so applications keep their files.",
+            Self::Clients(_) => {
+                "A firewall blocks an application even if its certificate is valid."
+            }
+            Self::Monitoring => {
+                "The metrics port needs no certificate, and gives no access to the data."
+            }
+            Self::Schedule => {
+                "A timer on each node saves the backups, even while this computer is off."
+            }
+        };
+
+        let cluster = cx.cluster_arg();
+        let renew = format!("  quorate certs renew {cluster}");
+        let up = format!("  quorate up {cluster}");
+        let edit = "Without the wizard, edit the cluster file, and run".to_owned();
+        let commands = match self {
+            Self::AddMember => vec![edit, renew, up],
+            Self::RemoveMember => vec![edit, up + " --remove NAME"],
+            Self::Renew => vec!["Without the wizard, run".to_owned(), renew, up],
+            _ => vec![edit, up],
+        };
+        [reason.to_owned(), String::new()].into_iter().chain(commands).collect()
+    }
+
     pub(crate) fn description(self) -> &'static str {
         match self {
             Self::AddMember => "it votes once it has caught up",
@@ -59,6 +100,26 @@ impl EditKind {
             Self::Schedule => "each node saves its own, without a restart",
         }
     }
+}
+
+/// A machine that is about to join the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NewMember {
+    /// `None` if the host name is unknown, or cannot be a member's name.
+    pub host_name: Option<MemberName>,
+    pub address: Address,
+    pub ssh_host: Option<String>,
+    pub login: Login,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NewMemberError {
+    #[error("this computer finds no address for {0}; check the name, or fill in Address")]
+    NoAddress(String),
+    #[error("the host key of {0} was not accepted, so nothing was changed")]
+    DeclinedKey(String),
+    #[error("cannot use {host}: {reason}")]
+    Unusable { host: String, reason: JobError },
 }
 
 /// The members that the cluster lists, but that were not in the file of this run.

@@ -1,13 +1,18 @@
 //! The jobs that the front end runs to import a cluster, and their results.
 
+use std::path::PathBuf;
+
 use super::{Context, Effect, Exit, JobError, MenuItem, PageId};
-use crate::app::importing::{FoundCluster, SavedCluster};
+use crate::{
+    app::importing::{FoundCluster, SavedCluster},
+    cluster::ClusterName,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ImportJob {
     Discover {
-        /// `HOST` or `USER@HOST`, as typed.
-        login: String,
+        /// As typed.
+        machine: String,
         folder: String,
     },
     /// Write the files of the cluster that was found last.
@@ -16,14 +21,20 @@ pub enum ImportJob {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ImportReport {
+    /// The folder already has this cluster. No machine was contacted.
+    Exists {
+        name: ClusterName,
+        file: PathBuf,
+    },
+    BadFolder(JobError),
     Found(FoundCluster),
     Saved(SavedCluster),
     Failed(JobError),
 }
 
 /// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
-pub(crate) fn open_cluster(cx: &mut Context, saved: &SavedCluster) -> Vec<Effect> {
-    cx.menu_choice = Some(MenuItem::Imported(saved.file.clone()));
+pub(crate) fn open_cluster(cx: &mut Context, file: PathBuf) -> Vec<Effect> {
+    cx.menu_choice = Some(MenuItem::Imported(file));
     cx.page = PageId::Welcome;
     vec![Effect::Exit(Exit::MenuChoice)]
 }

@@ -5,6 +5,7 @@ use std::{fmt::Display, path::PathBuf};
 use super::{
     answers::nodes::{LoginResult, SshRoute},
     backups::{BackupJob, BackupReport},
+    edits::{NewMember, NewMemberError},
     importing::{ImportJob, ImportReport},
     live::{
         exercise::{ExerciseJob, ExerciseReport},
@@ -101,6 +102,8 @@ pub enum Job {
     Backup(BackupJob),
     /// Read or change local files; responds with [`JobResult::Edit`].
     Edit(EditJob),
+    /// Log in to the machines of new members; responds with [`JobResult::MembersFound`].
+    FindMembers(Vec<Machine>),
     /// Read each node's firewall; responds with [`JobResult::FirewallsRead`].
     ReadFirewalls,
     /// Read which applications have their files; responds with [`JobResult::ConnectionsListed`].
@@ -198,6 +201,10 @@ pub enum JobResult {
     RepairChecked(RepairOptions),
     Backup(Box<BackupReport>),
     Edit(Result<EditReport, JobError>),
+    MembersFound {
+        machines: Vec<Machine>,
+        result: Result<Vec<NewMember>, NewMemberError>,
+    },
     /// One entry per member.
     FirewallsRead(Vec<Result<FirewallSurvey, JobError>>),
     ConnectionsListed(Result<Vec<Connection>, JobError>),

@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{
-    Context, PageId, Pages, StepStatus,
+    Context, PageId, Pages, PlanOrigin, StepStatus,
     input::{field::Field, keymap::Command, old_form::LetterKeys, outline::Outline},
     key_hints, live,
     page::Page,
@@ -21,6 +21,8 @@ pub struct Model {
     pub pages: Pages,
     /// The screen that this replay covers; its run continues meanwhile.
     pub parent: Option<Box<Self>>,
+    /// The page that asked for this run's plan.
+    pub origin: Option<Box<PlanOrigin>>,
 }
 
 impl Deref for Model {

@@ -217,6 +217,9 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
         JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
         JobResult::Edit(Ok(report)) => return pages.edit.on_report(cx, report),
         JobResult::Edit(Err(error)) => return pages.edit.on_error(&error),
+        JobResult::MembersFound { machines, result } => {
+            return pages.edit.on_found(cx, machines, result);
+        }
         JobResult::FirewallsRead(nodes) => cx.firewalls = firewalls::State::new(nodes),
 
         // Its applications.

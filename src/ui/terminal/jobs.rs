@@ -55,7 +55,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::Observe { .. } => "observe",
         Job::CheckRepair => "check-repair",
         Job::Backup(_) => "backup",
-        Job::Edit(_) => "edit",
+        Job::Edit(_) | Job::FindMembers(_) => "edit",
         Job::ReadFirewalls => "firewalls",
         Job::ListConnections | Job::CheckApplications | Job::Connect(_) => "connect",
         Job::Report => "report",

@@ -105,9 +105,11 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     set_up(lab, &mut session);
     open_connect(&mut session);
     session.press("\r");
+    session.wait_for("Connect this application?");
+    session.press("y\r");
     session.wait_longer("all three members served a read", 3);
     session.press(ESC);
-    session.wait_for("Connect an application");
+    session.wait_for("Which application do you want to connect?");
 
     install_packages(lab, &["patroni", "python3-etcd", "postgresql"]);
     lab.run_on(SPARE, &(install_script(&home.path().join("icc-etcd/patroni")) + START));
@@ -124,7 +126,7 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     session.wait_for("The plan comes first.");
     session.press(&lab.address(MONITOR));
     session.wait_for(&format!("+ metrics = [\"{}\"]", lab.address(MONITOR)));
-    session.press("\r");
+    session.press("\r\r");
     run(&mut session);
     assert_eq!(reaches(lab, MONITOR, 2381), [true; 2]);
     assert_eq!(reaches(lab, MONITOR, 2379), [false; 2]);
@@ -134,7 +136,7 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     session.wait_for("The plan comes first.");
     session.press(&lab.address(MONITOR));
     session.wait_for("+ clients = ");
-    session.press("\r");
+    session.press("\r\r");
     run(&mut session);
     for machine in [SPARE, MONITOR] {
         assert_eq!(reaches(lab, machine, 2379), [true; 2], "{machine}");

@@ -179,11 +179,12 @@ pub(super) fn repair_by_quorate(session: &mut Session, fault: &Exercise) {
     session.press("\r");
     if is_restore {
         session.wait_longer("on this computer.", STEP_TIMEOUT_FACTOR);
-        session.wait_for("[Restore]");
+        session.wait_for("▸ Restore");
         assert!(session.text().contains(" NO QUORUM "), "{}", session.text());
-        session.press(&format!("{LEFT}\r"));
+        session.choose(DOWN, "Enter rehearse or restore");
+        session.press(&format!("\r{DOWN}\r"));
         session.wait_longer("The backup restores", STEP_TIMEOUT_FACTOR);
-        session.press(&format!("{RIGHT}\r"));
+        session.press(&format!("\r{DOWN}{DOWN}\r"));
         session.wait_longer("all members at once", STEP_TIMEOUT_FACTOR);
         session.choose(LEFT, "Enter run all");
         session.press("\r");

@@ -27,14 +27,26 @@ const RIGHT: &str = "\x1b[C";
 const ESC: &str = "\x1b";
 const CLUSTER_PAGE: &str = "Make changes";
 
-/// Answers the questions of a change, and waits for its plan.
-fn plan(session: &mut Session, change: &str, answers: &[&str], edit: &str, planned: &str) {
+fn open_form(session: &mut Session, change: &str) {
     session.choose(RIGHT, "▸ Make changes");
     session.press("\r");
     session.wait_for("Apply the cluster file");
     session.choose(DOWN, &format!("▸ {change}"));
     session.press("\r");
     session.wait_for("The plan comes first.");
+}
+
+/// Goes back from a form to the cluster page.
+fn leave_form(session: &mut Session) {
+    session.press(ESC);
+    session.wait_for("What do you want to change?");
+    session.press(ESC);
+    session.wait_longer(CLUSTER_PAGE, 3);
+}
+
+/// Answers the questions of a change, and waits for its plan.
+fn plan(session: &mut Session, change: &str, answers: &[&str], edit: &str, planned: &str) {
+    open_form(session, change);
     session.press(&answers.join("\r"));
     session.wait_for(edit);
     session.press("\r");
@@ -72,12 +84,13 @@ pub(crate) fn a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard(l
     session.wait_longer(CLUSTER_PAGE, 3);
 
     let add = |session: &mut Session, node: &str| {
-        let edit = format!("+ name = \"{node}\"");
-        plan(session, "Add a member", &["", &lab.address(node)], &edit, &format!("Add {node}"));
+        let address = lab.address(node);
+        plan(session, "Add a member", &[&address], &address, &format!("Add {node}"));
     };
     add(&mut session, "icc-etcd-4");
     session.press(ESC);
-    session.wait_longer(CLUSTER_PAGE, 3);
+    session.wait_for("+ name = \"icc-etcd-4\"");
+    leave_form(&mut session);
     assert_eq!((read(), certificate()), (commented.clone(), first_certificate));
 
     fs::write(&file, format!("{commented}oops\n")).expect("a file");
@@ -153,8 +166,8 @@ pub(crate) fn promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard(l
         session.wait_for("▸ Verify the cluster");
         session.press("\r");
         session.wait_longer(CLUSTER_PAGE, 3);
-        let answers = ["", &lab.address("icc-etcd-3")];
-        plan(&mut session, "Add a member", &answers, "+ name = \"icc-etcd-3\"", "Add icc-etcd-3");
+        let address = lab.address("icc-etcd-3");
+        plan(&mut session, "Add a member", &[&address], &address, "Add icc-etcd-3");
         session
     };
 
@@ -202,17 +215,24 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
     session.wait_for("Enter practice");
     session.choose(DOWN, "▸ Open an existing cluster");
     session.press("\r");
-    session.wait_for("SSH login");
-    session.press(&format!("{N1}\rlab\r"));
-    session.wait_longer("▸ Save without keys", 3);
+    session.wait_for("Where does the cluster run?");
+    session.press(&format!("{N1}:22\rlab\r"));
+    session.wait_longer("▸ Copy the keys and open", 3);
     assert!(!dir.exists());
-    session.choose(DOWN, "▸ Copy the keys and save");
-    session.press("\r");
-    session.wait_longer("Enter open", 3);
     session.press("\r");
     session.wait_longer("All three members are up.", 3);
     session.press(&format!("{UP}{UP}s"));
     session.wait_for("root@icc-etcd-2");
+    drop(session);
+
+    // Nothing listens on that port, so the offer comes before any login.
+    let mut session = wizard(home.path());
+    session.wait_for("Enter open");
+    session.choose(DOWN, "▸ Open an existing cluster");
+    session.press(&format!("\r{N1}:9\rlab\r"));
+    session.wait_for("This folder already has the cluster lab.");
+    session.press("\r");
+    session.wait_longer("All three members are up.", 3);
     drop(session);
 
     // The commands must not depend on the wizard's home directory.
@@ -287,17 +307,12 @@ pub(crate) fn a_declined_host_key_ends_the_change_and_an_open_page_locks_nothing
     let file = cluster.save().to_owned();
     lab.quorate(&["up", &file, "--plain", "--yes"]).assert_exit(0);
 
-    session.choose(RIGHT, "▸ Make changes");
-    session.press("\r");
-    session.wait_for("▸ Add a member");
-    session.press("\r");
-    session.wait_for("The plan comes first.");
-    session.press(&format!("\r{}", lab.address(new)));
-    session.wait_for("+ name = \"icc-etcd-3\"");
-    session.press("\r");
+    open_form(&mut session, "Add a member");
+    session.press(&format!("root@{}:22\r", lab.address(new)));
     session.wait_longer("SHA256:", 3);
     session.press(ESC);
-    session.wait_longer(CLUSTER_PAGE, 3);
+    session.wait_for(&format!("The host key of {} was not accepted", lab.address(new)));
+    leave_form(&mut session);
     assert!(!session.text().contains(new), "{}", session.text());
     assert_eq!(fs::read_to_string(&file).expect("the file"), before);
     drop(session);
@@ -341,15 +356,42 @@ pub(crate) fn etcds_password_is_not_asked_for_again_after_the_import(lab: &Lab) 
     session.wait_for("Enter practice");
     session.choose(DOWN, "▸ Open an existing cluster");
     session.press("\r");
-    session.wait_for("SSH login");
+    session.wait_for("Where does the cluster run?");
     session.press(&format!("{N1}\rprod\r"));
     session.wait_longer("Log in to etcd", 3);
     session.press(&format!("root:{PASSWORD}\r"));
     session.wait_longer("Enter save", 3);
     session.press("\r");
-    session.wait_longer("Enter open", 3);
-    session.press("\r");
     session.wait_longer("▸ Move to TLS", 3);
     session.press("\r");
     session.wait_longer("▸ Run all steps", 3);
+}
+
+pub(crate) fn a_rejected_answer_and_back_from_the_plan_return_to_the_form(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let mut session = open_up(&cluster, "▸ Verify the cluster");
+    let file = cluster.save().to_owned();
+    let before = fs::read_to_string(&file).expect("the file");
+    session.press("\r");
+    session.wait_longer(CLUSTER_PAGE, 3);
+
+    open_form(&mut session, "Change a setting");
+    session.press("heartbeat-interval=200ms\r\r");
+    session.wait_longer("milliseconds", 3);
+    session.wait_for("▸ Value          200ms");
+    session.press("\x7f\x7f\r");
+    session.wait_longer("▸ Run all steps", 6);
+    session.press(ESC);
+    session.wait_for("+ heartbeat-interval = 200");
+    assert_eq!(fs::read_to_string(&file).expect("the file"), before);
+
+    session.press(&format!("{UP}\x15quota-backend-bytes=4G\r\r"));
+    session.wait_longer("4294967296", 3);
+    session.press("\x154294967296\r");
+    session.wait_longer("▸ Run all steps", 6);
+    run(&mut session, 3);
+    let after = fs::read_to_string(&file).expect("the file");
+    assert_eq!(after.replace("quota-backend-bytes = 4294967296\n", ""), before);
+    assert_ne!(after, before);
+    assert_eq!(session.raw_text().matches("?1049h").count(), 1, "the shell never shows");
 }

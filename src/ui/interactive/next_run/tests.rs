@@ -23,6 +23,7 @@ fn play(approved: bool, turns: &[Turn]) -> (NextRun, ControlFlow<NextAction>) {
             exit,
             ended,
             cluster: None,
+            origin: None,
             history: History::default(),
             request: Arc::new(RESTART.into()),
         });

@@ -1,9 +1,17 @@
 //! Carries out the wizard's import jobs.
 
-use std::sync::{Mutex, PoisonError};
+use std::{
+    path::Path,
+    sync::{Mutex, PoisonError},
+};
 
 use crate::{
-    app::{Error, Result, importing::PendingImport, user_files::parse_path},
+    app::{
+        Error, Result,
+        cluster_file::{self, LoadedCluster},
+        importing::{PendingImport, existing_file},
+        user_files::parse_path,
+    },
     runtime::{engine::connector::ssh::SshConnector, import::Entry},
     ui::screen::{
         JobError,
@@ -35,9 +43,18 @@ fn try_run(
     pending: &mut Option<PendingImport>,
 ) -> Result<ImportReport> {
     Ok(match job {
-        ImportJob::Discover { login, folder } => {
-            let entry = Entry::parse(&login)?;
-            let import = PendingImport::discover(ssh, &entry, &parse_path(&folder))?;
+        ImportJob::Discover { machine, folder } => {
+            *pending = None;
+            let dir = parse_path(&folder);
+            match existing_cluster(&dir) {
+                Ok(None) => {}
+                Ok(Some(LoadedCluster { spec, file, .. })) => {
+                    return Ok(ImportReport::Exists { name: spec.cluster.name.clone(), file });
+                }
+                Err(error) => return Ok(ImportReport::BadFolder(JobError::new(error))),
+            }
+
+            let import = PendingImport::discover(ssh, &Entry::parse(&machine)?, &dir)?;
             ImportReport::Found(pending.insert(import).summary())
         }
         ImportJob::Save { copy_keys } => {
@@ -46,4 +63,9 @@ fn try_run(
             ImportReport::Saved(import.save(copy_keys)?)
         }
     })
+}
+
+fn existing_cluster(dir: &Path) -> Result<Option<LoadedCluster>> {
+    let Some(file) = existing_file(dir)? else { return Ok(None) };
+    Ok(Some(cluster_file::read(&file)?))
 }

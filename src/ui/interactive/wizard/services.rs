@@ -82,6 +82,7 @@ impl Services for WizardServices {
             | Job::CheckRepair
             | Job::Backup(_)
             | Job::Edit(_)
+            | Job::FindMembers(_)
             | Job::ReadFirewalls
             | Job::ListConnections
             | Job::CheckApplications

@@ -27,6 +27,9 @@ pub enum Choice {
     /// Fetch the certificates that are on the nodes.
     UseCertificates,
     CreateCa,
+    Connect,
+    Rehearse,
+    Restore,
     /// Stop members one by one, until there is no quorum.
     StopOneByOne,
     InjectFault(&'static Exercise),
@@ -65,6 +68,9 @@ impl Choice {
             Self::MoveAside => "Rename the old file, and save mine",
             Self::Write => "Write it and try again",
             Self::UseCertificates => "Use them",
+            Self::Connect => "Connect it",
+            Self::Rehearse => "Rehearse",
+            Self::Restore => "Restore",
             Self::CreateCa => "Create it",
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => &fault.title,

@@ -8,42 +8,42 @@ use crate::{
     logic::{
         findings::FixKind,
         run_view::cluster::ClusterHealth,
-        steps::{
-            Operation,
-            backup::status::{BackupEntry, BackupStatus},
-        },
+        steps::{Operation, backup::status::BackupEntry},
         training::lesson,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, Overlay,
+        Page, PageId,
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
         fixes,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
-        widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
+        widgets::{self, frame::Question, layout::Parts, row_writer::RowWriter, theme::Theme},
     },
 };
 
 #[derive(Debug, Default)]
 pub struct Backups {
-    /// The selected backup; `None` selects *Back up now*. It is not an index, so that a refreshed
-    /// list cannot move the selection to another backup.
-    selected: Option<BackupEntry>,
-    action: BackupAction,
-    /// The cluster has lost its data, so Restore is selected on the newest good backup once the
-    /// list has loaded.
+    focus: Focus<Control>,
+    /// The cluster had lost its data when the page opened.
     suggests_restore: bool,
+    /// The form for the schedule is open, and Esc returns to the same selection.
+    is_scheduling: bool,
     job: Option<RunningJob>,
     /// The result of the last job.
     result: Option<Result<String, JobError>>,
 }
 
-/// What Enter does with the selected backup.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum BackupAction {
-    #[default]
-    Rehearse,
-    Restore,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Control {
+    /// Stands for the newest good backup, even before the list has loaded.
+    RestoreNewest,
+    Take,
+    Schedule,
+    Backup(BackupEntry),
+    Continue,
 }
 
 #[derive(Debug)]
@@ -75,10 +75,6 @@ impl Backups {
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: BackupReport) -> Vec<Effect> {
         match report {
             BackupReport::Listed { status, now_unix } => {
-                self.selected.take_if(|selected| !status.backups.contains(selected));
-                if std::mem::take(&mut self.suggests_restore) {
-                    self.suggest_restore(&status);
-                }
                 backups::on_listed(cx, status, now_unix);
             }
             BackupReport::Finished(result) => {
@@ -93,48 +89,93 @@ impl Backups {
         Vec::new()
     }
 
-    fn suggest_restore(&mut self, status: &BackupStatus) {
-        if let Some(newest) = status.last_good().or(status.backups.first()) {
-            self.selected = Some(newest.clone());
-            self.action = BackupAction::Restore;
+    fn selected_backup(&self, cx: &Context) -> Option<BackupEntry> {
+        match self.selected_entry(cx)? {
+            Control::Backup(entry) => Some(entry),
+            Control::RestoreNewest => {
+                let (status, _) = backups::listing(cx)?;
+                status.last_good().or(status.backups.first()).cloned()
+            }
+            _ => None,
         }
     }
 
-    fn selected_index(&self, cx: &Context) -> Option<usize> {
-        entries(cx).iter().position(|entry| Some(entry) == self.selected.as_ref())
-    }
-
-    fn start_job(&mut self) -> Vec<Effect> {
-        let (label, job) = match (self.selected.clone(), self.action) {
-            (None, _) => ("Saving", BackupJob::Take),
-            (Some(entry), BackupAction::Rehearse) => ("Rehearsing", BackupJob::Rehearse(entry)),
-            (Some(entry), BackupAction::Restore) => ("Verifying", BackupJob::Open(entry)),
-        };
+    fn start(&mut self, label: &'static str, job: BackupJob) -> Vec<Effect> {
         self.job = Some(RunningJob { label, progress: None });
         self.result = None;
         vec![Effect::Job(Job::Backup(job))]
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Backups);
+impl Form for Backups {
+    type Id = Control;
+
+    fn controls(&self, cx: &Context) -> Controls<Control> {
+        let mut controls = Controls::new();
+        if self.suggests_restore {
+            controls = controls.entry(Control::RestoreNewest, "Restore", "the newest good backup");
+        }
+        controls = controls.entry(
+            Control::Take,
+            "Back up now",
+            "saves a verified snapshot on this computer",
+        );
+        if cx.capabilities.edit {
+            let schedule = match backups::policy(cx) {
+                Some(policy) => format!("{}, keeps {}", policy.schedule, policy.keep),
+                None => "none yet".to_owned(),
+            };
+            controls = controls.entry(Control::Schedule, "Schedule", schedule);
+        }
+        for entry in entries(cx) {
+            controls = controls.entry(Control::Backup(entry.clone()), entry.place(), "");
+        }
+        controls.button(Control::Continue, "Continue").back()
+    }
+
+    fn focus(&self) -> &Focus<Control> {
+        &self.focus
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+        match (self.selected_entry(cx), self.selected_backup(cx)) {
+            _ if self.job.is_some() => {}
+            (Some(Control::Take), _) => return self.start("Saving", BackupJob::Take),
+            (Some(Control::Schedule), _) => {
+                self.is_scheduling = true;
+                return vec![Effect::Open(Destination::Edit(EditKind::Schedule))];
+            }
+            (Some(Control::RestoreNewest), Some(entry)) => {
+                return self.start("Verifying", BackupJob::Open(entry));
+            }
+            (_, Some(entry)) => {
+                cx.dialogs
+                    .push_front(Dialog::Choose { kind: DialogKind::Backup(entry), selected: 0 });
+            }
+            (_, None) => cx.notice = Some("No such backup has been found.".to_owned()),
+        }
+        Vec::new()
+    }
+}
 
 impl Page for Backups {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        let headline = backups::listing(cx).map(|(status, now)| status.headline(now));
+        Some(Question::new(headline.as_deref().unwrap_or("Looking for backups.")))
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();
         if self.job.is_none() {
-            let label = match (&self.selected, self.action) {
-                (None, _) => "back up",
-                (_, BackupAction::Rehearse) => "rehearse",
-                (_, BackupAction::Restore) => "see the plan",
+            let label = match self.selected_entry(cx) {
+                Some(Control::Take) => "back up",
+                Some(Control::Schedule) => "schedule",
+                Some(Control::Backup(_)) => "rehearse or restore",
+                _ if self.selected_backup(cx).is_some() => "see the plan",
+                _ => "",
             };
             key_hints.push(KeyHint::new(&[Command::Enter], label));
             key_hints.push(KeyHint::arrows_up_down("choose"));
-            if self.selected.is_some() {
-                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "action"));
-            }
-            if cx.capabilities.edit {
-                key_hints.push(KeyHint::new(&[Command::Add], "schedule"));
-            }
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
 
@@ -143,66 +184,46 @@ impl Page for Backups {
         key_hints
     }
 
-    fn status_line(&self, _: &Context) -> String {
-        match (&self.selected, self.action) {
+    fn status_line(&self, cx: &Context) -> String {
+        match self.selected_entry(cx) {
             _ if self.job.is_some() => "This does not change the cluster.",
-            (None, _) => "Clients can keep writing during a backup.",
-            (_, BackupAction::Rehearse) => {
-                "Restores it into a scratch etcd on one node. The cluster is not touched."
-            }
-            (_, BackupAction::Restore) => "Shows what a restore would lose, and asks first.",
+            Some(Control::Take) => "Clients can keep writing during a backup.",
+            Some(Control::Schedule) => "Each node saves its own backups. No member restarts.",
+            Some(Control::RestoreNewest) => "Shows what a restore would lose, and asks first.",
+            _ => "A rehearsal proves that a backup works, and leaves the cluster alone.",
         }
         .to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        self.suggests_restore = false;
-        let index = self.selected_index(cx);
-        let entry = |index: usize| entries(cx).get(index).cloned();
-
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Up => self.selected = index.and_then(|index| entry(index.checked_sub(1)?)),
-            Command::Down => {
-                self.selected = entry(index.map_or(0, |index| index + 1)).or(self.selected.take());
-            }
-            Command::Left => self.action = BackupAction::Rehearse,
-            Command::Right => self.action = BackupAction::Restore,
-            Command::Enter => return self.start_job(),
-            Command::Add => return vec![Effect::Open(Destination::Edit(EditKind::Schedule))],
-            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            _ => {}
+            Command::Back => vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
         }
-        Vec::new()
     }
 
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        self.suggests_restore = false;
-        // The first row is *Back up now*.
-        let entry = index.checked_sub(1).and_then(|index| entries(cx).get(index));
-        self.job.is_none() && mouse::select(&mut self.selected, entry.cloned())
-    }
-
-    fn enter_changes_machines(&self, _: &Context) -> bool {
-        self.selected.is_some() && self.action == BackupAction::Rehearse
+    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        match (kind, choice) {
+            (DialogKind::Backup(entry), Choice::Rehearse) => {
+                self.start("Rehearsing", BackupJob::Rehearse(entry))
+            }
+            (DialogKind::Backup(entry), Choice::Restore) => {
+                self.start("Verifying", BackupJob::Open(entry))
+            }
+            _ => Vec::new(),
+        }
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        *self = Self { suggests_restore: needs_restore(cx), ..Self::default() };
-        if self.suggests_restore
-            && let Some((status, _)) = backups::listing(cx)
-        {
-            self.suggest_restore(status);
+        if !std::mem::take(&mut self.is_scheduling) {
+            *self = Self { suggests_restore: needs_restore(cx), ..Self::default() };
         }
         vec![Effect::Job(Job::Backup(BackupJob::List))]
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
-    }
-
-    fn sidebar_title(&self, _: &Context) -> String {
-        lesson::backups().title.to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {

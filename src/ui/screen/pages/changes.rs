@@ -7,10 +7,12 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
+        input::{
+            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
+        },
         operations,
         widgets::{
-            buttons, cluster_overview, layout::Parts, panel::Panel, row_writer::RowWriter, sidebar,
+            form::FormView, frame::Question, layout::Parts, row_writer::RowWriter, sidebar,
             theme::Theme,
         },
     },
@@ -18,55 +20,73 @@ use crate::{
 
 #[derive(Debug, Default)]
 pub struct Changes {
-    choice: usize,
+    focus: Focus<Control>,
 }
 
-#[expect(clippy::large_enum_variant, reason = "a menu has a dozen entries")]
-enum Entry {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Control {
     Edit(EditKind),
     Backups,
-    Operation(Operation),
+    /// An index into [`operations::menu`], whose values change with the time and the selected node.
+    Operation(usize),
+    Continue,
 }
 
-fn entries(cx: &Context) -> Vec<Entry> {
-    let mut entries = Vec::new();
-    if cx.capabilities.edit {
-        entries.extend(EditKind::ALL.map(Entry::Edit));
+impl Changes {
+    fn selected_operation(&self, cx: &Context) -> Option<Operation> {
+        let Control::Operation(index) = self.selected_entry(cx)? else { return None };
+        operations::menu(cx).into_iter().nth(index)
     }
-    if cx.capabilities.backups {
-        entries.push(Entry::Backups);
-    }
-    entries.extend(operations::menu(cx).into_iter().map(Entry::Operation));
-    entries
 }
 
-impl Entry {
-    fn title_and_description(&self) -> (String, String) {
-        let (title, description) = match self {
-            Self::Edit(kind) => (kind.title().to_owned(), kind.description()),
-            Self::Backups => ("Back up".to_owned(), "or restore a backup"),
-            Self::Operation(operation) => operations::label(operation),
-        };
-        (title, description.to_owned())
+impl Form for Changes {
+    type Id = Control;
+
+    fn controls(&self, cx: &Context) -> Controls<Control> {
+        let mut controls = Controls::new();
+        if cx.capabilities.edit {
+            for kind in EditKind::ALL {
+                controls = controls.entry(Control::Edit(kind), kind.title(), kind.description());
+            }
+        }
+        if cx.capabilities.backups {
+            controls = controls.entry(Control::Backups, "Back up", "or restore a backup");
+        }
+
+        for (index, operation) in operations::menu(cx).iter().enumerate() {
+            let id = Control::Operation(index);
+            let (title, description) = operations::label(operation);
+            controls = controls.entry(id, title, description);
+            if operation.replaced().is_some() && self.focus.get() == Some(id) {
+                controls = controls.picker(cx.run.nodes.len(), cx.node);
+            }
+        }
+        controls.button(Control::Continue, "Continue").back()
     }
 
-    fn choose(&self, cx: &mut Context) -> Vec<Effect> {
-        match self {
-            Self::Edit(kind) => vec![Effect::Open(Destination::Edit(*kind))],
-            Self::Backups => vec![Effect::Open(Destination::Page(PageId::Backups))],
-            Self::Operation(operation) => cx.start(operation.clone()),
+    fn focus(&self) -> &Focus<Control> {
+        &self.focus
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+        match self.selected_entry(cx) {
+            Some(Control::Edit(kind)) => vec![Effect::Open(Destination::Edit(kind))],
+            Some(Control::Backups) => vec![Effect::Open(Destination::Page(PageId::Backups))],
+            _ => self.selected_operation(cx).map_or_else(Vec::new, |operation| cx.start(operation)),
         }
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Changes);
-
 impl Page for Changes {
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(Question::new("What do you want to change?"))
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let (enter, arrows) = match entries(cx).get(self.choice) {
-            Some(Entry::Operation(Operation::Replace(_))) => ("see the plan", "node"),
-            Some(Entry::Operation(_)) => ("see the plan", ""),
-            _ => ("continue", ""),
+        let (enter, arrows) = match self.selected_operation(cx) {
+            Some(Operation::Replace(_)) => ("see the plan", "node"),
+            Some(_) => ("see the plan", ""),
+            None => ("continue", ""),
         };
         vec![
             KeyHint::new(&[Command::Enter], enter),
@@ -79,54 +99,46 @@ impl Page for Changes {
     }
 
     fn status_line(&self, _: &Context) -> String {
-        "Each change shows its plan first. Nothing changes until you say go.".to_owned()
+        "Each change shows its plan first. Nothing changes until you confirm it.".to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let entries = entries(cx);
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Up => self.choice = self.choice.saturating_sub(1),
-            Command::Down => self.choice = (self.choice + 1).min(entries.len() - 1),
-            Command::Left => cx.select_previous_node(),
-            Command::Right => cx.select_next_node(),
-            Command::Enter => {
-                return entries.get(self.choice).map_or_else(Vec::new, |entry| entry.choose(cx));
-            }
-            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            _ => {}
+            Command::Back => vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        if let Some(entry) = self.selected_entry(cx) {
+            self.focus.set(entry);
         }
         Vec::new()
     }
 
-    fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        mouse::select(&mut self.choice, index)
-    }
-
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        let mut writer = RowWriter::new(parts.body, buf);
-        let entries: Vec<_> = entries(cx).iter().map(Entry::title_and_description).collect();
-        let panel = Panel::new("Make changes").active(true);
-        let mut list = panel.around(theme, &mut writer, entries.len());
-        buttons::choices(cx, &mut list, theme, entries, self.choice);
-        cluster_overview::draw(cx, theme, &mut writer);
-    }
-
-    fn sidebar_title(&self, _: &Context) -> String {
-        "The cluster file".to_owned()
+        FormView::new(self, cx, theme).list_panel(&mut RowWriter::new(parts.body, buf), "Changes");
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        let lines = [
-            "The file says what the cluster should be: its members, their addresses, etcd's version and \
-             settings. These changes edit it, and keep your comments."
-                .to_owned(),
-            String::new(),
-            "You can also edit it yourself. Then apply it here, or run".to_owned(),
-            format!("  quorate up {}", cx.cluster_arg()),
-            String::new(),
-            "quorate changes one member at a time, and only while the others have a quorum.".to_owned(),
-        ];
-        sidebar::paragraphs(writer, &lines);
+        if let Some(Control::Edit(kind)) = self.selected_entry(cx) {
+            return sidebar::paragraphs(writer, &kind.why(cx));
+        }
+        writer.paragraph(match self.selected_operation(cx) {
+            None => "Replication does not undo a wrong write or a deletion. A backup does.",
+            Some(Operation::Apply) => {
+                "The file says what the cluster should be: its members, their addresses, etcd's \
+                 version and settings. The plan lists every difference."
+            }
+            Some(Operation::Replace(_)) => {
+                "The new machine joins in the old member's place, and gets the data from the others."
+            }
+            Some(Operation::Defragment(_)) => {
+                "Compaction discards old revisions, but the database keeps its size. \
+                 Defragmentation returns the unused space to the disk."
+            }
+            Some(_) => "quorate stops one member at a time, and only while the others have a quorum.",
+        });
     }
 }

@@ -4,7 +4,6 @@ mod offer;
 pub(crate) mod view;
 
 use ratatui::buffer::Buffer;
-use tui_input::InputRequest;
 
 use self::offer::Offer;
 use crate::{
@@ -14,13 +13,14 @@ use crate::{
         spec::Application,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, JobError, Overlay, Page, PageId, applications,
-        fixes,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, Overlay,
+        Page, PageId, applications, fixes,
         input::{
-            key_hints::KeyHint, keymap::Command, mouse, old_form::LetterKeys, questions::Questions,
+            controls::Controls, field::Field, focus::Focus, form::Form, key_hints::KeyHint,
+            keymap::Command,
         },
         kubernetes,
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{frame::Question, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -28,65 +28,83 @@ use crate::{
 pub struct Connect {
     /// The applications that are already connected, which means that their files were written.
     connections: Vec<Connection>,
-    /// Index into [`Connect::clients`].
-    choice: usize,
-    /// The page has been opened before. Only the first visit preselects the application that the
-    /// cluster is meant for.
-    was_open: bool,
+    focus: Focus<Control>,
     /// A finding advised new files for an application when the page was opened.
     is_repair: bool,
-    /// The open form that asks for a name, to connect another application of the selected kind.
-    naming: Option<Questions>,
+    /// The page asks for a name, to connect another application of this kind.
+    naming: Option<Application>,
+    name: Field,
     /// The client that the front end is connecting.
     busy_with: Option<Client>,
     /// The last client, and its result.
     result: Option<(Client, Result<Box<Outcome>, JobError>)>,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Control {
+    Client(Client),
+    Name,
+    Connect,
+    AddAnother,
+}
+
+/// The client whose files are wrong, or else expire first.
+fn most_urgent(cx: &Context) -> Option<Client> {
+    let statuses = applications::statuses(cx);
+    let wrong = statuses.iter().find(|status| status.problem.is_some());
+    let expiring = statuses.iter().filter(|status| status.expires_unix.is_some());
+    Some(wrong.or_else(|| expiring.min_by_key(|status| status.expires_unix))?.client.clone())
+}
+
+fn needs_key(cx: &Context, client: &Client) -> bool {
+    client.api() != Api::Metrics || !offer::has_metrics_port(cx)
+}
+
 impl Connect {
     /// The rows of the list: each kind of application, followed by its named instances.
-    fn clients(&self) -> Vec<Client> {
-        let connected = self.connections.iter().map(|connection| connection.client.clone());
-        let mut clients: Vec<_> = Application::all().map(Client::from).chain(connected).collect();
+    fn clients(&self, cx: &Context) -> Vec<Client> {
+        let connected = self.connections.iter().map(|connection| &connection.client);
+        let checked = applications::statuses(cx).iter().map(|status| &status.client);
+        let tried = self.busy_with.iter().chain(self.result.iter().map(|(client, _)| client));
+        let named = connected.chain(checked).chain(tried).cloned();
+
+        let mut clients: Vec<_> = Application::all().map(Client::from).chain(named).collect();
         clients.sort();
         clients.dedup();
         clients
     }
 
-    fn selected(&self) -> Client {
-        self.clients()
-            .into_iter()
-            .nth(self.choice)
-            .unwrap_or_else(|| Application::Kubernetes.into())
+    /// The selected client, or the kind that is being named.
+    fn selected(&self, cx: &Context) -> Option<Client> {
+        match self.selected_entry(cx) {
+            Some(Control::Client(client)) => Some(client),
+            _ => self.naming.map(Client::from),
+        }
     }
 
     /// The change that the selected application may need first.
     fn offer(&self, cx: &Context) -> Option<Offer> {
         let application = match &self.result {
             Some((client, _)) if cx.overlay == Some(Overlay::Connection) => client.kind,
-            _ => self.selected().kind,
+            _ => self.selected(cx)?.kind,
         };
         Offer::find(cx, application)
-    }
-
-    fn select(&mut self, client: &Client) {
-        self.choice = self.clients().iter().position(|row| row == client).unwrap_or_default();
     }
 
     fn connection(&self, client: &Client) -> Option<&Connection> {
         self.connections.iter().find(|connection| connection.client == *client)
     }
 
-    /// The client of the selected kind that has the typed name. The error is a sentence.
-    fn named_client(&self, naming: &Questions) -> Result<Client, String> {
-        let name = naming.answer(0).parse().map_err(|error| format!("The name {error}."))?;
-        Ok(Client { kind: self.selected().kind, name: Some(name) })
-    }
-
-    fn start(&mut self, client: Client) -> Vec<Effect> {
-        self.naming = None;
-        self.busy_with = Some(client.clone());
-        vec![Effect::Job(Job::Connect(client))]
+    fn list(&self, cx: &Context) -> Controls<Control> {
+        let mut controls = Controls::new();
+        for client in self.clients(cx) {
+            let title = client.to_string();
+            controls = controls.entry(Control::Client(client), title, "");
+        }
+        match cx.used_for {
+            Some(application) => controls.initial(Control::Client(application.into())),
+            None => controls,
+        }
     }
 
     pub(crate) fn on_listed(
@@ -94,29 +112,10 @@ impl Connect {
         cx: &mut Context,
         result: Result<Vec<Connection>, JobError>,
     ) {
-        let selected = self.selected();
         match result {
             Ok(connections) => self.connections = connections,
             Err(error) => cx.notice = Some(format!("Cannot read {error}.")),
         }
-        self.select(&self.most_urgent(cx).unwrap_or(selected));
-    }
-
-    /// In a repair, the client whose files are wrong, or else expire first.
-    fn most_urgent(&self, cx: &Context) -> Option<Client> {
-        if !self.is_repair {
-            return None;
-        }
-        if let Some(wrong) =
-            applications::statuses(cx).iter().find(|status| status.problem.is_some())
-        {
-            return Some(wrong.client.clone());
-        }
-
-        let expiring =
-            self.connections.iter().filter(|connection| connection.expires_unix.is_some());
-        let first = expiring.min_by_key(|connection| connection.expires_unix)?;
-        Some(first.client.clone())
     }
 
     pub(crate) fn on_connected(
@@ -128,7 +127,6 @@ impl Connect {
         if let Ok(outcome) = &result {
             self.connections.retain(|connection| connection.client != client);
             self.connections.push(outcome.connection.clone());
-            self.select(&client);
         }
         self.result = Some((client, result));
         cx.open_overlay(Overlay::Connection);
@@ -142,25 +140,86 @@ impl Connect {
     }
 }
 
-crate::ui::screen::input::form::without_controls!(Connect);
+impl Form for Connect {
+    type Id = Control;
+
+    fn controls(&self, cx: &Context) -> Controls<Control> {
+        if self.naming.is_some() {
+            return Controls::new()
+                .field(Control::Name)
+                .button(Control::Connect, "Connect")
+                .help()
+                .back();
+        }
+
+        self.list(cx)
+            .button(Control::Connect, "Connect")
+            .button(Control::AddAnother, "Add another")
+            .back()
+    }
+
+    fn focus(&self) -> &Focus<Control> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, _: &'a mut Context, _: &Control) -> Option<&'a mut Field> {
+        Some(&mut self.name)
+    }
+
+    fn activate(&mut self, cx: &mut Context, id: &Control) -> Vec<Effect> {
+        let Some(mut client) = self.selected(cx).filter(|_| self.busy_with.is_none()) else {
+            return Vec::new();
+        };
+        if *id == Control::AddAnother {
+            self.naming = Some(client.kind);
+            self.focus.set(Control::Name);
+            return Vec::new();
+        }
+
+        if self.naming.is_some() {
+            match self.name.text().parse() {
+                Ok(name) => client.name = Some(name),
+                Err(error) => {
+                    self.name.error = Some(format!("The name {error}."));
+                    self.focus.set(Control::Name);
+                    return Vec::new();
+                }
+            }
+        }
+        let kind = DialogKind::Connect { needs_key: needs_key(cx, &client), client };
+        cx.dialogs.push_front(Dialog::Choose { kind, selected: 0 });
+        Vec::new()
+    }
+}
 
 impl Page for Connect {
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(match self.naming {
+            Some(kind) => Question::new(format!("What do you call the other {kind}?")),
+            None => Question::new("Which application do you want to connect?"),
+        })
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let mut key_hints = match (&self.busy_with, &self.naming) {
-            (Some(_), _) => return vec![KeyHint::new(&[Command::Quit], "quit")],
-            (_, Some(naming)) => return naming.key_hints("connect"),
-            _ => vec![
-                KeyHint::new(&[Command::Enter], "connect"),
-                KeyHint::arrows_up_down("choose"),
-                KeyHint::new(&[Command::Right], "add another"),
-                KeyHint::new(&[Command::Why], "why"),
-                KeyHint::new(&[Command::Back], "back"),
-                KeyHint::new(&[Command::Quit], "quit"),
-            ],
-        };
-        if let Some(offer) = self.offer(cx) {
-            key_hints.insert(1, KeyHint::new(&[Command::Add], offer.label));
+        let quit = KeyHint::new(&[Command::Quit], "quit");
+        if self.busy_with.is_some() {
+            return vec![quit];
         }
+
+        let enter =
+            if self.focused(cx) == Some(Control::AddAnother) { "add another" } else { "connect" };
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter)];
+        if self.naming.is_none() {
+            key_hints
+                .extend(self.offer(cx).map(|offer| KeyHint::new(&[Command::Add], offer.label)));
+            key_hints.push(KeyHint::arrows_up_down("choose"));
+            key_hints.push(KeyHint::new(&[Command::Next], "buttons"));
+        }
+        key_hints.extend([
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Back], "back"),
+            quit,
+        ]);
         key_hints
     }
 
@@ -168,76 +227,61 @@ impl Page for Connect {
         if let Some(client) = &self.busy_with {
             return format!("Testing the connection of {client} to every member.");
         }
+        let Some(client) = self.selected(cx) else { return String::new() };
 
-        let client = self.selected();
-        if let Some(naming) = &self.naming {
-            return match self.named_client(naming) {
-                Err(error) if !naming.answer(0).is_empty() => error,
-                _ => format!(
-                    "A name, such as billing, gives another {} its own certificate.",
-                    client.kind
-                ),
-            };
-        }
-
-        if client.kind.uses_kubeadm()
+        if self.naming.is_some() || self.focused(cx) == Some(Control::AddAnother) {
+            format!("A name, such as billing, gives another {} its own certificate.", client.kind)
+        } else if client.kind.uses_kubeadm()
             && let Some(version) = kubernetes::refused(cx)
         {
             format!("kubeadm refuses etcd {version}; w shows why.")
         } else if self.connection(&client).is_some() {
-            "Enter tests and updates its files, and renews a certificate that is due.".to_owned()
-        } else if client.api() == Api::Metrics && offer::has_metrics_port(cx) {
-            format!("Enter writes the settings for {client}. No member changes.")
+            "quorate tests and updates its files, and renews a certificate that is due.".to_owned()
+        } else if needs_key(cx, &client) {
+            format!("{client} gets a certificate and settings. No member changes.")
         } else {
-            format!("Enter writes a certificate and settings for {client}. No member changes.")
+            format!("{client} gets its settings. No member changes.")
         }
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        match (command, &self.naming) {
-            (Command::Quit | Command::Interrupt, _) => return vec![Effect::Exit(Exit::Quit)],
-            (Command::Enter, Some(naming)) => match self.named_client(naming) {
-                Ok(client) => return self.start(client),
-                Err(message) => cx.notice = Some(message),
-            },
-            (Command::Back, Some(_)) => self.naming = None,
-            (Command::Enter, None) => return self.start(self.selected()),
+        match (command, self.naming) {
+            (Command::Quit | Command::Interrupt, _) => vec![Effect::Exit(Exit::Quit)],
+            (Command::Back, Some(kind)) => {
+                self.naming = None;
+                self.focus.set(Control::Client(kind.into()));
+                Vec::new()
+            }
             // The repair may have another step, such as dropping the old CA.
             (Command::Back, None) if self.is_repair && self.result.is_some() => {
-                return vec![Effect::Exit(Exit::Check)];
+                vec![Effect::Exit(Exit::Check)]
             }
-            (Command::Back, None) => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            (Command::Back, None) => vec![Effect::Open(Destination::Page(PageId::Cluster))],
             (Command::Add, None) => {
                 let edit = self.offer(cx).map(|offer| Destination::Edit(offer.edit));
-                return edit.map(Effect::Open).into_iter().collect();
+                edit.map(Effect::Open).into_iter().collect()
             }
-            (Command::Up, None) => self.choice = self.choice.saturating_sub(1),
-            (Command::Down, None) => self.choice = (self.choice + 1).min(self.clients().len() - 1),
-            (Command::Right, None) => self.naming = Some(Questions::new([("Name", "")])),
-            _ => {}
+            _ => Vec::new(),
         }
-        Vec::new()
     }
 
-    fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        self.naming.is_none() && self.busy_with.is_none() && mouse::select(&mut self.choice, index)
-    }
-
-    fn enter_changes_machines(&self, _: &Context) -> bool {
-        true
+    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let (DialogKind::Connect { client, .. }, Choice::Connect) = (kind, choice) else {
+            return Vec::new();
+        };
+        if self.naming.take().is_some() {
+            self.name = Field::default();
+        }
+        self.focus.set(Control::Client(client.clone()));
+        self.busy_with = Some(client.clone());
+        vec![Effect::Job(Job::Connect(client))]
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        if !self.was_open
-            && let Some(application) = cx.used_for
-        {
-            self.select(&application.into());
-        }
-        self.was_open = true;
-
         self.is_repair = fixes::find(cx, FixKind::Connect).is_some();
-        if let Some(client) = self.most_urgent(cx) {
-            self.select(&client);
+        let urgent = if self.is_repair { most_urgent(cx) } else { None };
+        if let Some(client) = urgent.or_else(|| self.selected(cx)) {
+            self.focus.set(Control::Client(client));
         }
 
         let mut effects = vec![Effect::Job(Job::ListConnections)];
@@ -247,26 +291,12 @@ impl Page for Connect {
         effects
     }
 
-    fn letter_keys(&self, _: &Context) -> LetterKeys {
-        if self.naming.is_some() { LetterKeys::Type } else { LetterKeys::Command }
-    }
-
-    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
-        if let Some(naming) = &mut self.naming {
-            naming.type_in(request);
-        }
-    }
-
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
-        "Client certificates".to_owned()
-    }
-
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        let client = self.selected();
+        let Some(client) = self.selected(cx) else { return };
         let mut lines =
             if client.kind.uses_kubeadm() { kubernetes::refusal(cx.version()) } else { Vec::new() };
         lines.extend([

@@ -1,115 +1,200 @@
 //! Asks the questions of a change, and shows its edit to the cluster file. The plan comes next.
 
+mod fields;
 mod firewall;
+mod members;
 mod proposal;
 mod view;
 
-use std::sync::Arc;
+use std::mem::take;
 
 use ratatui::buffer::Buffer;
-use tui_input::InputRequest;
 
-use self::proposal::Proposal;
+use self::{
+    fields::{Control, Fields, Mistake},
+    members::Found,
+    proposal::{Proposal, sentence},
+};
 use crate::{
     app::edits::{ClusterFile, EditJob, EditReport},
-    logic::{findings::FindingId, steps::Request},
+    logic::{findings::FindingId, machine_list::Machine, steps::Request},
     ui::screen::{
         Context, Destination, Effect, Exit, Job, JobError, Page, PageId,
-        edits::EditKind,
-        input::{key_hints::KeyHint, keymap::Command, old_form::LetterKeys, questions::Questions},
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        edits::{EditKind, NewMember, NewMemberError},
+        input::{
+            controls::Controls, field::Field, focus::Focus, form::Form, key_hints::KeyHint,
+            keymap::Command,
+        },
+        widgets::{frame::Question, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
 #[derive(Debug, Default)]
 pub struct Edit {
-    kind: EditKind,
+    fields: Fields,
+    /// The forms of other changes that the user has left.
+    earlier: Vec<Fields>,
+    focus: Focus<Control>,
     /// The page that Esc returns to, unless that is the menu of changes.
     origin: Option<PageId>,
     /// `None` until the file has been read.
     file: Option<Box<ClusterFile>>,
-    questions: Questions,
-    /// The request to plan once the edit is ready. Set only while the front end prepares the edit.
-    writing: Option<Arc<Request>>,
-    /// The proposal's jobs that have not begun, the next one last.
-    queued: Vec<EditJob>,
-    /// The job that restores the file's original text, in case a job fails after earlier ones have
-    /// succeeded.
-    undo: Option<EditJob>,
-    /// Why the last Enter was refused, until the next edit.
+    found: Found,
+    work: Work,
+    /// A failure that no field has caused.
     error: Option<String>,
 }
 
+/// What a submitted form waits for.
+#[derive(Debug, Default)]
+enum Work {
+    #[default]
+    None,
+    Reading,
+    LoggingIn,
+    Writing {
+        request: Box<Request>,
+        /// The proposal's jobs that have not begun, the next one last.
+        queued: Vec<EditJob>,
+        /// Restores the file's text, if a job fails after earlier ones have succeeded.
+        undo: Option<EditJob>,
+    },
+    Undoing,
+}
+
+fn start(job: EditJob) -> Vec<Effect> {
+    vec![Effect::Job(Job::Edit(job))]
+}
+
 impl Edit {
-    pub(crate) fn new(kind: EditKind, origin: PageId) -> Self {
+    /// Switches to the form of `kind`, with the answers that it had when the user left it.
+    pub(crate) fn begin(&mut self, kind: EditKind, origin: PageId) {
+        let Self { fields, mut earlier, .. } = take(self);
+        earlier.push(fields);
+        let fields = earlier.extract_if(.., |fields| fields.kind == kind).next();
+        let fields = fields.unwrap_or_else(|| Fields::new(kind));
         let origin = Some(origin).filter(|page| matches!(page, PageId::Connect | PageId::Backups));
-        Self { kind, origin, ..Self::default() }
+        *self = Self { fields, earlier, origin, ..Self::default() };
     }
 
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: EditReport) -> Vec<Effect> {
-        match report {
-            EditReport::Read(file) => {
-                if self.file.is_none() {
-                    self.questions = proposal::questions(self.kind, cx, &file);
-                }
-                self.file = Some(file);
-            }
-            EditReport::Done if self.error.is_some() => {
-                self.writing = None;
-                return vec![Effect::Job(Job::Edit(EditJob::Read))];
-            }
-            EditReport::Done if !self.queued.is_empty() => {
-                if let (Some(EditJob::Write { before, .. }), Some(file)) =
-                    (self.queued.last(), &self.file)
-                {
-                    let before = before.clone();
-                    let after = file.text.clone();
-                    self.undo = Some(EditJob::Write { before, after, new_member: None });
-                }
-                return self.start_next_job();
-            }
-            EditReport::Done => {
-                let Some(request) = self.writing.clone() else { return Vec::new() };
-                cx.request = request;
-                return vec![Effect::Exit(Exit::Requested)];
-            }
-        }
-        Vec::new()
+        let EditReport::Read(file) = report else { return self.continue_writing(cx) };
+        self.fields.suggest(cx, &file);
+        self.file = Some(file);
+        if matches!(self.work, Work::Reading) { self.propose(cx) } else { Vec::new() }
     }
 
     pub(crate) fn on_error(&mut self, error: &JobError) -> Vec<Effect> {
         self.error = Some(error.to_sentence());
-        if let Some(undo) = self.undo.take() {
-            self.queued.clear();
-            return vec![Effect::Job(Job::Edit(undo))];
-        }
-
-        // Someone may have edited the file meanwhile.
-        match self.writing.take() {
-            Some(_) => vec![Effect::Job(Job::Edit(EditJob::Read))],
-            None => Vec::new(),
-        }
-    }
-
-    /// `None` until the file has been read. The error is a sentence.
-    fn proposal(&self, cx: &Context) -> Option<Result<Proposal, String>> {
-        Some(proposal::propose(self.kind, &self.questions, cx, self.file.as_ref()?))
-    }
-
-    fn start_next_job(&mut self) -> Vec<Effect> {
-        self.queued.pop().map(|job| Effect::Job(Job::Edit(job))).into_iter().collect()
-    }
-
-    fn submit(&mut self, cx: &Context) -> Vec<Effect> {
-        self.error = None;
-        match self.proposal(cx) {
-            None => return vec![Effect::Job(Job::Edit(EditJob::Read))],
-            Some(Err(message)) => self.error = Some(message),
-            Some(Ok(Proposal { jobs, request, .. })) => {
-                self.writing = Some(Arc::new(request));
-                self.queued = jobs.into_iter().rev().collect();
-                return self.start_next_job();
+        match take(&mut self.work) {
+            Work::Writing { undo: Some(undo), .. } => {
+                self.work = Work::Undoing;
+                start(undo)
             }
+            // Someone may have edited the file meanwhile.
+            Work::Writing { .. } | Work::Undoing => start(EditJob::Read),
+            _ => Vec::new(),
+        }
+    }
+
+    pub(crate) fn on_found(
+        &mut self,
+        cx: &mut Context,
+        machines: Vec<Machine>,
+        result: Result<Vec<NewMember>, NewMemberError>,
+    ) -> Vec<Effect> {
+        let is_current = members::machines(&self.fields).is_ok_and(|typed| typed == machines);
+        if !is_current || !matches!(self.work, Work::LoggingIn) {
+            return Vec::new();
+        }
+
+        match result {
+            Ok(members) => {
+                self.found = Found { machines, members };
+                self.propose(cx)
+            }
+            Err(error) => {
+                self.work = Work::None;
+                self.fields.show(Control::Machine.mistake(sentence(&error)));
+                Vec::new()
+            }
+        }
+    }
+
+    /// Shows why the plan was refused, if one of the answers is the reason. Returns whether it is.
+    pub(crate) fn on_refused(&mut self, cx: &Context) -> bool {
+        let mistake = cx.run.findings.iter().find_map(|finding| self.fields.blame(finding));
+        mistake.map(|mistake| self.point_at(mistake)).is_some()
+    }
+
+    pub(crate) fn on_declined_key(&mut self, host: &str) {
+        self.error = Some(sentence(&NewMemberError::DeclinedKey(host.to_owned())));
+    }
+
+    fn point_at(&mut self, mistake: Mistake) {
+        self.focus.set(mistake.field);
+        self.fields.show(mistake);
+    }
+
+    /// Takes the next step from the answers to their plan.
+    fn propose(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let is_late = !matches!(take(&mut self.work), Work::None);
+        let Some(file) = &self.file else {
+            self.work = Work::Reading;
+            return start(EditJob::Read);
+        };
+
+        match proposal::propose(&self.fields, &self.found, cx, file) {
+            Ok(Proposal::LogIn(machines)) => {
+                self.work = Work::LoggingIn;
+                return vec![Effect::Job(Job::FindMembers(machines))];
+            }
+            Ok(Proposal::Edit { mut jobs, request, .. }) => {
+                jobs.reverse();
+                self.work = Work::Writing { request, queued: jobs, undo: None };
+                return self.continue_writing(cx);
+            }
+            Err(mistake) if is_late => self.fields.show(mistake),
+            Err(mistake) => self.point_at(mistake),
+        }
+        Vec::new()
+    }
+
+    fn continue_writing(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let (request, mut queued) = match take(&mut self.work) {
+            Work::Writing { request, queued, .. } => (request, queued),
+            Work::Undoing => return start(EditJob::Read),
+            _ => return Vec::new(),
+        };
+        let Some(job) = queued.pop() else {
+            // The file can change before the user returns from the plan.
+            self.file = None;
+            return cx.start(*request);
+        };
+
+        let undo = match (&job, &self.file) {
+            (EditJob::Write { before, .. }, Some(file)) if *before != file.text => {
+                Some(EditJob::Write {
+                    before: before.clone(),
+                    after: file.text.clone(),
+                    new_member: None,
+                })
+            }
+            _ => None,
+        };
+        self.work = Work::Writing { request, queued, undo };
+        start(job)
+    }
+
+    /// A half-written edit has to be finished or undone, so the user cannot leave it.
+    fn is_writing(&self) -> bool {
+        matches!(self.work, Work::Writing { .. } | Work::Undoing)
+    }
+
+    /// Withdraws the submitted answers, if that is still possible.
+    fn cancel(&mut self) -> Vec<Effect> {
+        if !self.is_writing() && matches!(take(&mut self.work), Work::LoggingIn) {
+            return vec![Effect::CancelLogins];
         }
         Vec::new()
     }
@@ -122,97 +207,120 @@ fn refusal(cx: &Context) -> Option<String> {
     Some(format!("{} {} {}", older.says, older.cause, older.remedy))
 }
 
-crate::ui::screen::input::form::without_controls!(Edit);
+impl Form for Edit {
+    type Id = Control;
+
+    fn controls(&self, _: &Context) -> Controls<Control> {
+        let ids = self.fields.iter().map(|(id, _)| *id);
+        let controls = if self.fields.kind == EditKind::AddMember {
+            Controls::new().field_row(ids)
+        } else {
+            ids.fold(Controls::new(), Controls::field)
+        };
+        controls.button(Control::Plan, "See the plan").help().back()
+    }
+
+    fn focus(&self) -> &Focus<Control> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, _: &'a mut Context, id: &Control) -> Option<&'a mut Field> {
+        self.fields.get_mut(*id)
+    }
+
+    fn on_edit(&mut self, _: &mut Context, _: &Control) -> Vec<Effect> {
+        self.error.take_if(|_| self.file.is_some());
+        self.cancel()
+    }
+
+    fn commit(&mut self, cx: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
+        self.fields.split_setting();
+
+        // An empty field is a mistake only once the user asks for the plan.
+        if !self.fields.text(*id).is_empty()
+            && let Some(file) = &self.file
+            && let Err(mistake) = proposal::propose(&self.fields, &self.found, cx, file)
+            && mistake.field == *id
+        {
+            return Err(mistake.message);
+        }
+        Ok(Vec::new())
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+        if refusal(cx).is_some() || !matches!(self.work, Work::None) {
+            return Vec::new();
+        }
+        self.error = None;
+        self.propose(cx)
+    }
+}
 
 impl Page for Edit {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        let kind = self.fields.kind;
+        let help = self.file.as_ref().map(|file| proposal::help(kind, cx, file));
+        Some(Question::new(fields::question(kind)).detail(help.unwrap_or_default()))
+    }
+
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        match (&self.writing, &self.file) {
-            _ if refusal(cx).is_some() => vec![KeyHint::new(&[Command::Back], "back")],
-            (Some(_), _) => Vec::new(),
-            (None, None) => self.questions.key_hints("read it again"),
-            (None, Some(_)) => self.questions.key_hints("see the plan"),
-        }
+        let is_row = self.fields.kind == EditKind::AddMember;
+        let focused = self.focused(cx);
+        let has_next = self.fields.iter().rev().skip(1).any(|(id, _)| Some(*id) == focused);
+        let enter = match self.work {
+            Work::None if has_next && !is_row => "next",
+            Work::None if refusal(cx).is_none() => "see the plan",
+            _ => "",
+        };
+        let tab = if focused == Some(Control::Source) { "complete" } else { "field" };
+        vec![
+            KeyHint::new(&[Command::Enter], enter),
+            KeyHint::new(&[Command::Next], tab),
+            KeyHint::new(&[Command::Back], "back"),
+        ]
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        match (&self.writing, &self.file) {
+        match (&self.work, &self.file) {
             _ if refusal(cx).is_some() => "This copy of the cluster file cannot be edited here.",
-            (Some(_), _) => "Checking the edit.",
-            (None, None) if self.error.is_some() => "Correct the file, then press Enter.",
-            (None, None) => "Reading the cluster file.",
-            (None, Some(_)) => {
-                "The plan comes first. The files change only when you start it, or save it."
-            }
+            (Work::LoggingIn, _) => "Logging in, to read the host name. Nothing changes.",
+            _ if self.is_writing() => "Checking the edit.",
+            (_, None) if self.error.is_some() => "Correct the file, then press Enter.",
+            (_, None) => "Reading the cluster file.",
+            _ => "The plan comes first. The files change only when you start it, or save it.",
         }
         .to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Enter if refusal(cx).is_some() => {}
-            Command::Enter if self.questions.enter_submits() => return self.submit(cx),
-            Command::Back => {
-                return vec![Effect::Open(Destination::Page(
-                    self.origin.unwrap_or(PageId::Changes),
-                ))];
+            Command::Back if !self.is_writing() => {
+                let mut effects = self.cancel();
+                effects
+                    .push(Effect::Open(Destination::Page(self.origin.unwrap_or(PageId::Changes))));
+                effects
             }
-            Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            _ => self.questions.move_focus(command),
+            Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
         }
-        Vec::new()
-    }
-
-    fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        self.questions.focus(index);
-        false
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        self.error = refusal(cx);
-        if self.error.is_some() {
+        if refusal(cx).is_some() || self.is_writing() {
             return Vec::new();
         }
-        let mut jobs = vec![Job::Edit(EditJob::Read)];
-        if matches!(self.kind, EditKind::Clients(_) | EditKind::Monitoring) {
-            jobs.push(Job::ReadFirewalls);
+        let mut effects = start(EditJob::Read);
+        if matches!(self.fields.kind, EditKind::Clients(_) | EditKind::Monitoring) {
+            effects.push(Effect::Job(Job::ReadFirewalls));
         }
-        jobs.into_iter().map(Effect::Job).collect()
-    }
-
-    fn letter_keys(&self, _: &Context) -> LetterKeys {
-        LetterKeys::Type
-    }
-
-    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
-        if self.file.is_some() && self.writing.is_none() {
-            self.error = None;
-            self.questions.type_in(request);
-        }
+        effects
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
-        "Without the wizard".to_owned()
-    }
-
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        let cluster = cx.cluster_arg();
-        let renew = format!("  quorate certs renew {cluster}");
-        let up = format!("  quorate up {cluster}");
-        let edit = "Make the same edit to the cluster file, then run".to_owned();
-        let lines = match self.kind {
-            EditKind::AddMember => vec![edit, renew, up],
-            EditKind::RemoveMember => vec![edit, up + " --remove NAME"],
-            EditKind::Upgrade
-            | EditKind::Setting
-            | EditKind::Clients(_)
-            | EditKind::Monitoring
-            | EditKind::Schedule => vec![edit, up],
-            EditKind::Renew => vec!["Run".to_owned(), renew, up],
-        };
-        sidebar::paragraphs(writer, &lines);
+        sidebar::paragraphs(writer, &self.fields.kind.why(cx));
     }
 }

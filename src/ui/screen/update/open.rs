@@ -3,9 +3,7 @@
 use crate::{
     event::Step,
     ui::screen::{
-        Destination, Effect, Model, PageId,
-        navigation::wizard,
-        pages::{cluster::needs_repair_shell, edit::Edit},
+        Destination, Effect, Model, PageId, navigation::wizard, pages::cluster::needs_repair_shell,
     },
 };
 
@@ -17,6 +15,12 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             if cx.live.is_set_aside_for_exam() =>
         {
             PageId::Exercises
+        }
+        // The check that follows an abandoned plan has no verdict yet.
+        Destination::Page(PageId::Cluster)
+            if cx.page.is_below_cluster() && cx.run.ended.is_none() =>
+        {
+            PageId::Run
         }
         Destination::Page(id) => id,
         Destination::ResumedRun => match &cx.run.looked {
@@ -35,7 +39,7 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
         }
         Destination::Shell => return open_shell(model),
         Destination::Edit(kind) => {
-            model.pages.edit = Edit::new(kind, cx.page);
+            model.pages.edit.begin(kind, cx.page);
             PageId::Edit
         }
         Destination::Drill { breaks_quorum } => {

@@ -24,6 +24,10 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     }
 
     match &record.event {
+        // The user is back from a plan, and the page needs its data again.
+        RunEvent::RunStarted(_) if model.page.is_below_cluster() => {
+            return vec![Effect::Open(Destination::Page(model.page))];
+        }
         // The progress of a check would give the fault of an exercise away.
         RunEvent::RunStarted(started)
             if started.intent == Intent::Check && is_searching_for_cause(model) =>
@@ -132,6 +136,13 @@ fn show_result(model: &mut Model) -> Vec<Effect> {
     }
     if model.is_unattended {
         return vec![Effect::Exit(Exit::Quit)];
+    }
+
+    if model.page.is_below_cluster() {
+        return Vec::new();
+    }
+    if model.blame_field() {
+        return vec![Effect::Exit(Exit::Back)];
     }
 
     model.dialogs.clear();

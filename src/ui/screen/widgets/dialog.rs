@@ -18,7 +18,8 @@ use crate::{
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     },
     ui::screen::{
-        Dialog, DialogKind, Model, applications, fixes, input::mouse::Target, operations, other_ca,
+        Dialog, DialogKind, Model, applications, backups, fixes, input::mouse::Target, operations,
+        other_ca,
     },
 };
 
@@ -110,6 +111,8 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
         DialogKind::HostKey(presented) => host_key_text(model, presented),
         DialogKind::MoveAside { file } => move_aside_text(file),
         DialogKind::OtherCa(offer) => other_ca::question(offer),
+        DialogKind::Connect { client, needs_key } => applications::question(client, *needs_key),
+        DialogKind::Backup(_) => backups::question(),
         DialogKind::NewCa => fixes::new_ca_question(),
         DialogKind::NotSaved(error) => ("Nothing was saved", vec![error.to_sentence()]),
         DialogKind::PastedLists(_) => lists_text(),

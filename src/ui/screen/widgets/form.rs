@@ -2,6 +2,7 @@
 
 use ratatui::{
     layout::Rect,
+    style::Style,
     text::{Line, Span},
 };
 
@@ -116,17 +117,40 @@ impl<'a, Id: Clone + PartialEq> FormView<'a, Id> {
         }
     }
 
+    /// Writes one entry whose title the page has laid out, with a description in colors of its own.
+    pub(crate) fn styled_entry(
+        &self,
+        writer: &mut RowWriter<'_>,
+        id: &Id,
+        title: &str,
+        description: Vec<Span<'_>>,
+    ) {
+        let Some(index) = self.controls.index_of(id) else { return };
+        let (pointer, style) = self.marker(index);
+        let mut line =
+            Line::from(vec![Span::styled(format!("{pointer}{title}"), style), "  ".into()]);
+        line.extend(description);
+        self.cx.add_target(writer.next_row(), Target::Entry(index));
+        writer.line(line);
+    }
+
+    /// The pointer in front of an entry, and the style of its title.
+    fn marker(&self, index: usize) -> (&'static str, Style) {
+        match Some(index) {
+            index if index == self.controls.outline.focus => ("▸ ", self.theme.selected),
+            index if index == self.controls.outline.entry => ("▸ ", self.theme.accent),
+            _ => ("  ", self.theme.plain),
+        }
+    }
+
     /// A description that does not fit moves closer to its title, or is left out.
     fn entry_at(&self, writer: &mut RowWriter<'_>, index: usize, title_width: usize) {
         let Self { controls: Controls { outline, .. }, theme, .. } = self;
         let Some(Control::Entry { title, description }) = outline.controls.get(index) else {
             return;
         };
-        let (pointer, title_style, description_style) = match Some(index) {
-            index if index == outline.focus => ("▸ ", theme.selected, theme.plain),
-            index if index == outline.entry => ("▸ ", theme.accent, theme.plain),
-            _ => ("  ", theme.plain, theme.dim),
-        };
+        let (pointer, title_style) = self.marker(index);
+        let description_style = if outline.entry == Some(index) { theme.plain } else { theme.dim };
 
         let room = writer.width().saturating_sub(POINTER_WIDTH + 2 + text::width(description));
         let padded = text::pad_to_width(title, title_width.min(room).max(text::width(title)));

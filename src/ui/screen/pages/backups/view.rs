@@ -1,18 +1,18 @@
-//! Draws the age of the last backup, the running job, and the list of backups.
+//! Draws the list of backups, and the running job.
 
 use ratatui::text::{Line, Span};
 
-use super::{BackupAction, Backups, RunningJob, entries};
+use super::{Backups, Control, RunningJob, entries};
 use crate::{
     base::units::{self, age},
     event::words::count,
     logic::steps::backup::status::BackupEntry,
     ui::screen::{
         Context, backups,
-        input::{keymap::Command, mouse::Target},
+        input::form::Form,
         widgets::{
-            buttons::{Values, append_values, choice},
-            cluster_overview, names,
+            form::FormView,
+            names,
             panel::{Emphasis, FRAME_COLUMNS, Panel},
             row_writer::RowWriter,
             text,
@@ -21,29 +21,31 @@ use crate::{
     },
 };
 
+const TITLE_WIDTH: usize = 17;
 const NOTE_WIDTH: usize = 15;
-/// The width of a row without its WHERE column, in cells: pointer, age, size, note and buttons.
-const FIXED_WIDTH: usize = 2 + 10 + 9 + 2 + NOTE_WIDTH + 19;
+/// The width of a row without its WHERE column, in cells: pointer, age, size and note.
+const FIXED_WIDTH: usize = 2 + 10 + 9 + 2 + NOTE_WIDTH;
 
 pub(super) fn draw(page: &Backups, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let listing = backups::listing(cx);
-    let headline = listing.map(|(status, now)| status.headline(now));
-    writer.wrapped(" ", " ", headline.as_deref().unwrap_or("Looking for backups."), theme.strong);
     if let Some(warning) = listing.and_then(|(status, _)| status.warning()) {
         draw_warning(&warning, theme, &mut writer);
     }
 
-    let footer = footer(page, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
-    let rows = 3 + entries(cx).len() + footer.len();
+    let form = FormView::new(page, cx, theme);
+    let footer = footer(page, cx, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
+    let header_rows = usize::from(!entries(cx).is_empty());
+    let rows = page.controls(cx).outline.entries().count() + header_rows + footer.len();
     let summary =
         if listing.is_some() { count(entries(cx).len(), "backup") } else { String::new() };
-    let panel = Panel::new("Backups").summary(summary).active(true);
+    let panel = Panel::new("Backups").summary(summary).active(form.is_active());
+
     let mut list = panel.around(theme, &mut writer, rows);
-    draw_menu(page, cx, theme, &mut list);
+    for id in [Control::RestoreNewest, Control::Take, Control::Schedule] {
+        form.entry(&mut list, &id, TITLE_WIDTH);
+    }
     draw_table(page, cx, theme, footer.len(), &mut list);
     list.lines(footer);
-
-    cluster_overview::draw(cx, theme, &mut writer);
 }
 
 fn draw_warning(warning: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -51,26 +53,6 @@ fn draw_warning(warning: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
     let rows = Panel::measure(writer, write);
     let panel = Panel::new("Warnings").emphasis(Emphasis::Warning);
     write(&mut panel.around(theme, writer, rows));
-}
-
-/// Draws the two rows above the table: *Back up now*, and the schedule.
-fn draw_menu(page: &Backups, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let entry = ("Back up now".to_owned(), "saves a verified snapshot on this computer".to_owned());
-    cx.add_target(writer.next_row(), Target::Entry(0));
-    choice(writer, theme, page.selected.is_none(), entry, 19);
-
-    if cx.capabilities.edit {
-        let schedule = match backups::policy(cx) {
-            Some(policy) => {
-                format!("{}, keeps {}; press a to change it", policy.schedule, policy.keep)
-            }
-            None => "none; press a to add one".to_owned(),
-        };
-        cx.add_target(writer.next_row(), Target::Key(Command::Add));
-        writer.line(theme.muted(format!("  {:<19}{schedule}", "Schedule")));
-    } else {
-        writer.take(1);
-    }
 }
 
 fn draw_table(
@@ -91,22 +73,29 @@ fn draw_table(
         widest.unwrap_or_default().min(writer.width().saturating_sub(FIXED_WIDTH)).max(5);
     writer.line(theme.muted(format!("  {:>8}  {:>7}  WHERE", "AGE", "SIZE")));
 
-    let selected = page.selected_index(cx).unwrap_or(0);
-    let visible = writer.visible(entries.len(), selected, footer_rows);
-    for (index, entry) in (1..).zip(entries).take(visible.end).skip(visible.start) {
-        cx.add_target(writer.next_row(), Target::Entry(index));
-        let mut line = row(page, cx, entry, now, place_width, theme);
-        if page.selected.as_ref() == Some(entry) {
-            append_values(cx, writer, &mut line, index, actions(page, theme));
-        }
-        writer.line(line);
+    let form = FormView::new(page, cx, theme);
+    let selected = page.selected_entry(cx);
+    let index = entries
+        .iter()
+        .position(|entry| matches!(&selected, Some(Control::Backup(backup)) if backup == entry));
+    let visible = writer.visible(entries.len(), index.unwrap_or(0), footer_rows);
+    for entry in entries.iter().take(visible.end).skip(visible.start) {
+        let (note, style) =
+            entry.caveat().map_or((entry.occasion(), theme.dim), |caveat| (caveat, theme.warn));
+        let title = cells(cx, entry, now, place_width);
+        form.styled_entry(
+            writer,
+            &Control::Backup(entry.clone()),
+            &title,
+            vec![Span::styled(note, style)],
+        );
     }
 }
 
 /// The selected file's path, and the job or its result.
-fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let path = page.selected.as_ref().map_or("", |entry| &entry.path);
-    let mut lines = text::wrap_code(path, width)
+fn footer(page: &Backups, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let path = page.selected_backup(cx).map(|entry| entry.path).unwrap_or_default();
+    let mut lines = text::wrap_code(&path, width)
         .into_iter()
         .map(|row| Line::from(theme.muted(row)))
         .collect::<Vec<_>>();
@@ -124,38 +113,13 @@ fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     lines
 }
 
-fn row(
-    page: &Backups,
-    cx: &Context,
-    entry: &BackupEntry,
-    now_unix: i64,
-    place_width: usize,
-    theme: &Theme,
-) -> Line<'static> {
-    let is_selected = page.selected.as_ref() == Some(entry);
-    let cells = format!(
-        "{:>8}  {:>7}  {}  ",
+fn cells(cx: &Context, entry: &BackupEntry, now_unix: i64, place_width: usize) -> String {
+    format!(
+        "{:>8}  {:>7}  {}",
         age(now_unix.saturating_sub(entry.taken_unix)),
         units::bytes(entry.bytes),
         text::pad_to_width(&names::of_node(cx, entry.place(), place_width), place_width),
-    );
-    let (note, note_style) =
-        entry.caveat().map_or((entry.occasion(), theme.dim), |caveat| (caveat, theme.warn));
-    let (pointer, style) = theme.pointer(is_selected);
-    let note = Span::styled(text::pad_to_width(note, NOTE_WIDTH), note_style);
-    Line::from(vec![pointer, Span::styled(cells, style), note])
-}
-
-fn actions(page: &Backups, theme: &Theme) -> Values {
-    let actions = [(BackupAction::Rehearse, "Rehearse"), (BackupAction::Restore, "Restore")];
-    let values = actions.map(|(action, title)| {
-        vec![if action == page.action {
-            Span::styled(format!("[{title}]"), theme.selected)
-        } else {
-            format!(" {title} ").into()
-        }]
-    });
-    (values.into(), usize::from(page.action == BackupAction::Restore))
+    )
 }
 
 fn job_line(job: &RunningJob, theme: &Theme) -> Line<'static> {

@@ -2,7 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
-use super::Connect;
+use super::{Connect, Control};
 use crate::{
     logic::connect::{
         Client, Expiry,
@@ -12,11 +12,9 @@ use crate::{
     pki::inspect::SOON,
     ui::screen::{
         Context, applications,
-        input::mouse::Target,
         widgets::{
-            cluster_overview,
+            form::FormView,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-            questions,
             row_writer::RowWriter,
             text::{self, capitalize},
             theme::Theme,
@@ -24,49 +22,40 @@ use crate::{
     },
 };
 
-/// The rows kept free below a long list, for the panel that asks for a name.
-const NAME_PANEL_ROWS: usize = 3;
-/// The cluster overview is drawn below a result only if this many rows remain, counting the frames
-/// of both panels.
-const MIN_SPARE_ROWS: usize = 10;
-
 pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    draw_list(page, cx, theme, &mut writer);
-
-    if let Some(naming) = &page.naming {
-        let panel = Panel::new(format!("Another {}", page.selected().kind)).active(true);
-        questions::draw(cx, naming, theme, &mut panel.around(theme, &mut writer, 1));
-    } else {
-        let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
-        let lines = offer_lines(page, cx, theme, width);
-        if !lines.is_empty() {
-            Panel::new("Access").joined(true).around(theme, &mut writer, lines.len()).lines(lines);
-        }
+    let form = FormView::new(page, cx, theme);
+    if let Some(kind) = page.naming {
+        let write =
+            |writer: &mut RowWriter<'_>| form.field(writer, &Control::Name, "Name", &page.name);
+        let rows = Panel::measure(&mut writer, write);
+        let panel = Panel::new(format!("Another {kind}")).active(form.is_active());
+        return write(&mut panel.around(theme, &mut writer, rows));
     }
 
-    cluster_overview::draw(cx, theme, &mut writer);
-}
-
-fn draw_list(page: &Connect, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let clients = page.clients();
-    let rows = clients
-        .len()
-        .min(writer.rows_left().saturating_sub(NAME_PANEL_ROWS + usize::from(FRAME_ROWS)));
-    let panel = Panel::new("Connect an application").active(page.naming.is_none());
-    let mut list = panel.around(theme, writer, rows);
+    let offer = offer_lines(page, cx, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
+    let offer_rows = if offer.is_empty() { 0 } else { offer.len() + 1 };
+    let clients = page.clients(cx);
+    let room = writer.rows_left().saturating_sub(offer_rows + usize::from(FRAME_ROWS));
+    let panel = Panel::new("Applications").active(form.is_active());
+    let mut list = panel.around(theme, &mut writer, clients.len().min(room));
 
     let widest = clients.iter().map(|client| text::width(&client.to_string())).max();
     let width = widest.unwrap_or_default().min(list.width() / 3);
-    let visible = list.visible(clients.len(), page.choice, 0);
+    let selected = page.selected(cx);
+    let index = clients.iter().position(|client| Some(client) == selected.as_ref());
+    let visible = list.visible(clients.len(), index.unwrap_or_default(), 0);
+    for client in clients.iter().take(visible.end).skip(visible.start) {
+        let title = text::pad_to_width(&text::fit(&client.to_string(), width), width);
+        form.styled_entry(
+            &mut list,
+            &Control::Client(client.clone()),
+            &title,
+            state(page, client, cx, theme),
+        );
+    }
 
-    for (index, client) in clients.iter().enumerate().take(visible.end).skip(visible.start) {
-        let (pointer, style) = theme.pointer(index == page.choice);
-        let title = text::fit(&client.to_string(), width);
-        let gap = " ".repeat((width + 3).saturating_sub(text::width(&title)));
-        let mut line = Line::from(vec![pointer, Span::styled(title, style), gap.into()]);
-        line.extend(state(page, client, cx, theme));
-        cx.add_target(list.next_row(), Target::Entry(index));
-        list.line(line);
+    if !offer.is_empty() {
+        Panel::new("Access").joined(true).around(theme, &mut writer, offer.len()).lines(offer);
     }
 }
 
@@ -125,9 +114,8 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
         }
     };
 
-    if lines.len() + MIN_SPARE_ROWS <= writer.rows_left() {
-        panel.around(theme, &mut writer, lines.len()).lines(lines);
-        return cluster_overview::draw(cx, theme, &mut writer);
+    if lines.len() + usize::from(FRAME_ROWS) <= writer.rows_left() {
+        return panel.around(theme, &mut writer, lines.len()).lines(lines);
     }
 
     let mut writer = panel.fill(theme, &mut writer, 0);

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::proposal::sentence;
+use super::{
+    fields::{Control, Fields, Mistake},
+    proposal,
+};
 use crate::{
     app::edits::ClusterFile,
     cluster::{
@@ -13,7 +16,7 @@ use crate::{
     },
     logic::{
         side_ports::{METRICS_FLAG, METRICS_PORT, metrics_port, metrics_urls},
-        spec::{Application, Spec},
+        spec::Spec,
     },
     ui::screen::{Context, input::addresses},
 };
@@ -24,35 +27,37 @@ pub(super) enum Port {
     Metrics,
 }
 
-/// Returns the cluster file's text after adding and removing the typed addresses for `port`. The
-/// error is a sentence.
+/// Returns the cluster file's text after adding and removing the typed addresses for `port`.
 pub(super) fn edit(
     port: Port,
-    [add, remove]: [&str; 2],
+    fields: &Fields,
     cx: &Context,
     file: &ClusterFile,
-) -> Result<String, String> {
-    let add = addresses::networks(add)?;
-    let remove = addresses::networks(remove)?;
-    let apply = |edit: Edit<'_>, text: &str| edit.apply(text).map_err(|e| sentence(&e.problem));
+) -> Result<String, Mistake> {
+    let networks =
+        |id: Control| addresses::networks(fields.text(id)).map_err(|why| id.mistake(why));
+    let add = networks(Control::Add)?;
+    let remove = networks(Control::Remove)?;
+    let apply = |edit: Edit<'_>, text: &str| proposal::apply(edit, text, Control::Add);
 
     let mut text = file.text.clone();
     if port == Port::Metrics && metrics_port(&file.spec.etcd).is_none() {
-        let value = &urls_with_metrics_port(&file.spec)?;
+        let value = &urls_with_metrics_port(&file.spec).map_err(|why| Control::Add.mistake(why))?;
         text = apply(Edit::Setting { flag: METRICS_FLAG, value }, &text)?;
     }
     if add.is_empty() && remove.is_empty() {
         if text == file.text {
-            return Err("Type an address to add or to remove.".to_owned());
+            return Err(Control::Add.mistake("Type an address to add or to remove."));
         }
         return Ok(text);
     }
 
     let in_file = file.spec.firewall.as_ref();
-    let mut policy = cx.firewalls.policy(in_file)?;
+    let mut policy = cx.firewalls.policy(in_file).map_err(|why| Control::Add.mistake(why))?;
     let sources = if port == Port::Client { &mut policy.clients } else { &mut policy.metrics };
     if let Some(unknown) = remove.difference(sources).next() {
-        return Err(format!("{unknown} is not in the list, so it cannot be removed."));
+        let message = format!("{unknown} is not in the list, so it cannot be removed.");
+        return Err(Control::Remove.mistake(message));
     }
     *sources = &(&*sources | &add) - &remove;
 
@@ -85,15 +90,9 @@ fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
     Ok(urls.join(","))
 }
 
-pub(super) fn clients_help(
-    application: Option<Application>,
-    cx: &Context,
-    file: &ClusterFile,
-) -> String {
-    let application = application.map_or_else(|| "your applications".into(), |app| app.to_string());
+pub(super) fn clients_help(cx: &Context, file: &ClusterFile) -> String {
     let policy = cx.firewalls.policy(file.spec.firewall.as_ref());
-    let admitted = describe(CLIENT_PORT, policy.map(|policy| policy.clients), cx);
-    format!("Which machines run {application}? {admitted}")
+    describe(CLIENT_PORT, policy.map(|policy| policy.clients), cx)
 }
 
 pub(super) fn monitoring_help(cx: &Context, file: &ClusterFile) -> String {
@@ -101,12 +100,11 @@ pub(super) fn monitoring_help(cx: &Context, file: &ClusterFile) -> String {
     let policy = cx.firewalls.policy(file.spec.firewall.as_ref());
     let admitted = describe(port.unwrap_or(METRICS_PORT), policy.map(|policy| policy.metrics), cx);
     if port.is_some() {
-        return format!("Which machines run Prometheus? {admitted}");
+        return admitted;
     }
     format!(
         "Each member restarts, one at a time, and then serves its metrics on port {METRICS_PORT}, \
-         without a certificate. Existing certificates keep working. Which machines run Prometheus? \
-         {admitted}"
+         without a certificate. Existing certificates keep working. {admitted}"
     )
 }
 

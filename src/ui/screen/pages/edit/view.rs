@@ -1,23 +1,22 @@
 //! Draws the questions, and the lines of the cluster file that the answers change.
 
-use ratatui::{
-    style::Style,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 use similar::{ChangeTag, TextDiff};
 
 use super::{
     Edit,
+    fields::{Control, Fields},
     proposal::{self, Proposal},
+    refusal,
 };
 use crate::{
     app::edits::EditJob,
     ui::screen::{
         Context,
+        edits::EditKind,
         widgets::{
-            cluster_overview,
+            form::FormView,
             panel::{FRAME_COLUMNS, Panel},
-            questions,
             row_writer::RowWriter,
             text,
             theme::Theme,
@@ -25,51 +24,75 @@ use crate::{
     },
 };
 
+const LABEL_WIDTH: usize = 15;
+/// The width of a new member's name, and of its address.
+const COLUMN_WIDTH: usize = 18;
+
 pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
-    let proposal = page.proposal(cx).and_then(Result::ok);
+    let Edit { fields, found, file, .. } = page;
+    let (jobs, warnings) =
+        match file.as_ref().map(|file| proposal::propose(fields, found, cx, file)) {
+            Some(Ok(Proposal::Edit { jobs, warnings, .. })) => (jobs, warnings),
+            _ => (Vec::new(), Vec::new()),
+        };
 
-    let notes = note_lines(page, proposal.as_ref(), cx, theme, width);
-    let rows = page.questions.form.fields.len() + 1 + notes.len();
-    let mut form = Panel::new(page.kind.title()).active(true).around(theme, &mut writer, rows);
-    questions::draw(cx, &page.questions, theme, &mut form);
-    form.blank();
-    form.lines(notes);
+    let form = FormView::new(page, cx, theme).label_width(LABEL_WIDTH);
+    let write = |writer: &mut RowWriter<'_>| {
+        if fields.kind == EditKind::AddMember {
+            draw_machine(&form, fields, theme, writer);
+        } else {
+            for (id, field) in fields.iter() {
+                form.field(writer, id, &id.to_string(), field);
+            }
+        }
 
-    if let Some(proposal) = &proposal {
-        draw_diff(&proposal.jobs, theme, width, &mut writer);
+        if let Some(error) = refusal(cx).or_else(|| page.error.clone()) {
+            writer.message(theme.error(), &error);
+        }
+        if let Some(outcome) = proposal::outcome(&jobs, cx) {
+            writer.wrapped("  ", "  ", &outcome, theme.plain);
+        }
+        for warning in &warnings {
+            writer.message(theme.warning(), warning);
+        }
+    };
+    let rows = Panel::measure(&mut writer, write);
+    let panel = Panel::new(fields.kind.title()).active(form.is_active());
+    write(&mut panel.around(theme, &mut writer, rows));
+
+    if fields.iter().all(|(_, field)| field.error.is_none()) {
+        let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+        draw_diff(&jobs, theme, width, &mut writer);
     }
-    cluster_overview::draw(cx, theme, &mut writer);
 }
 
-/// The text below the questions: the error, the outcome, the help and the warnings.
-fn note_lines(
-    page: &Edit,
-    proposal: Option<&Proposal>,
-    cx: &Context,
+/// Draws the machine, its name and its address as one row of a table.
+fn draw_machine(
+    form: &FormView<'_, Control>,
+    fields: &Fields,
     theme: &Theme,
-    width: usize,
-) -> Vec<Line<'static>> {
-    let mut lines = Vec::new();
-    if let Some(error) = &page.error {
-        lines.extend(wrap_note(theme.error(), error, theme.plain, width));
-    }
-    if let Some(outcome) = proposal.and_then(|proposal| proposal::outcome(proposal, cx)) {
-        lines.extend(wrap_note(" ".into(), &outcome, theme.plain, width));
-    }
-    if let Some(file) = &page.file {
-        lines.extend(wrap_note(" ".into(), &proposal::help(page.kind, cx, file), theme.dim, width));
-    }
-    for warning in proposal.into_iter().flat_map(|proposal| &proposal.warnings) {
-        lines.extend(wrap_note(theme.warning(), warning, theme.plain, width));
-    }
-    lines
-}
+    writer: &mut RowWriter<'_>,
+) {
+    let machine_width = writer.width().saturating_sub(2 + 2 * COLUMN_WIDTH);
+    let header = format!("  {:machine_width$}{:COLUMN_WIDTH$}ADDRESS", "MACHINE", "NAME");
+    writer.line(theme.muted(header));
 
-fn wrap_note(symbol: Span<'static>, text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
-    let leads = std::iter::once(symbol).chain(std::iter::repeat(" ".into()));
-    let rows = leads.zip(text::wrap(text, width.saturating_sub(2), "", ""));
-    rows.map(|(lead, row)| Line::from(vec![lead, " ".into(), Span::styled(row, style)])).collect()
+    let mut line = Line::from(theme.pointer(form.is_active()).0);
+    for ((id, field), width) in fields.iter().zip([machine_width, COLUMN_WIDTH, COLUMN_WIDTH]) {
+        form.target(writer.next_cells(line.width(), width), id);
+        if field.is_empty() && *id != Control::Machine && !form.has_focus(id) {
+            let default = if *id == Control::Name { "from the machine" } else { "looked up" };
+            line.push_span(theme.muted(text::pad_to_width(default, width)));
+        } else {
+            line.extend(form.cell(id, field, width.saturating_sub(1)));
+            line.push_span(" ");
+        }
+    }
+    writer.line(line);
+
+    for (_, field) in fields.iter() {
+        form.error(writer, 2, field);
+    }
 }
 
 /// Draws what all `jobs` together change in the cluster file, if they write it.
