@@ -130,7 +130,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     let mut model = model_at(HEALTHY, 500);
     model.request = Arc::new(Operation::Restore(verified()).into());
     model.run.operation = Some(model.request.operation.kind());
-    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    super::select_entry(&mut model, "Guided, step by step");
     for _ in 0..2 {
         assert!(enter(&mut model).is_empty());
         assert_eq!(model.page, PageId::Review);
@@ -142,7 +142,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     let mut model = model_at(HEALTHY, 500);
     model.request = Arc::new(Operation::Restore(verified()).into());
     model.run.operation = Some(model.request.operation.kind());
-    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    super::select_entry(&mut model, "Guided, step by step");
     key(&mut model, KeyCode::Left);
     assert!(enter(&mut model).is_empty());
     update(&mut model, Msg::Paste("icc-etcd".to_owned()));

@@ -204,7 +204,7 @@ fn connect_offers_to_admit_the_application_only_behind_a_firewall() {
     assert_eq!(model.page, PageId::Connect);
 
     read_firewalls(&mut model, Ok(""));
-    key(&mut model, KeyCode::Char('a'));
+    super::letter(&mut model, 'a');
     assert_eq!(model.page, PageId::Connect);
 }
 

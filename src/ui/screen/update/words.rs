@@ -87,8 +87,10 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
 fn is_delayed(model: &Model, command: Command) -> bool {
     let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
     let has_question = wizard::is_open(model) || model.current_page().question(model).is_some();
-    let is_final =
-        matches!(command, Command::Quit | Command::Shell | Command::Bookmark | Command::Bundle);
+    let is_final = matches!(
+        command,
+        Command::Quit | Command::Add | Command::Shell | Command::Bookmark | Command::Bundle
+    );
     is_final && (is_connecting || has_question)
 }
 
