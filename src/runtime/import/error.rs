@@ -2,14 +2,16 @@
 
 use std::{io, path::PathBuf};
 
-use crate::{cluster::MemberName, pki::WriteError, runtime::fetch::FetchError};
+use crate::{
+    cluster::MemberName, logic::machine_list::ParseError, pki::WriteError,
+    runtime::fetch::FetchError,
+};
 
 /// Messages follow "failed to import the cluster: ".
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    /// The reason is a sentence.
     #[error("name one machine, as [USER@]HOST[:PORT]. {0}")]
-    Login(String),
+    Login(ParseError),
     #[error("{host}: {reason}")]
     Host { host: String, reason: String },
     #[error("no etcd is running on {0}; name a machine whose member is up")]

@@ -20,7 +20,10 @@ use crate::{
     app::confirmation::{self, Confirmation},
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
-    logic::{connect::Client, machine_list::MachineList, steps::backup::status::BackupEntry, training::exercise::Exercise},
+    logic::{
+        connect::Client, machine_list::MachineList, steps::backup::status::BackupEntry,
+        training::exercise::Exercise,
+    },
     runtime::{
         fetch::offer::Offer,
         ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},

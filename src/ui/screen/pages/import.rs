@@ -169,7 +169,8 @@ impl Form for Import {
     fn commit(&mut self, _: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
         match id {
             Control::Machine if !self.machine.text().is_empty() => {
-                parse_machine(self.machine.text()).map(|_| Vec::new())
+                parse_machine(self.machine.text())?;
+                Ok(Vec::new())
             }
             Control::Folder if self.folder.text().is_empty() => {
                 Err("Type a folder for the cluster file.".to_owned())
