@@ -142,6 +142,7 @@ mod support {
     pub(crate) mod variant;
     pub(crate) mod verdict;
     pub(crate) mod virtual_machine;
+    pub(crate) mod wizard;
 }
 
 mod tui {

@@ -141,6 +141,10 @@ impl Server {
         wait_until("sshd has no sessions", || self.sessions().is_empty());
     }
 
+    pub(crate) fn log(&self) -> Vec<String> {
+        self.log.lock().unwrap().clone()
+    }
+
     pub(crate) fn wait_for_log(&self, text: &str) {
         wait_until(&format!("sshd logs {text:?}"), || {
             self.log.lock().unwrap().iter().any(|line| line.contains(text))

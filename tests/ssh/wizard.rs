@@ -1,5 +1,4 @@
-//! The wizard's Access page, with three unknown servers that require every kind of secret. Each
-//! secret is mistyped once, entered once, and stored nowhere.
+//! The wizard's Access step, with unknown servers that require every kind of secret.
 
 use std::{
     env,
@@ -15,9 +14,12 @@ use tempfile::TempDir;
 
 use super::{
     secrets::{MISTYPED, PASSPHRASE},
-    server::{PASSWORD, Server},
+    server::{CODE, PASSWORD, Server},
 };
 use crate::shared::session::Session;
+
+const LOGIN_PAGE: &str = "How do you log in?";
+const LOGGED_IN: &str = "✓ Access ─ ▸ Certificates";
 
 /// Creates a home directory with an encrypted key, an ssh alias per server, and `extra_config`.
 pub(super) fn home(servers: &[Server], extra_config: &str) -> TempDir {
@@ -66,14 +68,11 @@ fn enter_secret(session: &mut Session, label: &str, secret: &str) {
     session.press("\r");
 }
 
-/// Continues from Access to the review, keeping the defaults.
+/// Continues from Certificates to the review, keeping the defaults.
 fn continue_to_review(session: &mut Session) {
+    session.wait_for(LOGGED_IN);
     session.press("\r");
-    session.wait_for("Without a folder, quorate creates");
-    session.press("\r");
-    session.wait_for("The cluster ID will be");
-    // Down to "Continue", however many fields there are.
-    session.choose("\x1b[B", "then checks the machines");
+    session.wait_for("What is the cluster for?");
     session.press("\r");
     session.wait_for("Only read-only commands ran");
 }
@@ -81,16 +80,16 @@ fn continue_to_review(session: &mut Session) {
 /// Returns to the wizard, checks that the answers are kept, and quits.
 fn go_back_and_quit(session: &mut Session) {
     session.press("\x1b");
-    session.wait_for("Saved in        ./etcd");
+    session.wait_for("saved in ./etcd");
     session.press("q");
     session.wait_for_exit();
 }
 
-fn mistype_then_enter(session: &mut Session, label: &str, right: &str) {
+fn mistype_then_enter(session: &mut Session, label: &str, error: &str, right: &str) {
     enter_secret(session, label, MISTYPED);
-    session.wait_for("That did not work");
+    session.wait_for(error);
     enter_secret(session, label, right);
-    session.wait_until_gone("That did not work");
+    session.wait_until_gone(error);
 }
 
 /// Lists the files in `folder` recursively.
@@ -118,12 +117,14 @@ pub(super) fn start_in(home: &Path, args: &[&str]) -> Session {
     Session::start_with_env(&cargo_bin("quorate"), args, (80, 24), &environment)
 }
 
-/// Starts the wizard in `home`, and opens the Nodes page.
-fn open_nodes_page(home: &Path) -> Session {
+/// Starts the wizard in `home`, and enters these machines.
+fn open_host_keys(home: &Path, machines: &str) -> Session {
     let mut session = start_in(home, &[]);
     session.wait_for("Enter practice");
     session.press("\x1b[B\r");
-    session.wait_for("1  icc-etcd-1");
+    session.wait_for("Which machines will run etcd?");
+    session.press(&format!("{machines}\r\r"));
+    session.wait_for("new to this computer. Accept");
     session
 }
 
@@ -132,28 +133,18 @@ fn assert_wizard_leaks_nothing(config: &str) {
     let servers = ips.map(|ip| Server::start_at(ip, config));
     let home = home(&servers, "User alice");
     let state = home.path().join("state");
-    let mut session = open_nodes_page(home.path());
-    session.press("\x1b[200~etcd-1 etcd-2 etcd-3\x1b[201~");
-    session.wait_until("three new hosts", 1, |screen| screen.matches("· new").count() == 3);
-    session.press("\r");
-    session.wait_for("Three machines are new to this computer");
-    session.wait_for("showed this key");
-    session.wait_for("Log in as     alice               ✓ from ~/.ssh/config");
-    // All host keys are prompted for before any secret.
-    session.wait_for("Continue (3 keys left)");
+    let mut session = open_host_keys(home.path(), "etcd-1 etcd-2 etcd-3");
     session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
 
-    mistype_then_enter(&mut session, "Passphrase", PASSPHRASE);
-    mistype_then_enter(&mut session, "Password", PASSWORD);
-    mistype_then_enter(&mut session, "sudo password", PASSWORD);
-    session.wait_for("with root access. Nothing was changed.");
-    for words in [
-        "With          ~/.ssh/id_icc       ✓ passphrase asked once",
-        "Root access   sudo with a password asked once, kept in memory only",
-        "✓ works on etcd-",
-    ] {
-        assert!(session.text().contains(words), "{words}:\n{}", session.text());
-    }
+    session.wait_for("for ~/.ssh/id_icc");
+    session.wait_for("▸ User         alice");
+    session.press("\r\r");
+    mistype_then_enter(&mut session, "Passphrase", "That passphrase is wrong.", PASSPHRASE);
+    mistype_then_enter(&mut session, "Password", "refused this user or password.", PASSWORD);
+    session.wait_for(LOGGED_IN);
+    session.press("\x1b");
+    session.wait_for("etcd-3   ✓ alice, with ~/.ssh/id_icc; sudo with a password");
+    session.press("\r");
     let known = fs::read_to_string(home.path().join(".ssh/known_hosts")).unwrap();
     assert_eq!(known.lines().count(), 3, "{known}");
 
@@ -203,18 +194,13 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     let server = Server::start_at("127.0.9.4", "AuthenticationMethods publickey\nAllowUsers bob");
     let servers = [server];
     let home = home(&servers, "");
-    let mut session = open_nodes_page(home.path());
-    session.press("\x1b[200~etcd-1\x1b[201~");
-    session.wait_for("· new");
-    session.press("\r");
-    session.wait_for("Continue (1 key left)");
-    session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
+    let mut session = open_host_keys(home.path(), "etcd-1");
+    session.press("yes\r");
+    session.wait_for("for ~/.ssh/id_icc");
+    session.press("\r\r");
     enter_secret(&mut session, "Passphrase", PASSPHRASE);
-    session.wait_for("▸ Log in as     root                ! your name on this computer");
-    session.press("bob\r");
-    session.wait_for("with root access. Nothing was changed.");
-    let screen = session.text();
-    assert!(screen.contains("Log in as     bob                 ✓ as you typed"), "{screen}");
+    session.wait_for("Type another user");
+    session.press("\x1b[A\x1b[Abob\r\r");
     continue_to_review(&mut session);
     let file = fs::read_to_string(home.path().join("etcd/cluster.toml")).unwrap();
     assert!(file.contains("[ssh]\nuser = \"bob\""), "{file}");
@@ -222,4 +208,84 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     // The run logged in as the cluster file's user.
     let log = run_logs(&home.path().join("state"));
     assert!(log.contains("\"is\":\"connected\"") && log.contains("bob"), "{log}");
+}
+
+/// Like [`home`], without a key.
+fn keyless_home(servers: &[Server], extra_config: &str) -> TempDir {
+    let home = home(servers, extra_config);
+    fs::remove_file(home.path().join(".ssh/id_icc")).unwrap();
+    home
+}
+
+/// The first login is for this computer's user, and its prompt is left unanswered.
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_wrong_password_at_full_speed_costs_one_attempt_on_one_machine() {
+    for (interactive, next_field) in [("yes", "\r"), ("no", "\t")] {
+        let config = format!("KbdInteractiveAuthentication {interactive}");
+        let servers =
+            ["127.0.9.5", "127.0.9.6", "127.0.9.7"].map(|ip| Server::start_at(ip, &config));
+        let home = keyless_home(&servers, "");
+        let mut session = open_host_keys(home.path(), "etcd-1 etcd-2 etcd-3");
+        session.press("yes\r");
+        session.wait_for(LOGIN_PAGE);
+
+        session.press(&format!("alice{next_field}qwer-ra1\r\r"));
+        session.wait_for("refused this user or password.");
+        session.press(&format!("\r{PASSWORD}\r"));
+        continue_to_review(&mut session);
+        go_back_and_quit(&mut session);
+
+        let is_failure = |line: &String| {
+            line.starts_with("Failed password") || line.contains("PAM: Authentication failure")
+        };
+        let log: Vec<_> = servers.iter().flat_map(Server::log).collect();
+        assert_eq!(log.iter().filter(|line| is_failure(line)).count(), 1, "{log:#?}");
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_one_time_code_follows_the_password() {
+    let servers = [Server::start_at("127.0.9.8", "KbdInteractiveAuthentication yes")];
+    let home = keyless_home(&servers, "");
+    let mut session = open_host_keys(home.path(), "etcd-1");
+    session.press(&format!("yes\rerin\r{PASSWORD}\r"));
+    enter_secret(&mut session, "Answer", CODE);
+    session.wait_for(LOGGED_IN);
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_jump_host_has_its_own_host_key_and_password() {
+    let servers = ["127.0.9.9", "127.0.9.10"].map(|ip| Server::start_at(ip, ""));
+    let home = keyless_home(&servers, "User alice\nHost etcd-1\nProxyJump etcd-2\nHost *");
+    let mut session = open_host_keys(home.path(), "etcd-1");
+    session.press("yes\r");
+    session.wait_for(LOGIN_PAGE);
+    session.press(&format!("\r{PASSWORD}\r"));
+    enter_secret(&mut session, "Jump host password", PASSWORD);
+
+    session.wait_for("Accept its host key?");
+    session.press("yes\r");
+    session.wait_for(LOGGED_IN);
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_key_file_goes_into_the_cluster_file_and_the_run_uses_it() {
+    let servers = [Server::start_at("127.0.9.11", "AuthenticationMethods publickey")];
+    let home = keyless_home(&servers, "User bob");
+    fs::copy(servers[0].file("locked"), home.path().join("cloud.pem")).unwrap();
+    let mut session = open_host_keys(home.path(), "etcd-1");
+    session.press("yes\r");
+    session.wait_for("or use a key file.");
+    session.press("\t\t\t\rcloud.pem\r\r");
+    enter_secret(&mut session, "Passphrase", PASSPHRASE);
+
+    continue_to_review(&mut session);
+    go_back_and_quit(&mut session);
+    let file = fs::read_to_string(home.path().join("etcd/cluster.toml")).unwrap();
+    assert!(file.contains("/cloud.pem\""), "{file}");
+    assert!(run_logs(&home.path().join("state")).contains("\"is\":\"connected\""));
 }

@@ -39,34 +39,28 @@ open_wizard() {
   press Down
   await '▸ Set up your own servers'
   press Enter
-  await 'paste a list'
+  await 'Which machines will run etcd?'
 }
 
-# From the Nodes page, with Continue selected.
+# From the empty line of the Nodes page.
 accept_keys() {
-  await '· new'
   press Enter
-  for n in 1 2 3; do
-    await "icc-etcd-$n showed this key"
-    press Enter
-    await 'Accept this key'
-    press Down Enter
-  done
+  await 'Accept their host keys?'
+  press y Enter
 }
 
-# From the Access page to the review.
+# From the Certificates page to the review.
 choose_defaults() {
-  await 'Logged in to all three'
+  await 'The machines have none.'
   press Enter
-  await 'Without a folder'
-  press Enter
-  await '▸ Name'
+  await 'What is the cluster for?'
   # Only these machines need the folder, because they cannot download the release. So its keys do not count.
-  terminal send-keys Down Down Down Down Down Down
+  terminal send-keys Tab Tab Enter Down Down Down Down Down
   await '▸ Release from'
   terminal send-keys -l "$RELEASES/v3.6.17"
-  terminal send-keys Enter
-  press End Enter
+  terminal send-keys Enter Enter
+  await 'What is the cluster for?'
+  press Enter
 }
 
 run_plan() {

@@ -10,7 +10,10 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::lab::{Lab, program};
+use super::{
+    lab::{Lab, program},
+    wizard::{HOST_KEYS_PAGE, LOGIN_PAGE, NODES_PAGE, paste},
+};
 use crate::shared::session::Session;
 
 pub(crate) const USER: &str = "stud";
@@ -111,11 +114,11 @@ impl<'a> University<'a> {
 
         let nodes = self.lab.nodes();
         let rows = nodes.iter().map(|node| format!("{node} {USER}@{}\r", self.lab.address(node)));
-        session.wait_for("paste a list");
+        session.wait_for(NODES_PAGE);
         paste(session, &rows.collect::<String>());
-        keys += press_each(session, &[("▸ Continue", ENTER)]);
+        keys += press_each(session, &[("Enter on the empty line", ENTER)]);
 
-        session.wait_for(&format!("{} keys left", nodes.len()));
+        session.wait_for(HOST_KEYS_PAGE);
         paste(session, &self.fingerprints);
         keys + log_in(session)
     }
@@ -123,7 +126,7 @@ impl<'a> University<'a> {
     /// From Welcome to Review, with everything that the wizard proposes. Returns the number of keys.
     pub(crate) fn walk_to_review(&self, session: &mut Session) -> usize {
         let keys = self.walk_to_certificates(session)
-            + press_each(session, &[("▸ Use them", ENTER), ("[Lab]", ENTER)]);
+            + press_each(session, &[("▸ Use them", ENTER), ("▸ The lab", ENTER)]);
         session.wait_longer("Enter guided", 6);
         keys
     }
@@ -148,13 +151,10 @@ impl<'a> University<'a> {
     }
 }
 
-/// Types the passwords on the Access page, and continues. Returns the number of other keys.
+/// Keeps the proposed user, and types the password. Returns the number of other keys.
 pub(crate) fn log_in(session: &mut Session) -> usize {
     let password = format!("{PASSWORD}{ENTER}");
-    let keys = press_each(
-        session,
-        &[("▸ Password", &password), ("▸ sudo password", &password), ("with root access", ENTER)],
-    );
+    let keys = press_each(session, &[(LOGIN_PAGE, ENTER), ("▸ Password", &password)]);
     session.wait_for("Your machines already have certificates.");
     keys
 }
@@ -166,8 +166,4 @@ pub(crate) fn press_each(session: &mut Session, steps: &[(&str, &str)]) -> usize
         session.press(key);
     }
     steps.len()
-}
-
-fn paste(session: &mut Session, text: &str) {
-    session.press(&format!("\x1b[200~{text}\x1b[201~"));
 }

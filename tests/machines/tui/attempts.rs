@@ -1,10 +1,8 @@
 //! Earlier attempts, made with plain commands. Each goes through the wizard to the member table.
 
-use std::{os::unix::fs::symlink, path::Path};
-
 use quorate::{cluster::etcd::variable, logic::script::here_doc};
 
-use super::review::{continue_to, home, wizard};
+use super::review::{home, wizard};
 use crate::{
     shared::session::Session,
     support::{
@@ -12,7 +10,8 @@ use crate::{
         firewall::start_firewalld,
         foreign::unpack_release,
         lab::{Lab, wait_until},
-        releases::{PREVIOUS, VERSION, releases},
+        releases::PREVIOUS,
+        wizard::{choose_local_release, continue_to, walk_to_etcd_page},
     },
 };
 
@@ -171,7 +170,7 @@ impl Row {
 
         let home = home(lab);
         let mut session = wizard(home.path());
-        self.answer_wizard(lab, &mut session, home.path());
+        self.answer_wizard(lab, &mut session);
         self.read_page(&mut session);
         self.remove_starters(lab, &mut session);
         self.confirm(lab, &mut session);
@@ -238,30 +237,17 @@ impl Row {
     }
 
     /// Keeps every default, but takes the release from a folder.
-    fn answer_wizard(&self, lab: &Lab, session: &mut Session, home: &Path) {
-        symlink(releases().join(format!("v{VERSION}")), home.join("releases")).expect("a link");
-        session.wait_for("Set up your own servers");
-        session.choose(DOWN, "▸ Set up your own servers");
-        session.press("\r");
-
-        session.wait_for("paste a list");
+    fn answer_wizard(&self, lab: &Lab, session: &mut Session) {
         let rows: Vec<_> = self
             .nodes(lab)
             .iter()
             .map(|(node, _)| format!("{node} {}\n", lab.address(node)))
             .collect();
-        session.press(&format!("\x1b[200~{}\x1b[201~", rows.concat()));
-        session
-            .wait_until("the logins", 3, |screen| screen.matches("Deb 12").count() == rows.len());
-        for page in ["Without a folder, quorate creates", "▸ Name"] {
-            continue_to(session, page);
-        }
-
-        session.choose(DOWN, "▸ Release from");
-        session.press("\r./releases\r");
-        session.wait_for("./releases");
+        walk_to_etcd_page(session, &rows.concat());
+        choose_local_release(session);
         if self.state == State::BehindFirewall {
             continue_to(session, "▸ Clients");
+            session.choose(DOWN, "▸ Continue");
         }
         continue_to(session, "Preflight");
     }

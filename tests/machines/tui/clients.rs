@@ -4,7 +4,7 @@ use std::{fs, path::Path};
 
 use quorate::logic::script::here_doc;
 
-use super::review::{continue_to, home, wizard};
+use super::review::{home, wizard};
 use crate::{
     connect::patroni::{START, UNIT, lock},
     shared::session::Session,
@@ -12,8 +12,8 @@ use crate::{
         application::{SPARE, await_script, install_packages},
         firewall::start_firewalld,
         lab::Lab,
-        releases::{VERSION, releases},
         scenario::{N1, N2, N3, Scenario},
+        wizard::{choose_local_release, continue_to, walk_to_etcd_page},
     },
 };
 
@@ -46,30 +46,19 @@ fn run(session: &mut Session) {
 }
 
 fn set_up(lab: &Lab, session: &mut Session) {
-    session.wait_for("Enter practice");
-    session.choose(DOWN, "▸ Set up your own servers");
-    session.press("\r");
-    session.wait_for(&lab.address(MONITOR));
-    session.press(&format!("\x1b[200~{N1}\r{N2}\r{N3}\x1b[201~"));
-    session.wait_until("three logins", 6, |screen| {
-        screen.contains("3 rows") && screen.matches("✓ sudo").count() == 3
-    });
-    continue_to(session, "Without a folder, quorate creates");
-    continue_to(session, "Data directory");
-    for text in ["FIREWALL", " ufw ", " firewalld ", " none "] {
-        session.wait_for(text);
-    }
-    session.choose(DOWN, "▸ Used for");
-    session.press(&RIGHT.repeat(2));
-    session.choose(DOWN, "▸ Release from");
-    session.press(&format!("{}\r", releases().join(format!("v{VERSION}")).display()));
+    walk_to_etcd_page(session, &[N1, N2, N3].join("\r"));
+    session.choose(DOWN, "▸ Patroni");
+    choose_local_release(session);
     continue_to(session, "Which machines run Patroni?");
+    for firewall in ["ufw", "firewalld"] {
+        session.wait_for(firewall);
+    }
     session.wait_for(&format!("the nodes see it as {}", lab.own_address()));
     session.press(&format!("{}\r{RIGHT}", lab.address(SPARE)));
     session.wait_for(&format!("{}, {} may connect", lab.own_address(), lab.address(SPARE)));
     session.choose(DOWN, "▸ Continue");
     session.press("\r");
-    session.wait_longer("a timer (daily)", 6);
+    session.wait_longer("daily; the last", 6);
     run(session);
 }
 

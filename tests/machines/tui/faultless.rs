@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeSet,
-    os::unix::fs::symlink,
     time::{Duration, Instant},
 };
 
@@ -13,6 +12,7 @@ use crate::{
         lab::{Lab, program},
         releases::{VERSION, releases},
         university::{University, press_each},
+        wizard::choose_local_release,
     },
 };
 
@@ -135,21 +135,14 @@ pub(crate) fn own_servers_with_debians_etcd(lab: &Lab) {
 /// For an application, with the same logins and a new CA.
 pub(crate) fn own_servers_with_a_release(lab: &Lab) {
     let university = University::prepare(lab);
-    symlink(releases().join(format!("v{VERSION}")), university.home().join("releases"))
-        .expect("a link");
     let mut session = university.start(&[], SIZE);
     university.walk_to_certificates(&mut session);
     session.choose(RIGHT, "▸ Create a new CA");
     session.press(ENTER);
 
-    session.wait_for("[Lab]");
-    session.choose(UP, "▸ Name");
-    session.choose(DOWN, "▸ Used for");
-    session.choose(RIGHT, "[Patroni]");
-    session.choose(DOWN, "▸ Release from");
-    session.press("\r./releases\r");
-    session.wait_for("./releases");
-    session.choose(DOWN, "▸ Continue");
+    session.wait_for("▸ The lab");
+    session.choose(UP, "▸ Patroni");
+    choose_local_release(&mut session);
     session.press(ENTER);
 
     run_all_steps(&mut session);

@@ -99,7 +99,7 @@ pub(crate) fn after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson(lab
     lab.run_on("icc-etcd-2", "systemd-run --unit store -p Type=notify etcd --data-dir /srv/etcd\n");
     let mut session = university.start(&[], (80, 24));
     university.walk_to_certificates(&mut session);
-    for choice in ["▸ Use them", "[Lab]", "▸ Start over", "Enter guided"] {
+    for choice in ["▸ Use them", "▸ The lab", "▸ Start over", "Enter guided"] {
         press_each(&mut session, &[(choice, ENTER)]);
     }
     press_each(&mut session, &[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);

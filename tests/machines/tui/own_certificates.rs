@@ -9,6 +9,7 @@ use crate::support::{
 };
 
 const ENTER: &str = "\r";
+const CTRL_U: &str = "\x15";
 const DOWN: &str = "\x1b[B";
 const RIGHT: &str = "\x1b[C";
 const LEFT: &str = "\x1b[D";
@@ -92,7 +93,7 @@ pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {
     for (folder, title) in
         [("icc-etcd-2:~", "on icc-etcd-2"), ("/home/stud", "the same on all three")]
     {
-        let typed = format!("{folder}{ENTER}");
+        let typed = format!("{CTRL_U}{folder}{ENTER}");
         press_each(
             &mut session,
             &[("▸ Use them", RIGHT), ("▸ Choose a folder", ENTER), ("▸ Folder", &typed)],
@@ -101,8 +102,7 @@ pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {
     }
     session.choose(RIGHT, "▸ Create a new CA");
     session.press(ENTER);
-    session.wait_for("[Lab]");
-    session.choose(DOWN, "▸ Continue");
+    session.wait_for("▸ The lab");
     session.press(ENTER);
 
     press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);

@@ -6,11 +6,16 @@ use tempfile::TempDir;
 
 use crate::{
     shared::session::Session,
-    support::lab::{Lab, NODES, program},
+    support::{
+        lab::{Lab, NODES, program},
+        wizard::{
+            CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, SETTINGS_PAGE, change_settings,
+            continue_to, walk_to_etcd_page,
+        },
+    },
 };
 
-const DOWN: &str = "\x1b[B";
-const LEFT: &str = "\x1b[D";
+const RIGHT: &str = "\x1b[C";
 
 /// Creates a home directory whose ssh configuration has an alias for each machine.
 pub(super) fn home(lab: &Lab) -> TempDir {
@@ -48,50 +53,15 @@ pub(super) fn wizard(home: &Path) -> Session {
     Session::start_with_env(&program(), &[], (80, 24), &environment)
 }
 
-/// Selects Continue, and waits for the text `page`.
-pub(super) fn continue_to(session: &mut Session, page: &str) {
-    // The selection stops at the last item.
-    for _ in 0..8 {
-        session.press(DOWN);
-    }
-    session.wait_for("▸ Continue");
-    session.press("\r");
-    session.wait_longer(page, 3);
-}
-
-/// The proposed token has the cluster's new name and the year; what was typed comes after it.
-fn shows_custom_token(screen: &str) -> bool {
-    let mut words = screen.split_whitespace();
-    words.any(|word| word.starts_with("icc-etcdx-2") && word.ends_with("-mine"))
-}
-
 pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &Lab) {
     lab.run_on_all("rm /root/*.pem\n");
     let (home, before) = (home(lab), lab.fingerprints());
     let mut session = wizard(home.path());
-    session.wait_for("Enter practice");
-    session.press(DOWN);
-    session.wait_for("▸ Set up your own servers");
-    session.press("\r");
-    for node in NODES {
-        session.wait_for(&lab.address(node));
-    }
-    session.wait_until("five machines that were tried", 3, |screen| {
-        let words = |row: &str| row.split_whitespace().collect::<Vec<_>>().join(" ");
-        screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12 │")).count()
-            == NODES.len()
-    });
-    // Enter values that differ from the defaults.
-    continue_to(&mut session, "Without a folder, quorate creates");
-    continue_to(&mut session, "Data directory");
-    session.press("icc-etcdx\r");
-    session.wait_for("./icc-etcdx");
-    session.press(&format!("{DOWN}{DOWN}icc-etcdx-2026-mine\r"));
-    session.wait_until("a token of one's own", 1, shows_custom_token);
-    session.choose(DOWN, "▸ Version");
-    session.choose("\x1b[C", "[Debian's package]");
+    walk_to_etcd_page(&mut session, &NODES.join("\r"));
+    let settings = [("Name", "icc-etcdx"), ("Token", "my-own-token"), ("Version", "package")];
+    change_settings(&mut session, &settings);
     continue_to(&mut session, "▸ Run all steps");
-    assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
+    assert!(session.text().contains("no changes yet"), "{}", session.text());
 
     // Running needs a confirmation, which is not preselected.
     for cancel_key in ["\r", "\x1b"] {
@@ -105,20 +75,21 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     }
 
     // Going back keeps all answers.
-    session.press(LEFT);
-    session.wait_for("▸ Save the plan");
-    session.press(LEFT);
-    session.wait_for("▸ Back");
-    session.press("\r");
-    session.wait_for("Saved in        ./icc-etcdx");
-    assert!(shows_custom_token(&session.text()), "{}", session.text());
-    session.press("\x1b");
-    session.wait_for("Without a folder, quorate creates");
-    session.press("\x1b");
+    session.choose(RIGHT, "▸ Back");
+    continue_to(&mut session, "saved in ./icc-etcdx");
+    session.press("\t\t");
+    continue_to(&mut session, SETTINGS_PAGE);
+    for (_, value) in settings {
+        session.wait_for(value);
+    }
+    for page in [ETCD_PAGE, CERTIFICATES_PAGE, LOGIN_PAGE, "knows these host keys", NODES_PAGE] {
+        session.press("\x1b");
+        session.wait_for(page);
+    }
     for node in NODES {
         session.wait_for(&format!("{node}   {}", lab.address(node)));
     }
-    for page in ["Without a folder, quorate creates", "Data directory", "▸ Run all steps"] {
+    for page in [CERTIFICATES_PAGE, ETCD_PAGE, "▸ Run all steps"] {
         continue_to(&mut session, page);
     }
     session.press("q");

@@ -8,6 +8,7 @@ use crate::support::{
     lab::Lab,
     reader::{Reader, save_picture},
     releases::{VERSION, releases},
+    wizard::{ETCD_PAGE, HOST_KEYS_PAGE, NODES_PAGE, change_settings},
 };
 
 const DOWN: &str = "\x1b[B";
@@ -68,11 +69,11 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     assert!(has_shown(&reader, &["They replace the sample cluster"]));
     reader.draw("lab-plan.svg", "in six steps");
     reader.choose(RIGHT, "Guided, step by step");
-    reader.choose(DOWN, "Next: Certificates");
+    reader.choose(RIGHT, "Next: Certificates");
     reader.draw("lab-predict.svg", "read the private key?");
     reader.session.press("2");
     reader.wait_for("▸ no ");
-    reader.choose(DOWN, "Do it by hand");
+    reader.choose(RIGHT, "Do it by hand");
     reader.wait_for(":~#");
     for done in 0..4 {
         if done == 2 {
@@ -82,7 +83,7 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
         run_with_f3(&mut reader.session);
     }
     reader.answer("All done", "\r");
-    reader.choose(DOWN, "Run all remaining steps");
+    reader.choose(RIGHT, "Run all remaining steps");
     reader.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
     stop_the_leader(&mut reader);
@@ -127,27 +128,22 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
     symlink(releases().join(format!("v{VERSION}")), reader.path("releases")).expect("a link");
     reader.start();
     reader.choose(DOWN, "Set up your own servers");
-    let list: String = lab.nodes().iter().map(|n| format!("{n} {}\n", lab.address(n))).collect();
-    reader.answer("paste a list", &format!("\x1b[200~{list}\x1b[201~"));
-    reader.session.wait_until("three keys", 1, |screen| screen.matches("· new").count() == 3);
-    reader.draw("cluster-nodes.svg", "▸ Continue");
-    reader.choose(DOWN, "Continue");
-    for node in lab.nodes() {
-        reader.answer(&format!("{node} showed this key"), "\r");
-        reader.choose(DOWN, "Accept this key");
-    }
-    for page in ["Logged in to all three", "Without a folder"] {
-        reader.wait_for(page);
-        reader.choose(DOWN, "Continue");
-    }
-    reader.wait_for("▸ Name");
-    reader.session.choose(DOWN, "▸ Used for");
-    reader.session.choose(RIGHT, "[Patroni]");
-    reader.draw("cluster-settings.svg", "All three machines will run");
-    reader.choose(DOWN, "Release from");
-    reader.session.press("./releases\r");
-    reader.wait_for("./releases");
-    reader.choose(DOWN, "Continue");
+    let lines: String = lab.nodes().iter().map(|node| lab.address(node) + "\r").collect();
+    reader.answer(NODES_PAGE, &lines);
+    reader
+        .session
+        .wait_until("three keys", 1, |screen| screen.matches("new host key").count() == 3);
+    reader.draw("cluster-nodes.svg", "Enter on the empty line");
+    reader.session.press("\r");
+    reader.wait_for(HOST_KEYS_PAGE);
+    reader.choose(LEFT, "Accept all three");
+    reader.choose(DOWN, "Create a new CA");
+
+    reader.wait_for(ETCD_PAGE);
+    reader.session.choose(DOWN, "▸ Patroni");
+    reader.draw("cluster-settings.svg", "kept for one hour");
+    change_settings(&mut reader.session, &[("Release from", "./releases")]);
+    reader.choose(DOWN, "Patroni");
     reader.draw("cluster-review.svg", "▸ Run all steps");
     reader.choose(RIGHT, "Run all steps");
     reader.choose(DOWN, "Change them");
