@@ -383,7 +383,7 @@ const PORTABLE_RUSTIX: &str = "
     ioctl_fionread kill_process net open poll process recv recvmsg retry_on_intr send sendmsg
     set_socket_keepalive set_socket_recv_buffer_size set_socket_send_buffer_size set_tcp_keepcnt
     set_tcp_keepidle set_tcp_keepintvl set_tcp_nodelay shutdown socket sockopt statvfs stdin stdio
-    system tcgetattr tcsetattr termios umask uname
+    QueueSelector system tcflush tcgetattr tcsetattr termios umask uname
     HOSTUNREACH INVAL IO NETUNREACH NOTSUP NOTTY OPNOTSUPP from_io_error fsync";
 
 /// The words in each path or `use` tree of rustix, and the names of the flags that are used.

@@ -3,13 +3,12 @@
 mod choice;
 mod text_input;
 
-use tui_input::Input;
-
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     Artifact, CertificateFiles, DrillStep, Effect, Exit, Job, JobError, Model, RunCommand,
     input::{
+        field::Field,
         key_hints::KeyHint,
         keymap::Command,
         outline::{Control, Outline},
@@ -18,7 +17,7 @@ use super::{
 };
 use crate::{
     app::confirmation::{self, Confirmation},
-    cluster::{MemberName, Secret},
+    cluster::MemberName,
     event::{Remedy, Step},
     logic::{
         connect::Client, machine_list::MachineList, steps::backup::status::BackupEntry,
@@ -45,7 +44,7 @@ pub enum Dialog {
         kind: DialogKind,
         /// The text that the user must type; empty to accept any.
         name: String,
-        input: TextInput,
+        input: Field,
     },
 }
 
@@ -139,19 +138,9 @@ pub struct PendingPrompt {
     /// Matches the reply to the prompt.
     pub id: u64,
     pub prompt: Prompt,
-    pub input: TextInput,
+    pub input: Field,
     /// The selected answer, if there is nothing to type.
     pub selected: usize,
-}
-
-/// A line being typed. `Debug` hides it, since it can be a password.
-#[derive(Clone, Default)]
-pub struct TextInput(pub Input);
-
-impl std::fmt::Debug for TextInput {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("TextInput(…)")
-    }
 }
 
 impl Dialog {
@@ -210,41 +199,38 @@ impl Dialog {
     }
 
     pub fn prompt(id: u64, prompt: Prompt) -> Self {
-        Self::Prompt(Box::new(PendingPrompt {
-            id,
-            prompt,
-            input: TextInput::default(),
-            selected: 0,
-        }))
+        let is_shown = matches!(prompt, Prompt::Interactive { echo: true, .. });
+        let input = if is_shown { Field::default() } else { Field::secret() };
+        Self::Prompt(Box::new(PendingPrompt { id, prompt, input, selected: 0 }))
     }
 
     /// The user confirms by typing the member's name.
     pub fn lose_quorum(node: MemberName) -> Self {
         let name = node.to_string();
-        Self::Input { kind: DialogKind::LoseQuorum { node }, name, input: TextInput::default() }
+        Self::Input { kind: DialogKind::LoseQuorum { node }, name, input: Field::default() }
     }
 
     /// The user confirms by typing the cluster's name.
     pub fn undo_all(name: String) -> Self {
-        Self::Input { kind: DialogKind::UndoAll, name, input: TextInput::default() }
+        Self::Input { kind: DialogKind::UndoAll, name, input: Field::default() }
     }
 
     /// The user confirms by typing the cluster's name.
     pub fn confirm(asked: Confirmation, name: String) -> Self {
-        Self::Input { kind: DialogKind::Confirm(asked), name, input: TextInput::default() }
+        Self::Input { kind: DialogKind::Confirm(asked), name, input: Field::default() }
     }
 
     /// The user confirms by typing the cluster's name.
     pub fn start_over(name: String) -> Self {
-        Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
+        Self::Input { kind: DialogKind::StartOver, name, input: Field::default() }
     }
 
     pub fn bookmark() -> Self {
-        Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
+        Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: Field::default() }
     }
 
     pub fn student() -> Self {
-        Self::Input { kind: DialogKind::Student, name: String::new(), input: TextInput::default() }
+        Self::Input { kind: DialogKind::Student, name: String::new(), input: Field::default() }
     }
 
     pub fn takes_text(&self) -> bool {
@@ -344,8 +330,8 @@ impl Dialog {
 
     fn enter_label(&self) -> &str {
         let is_input_empty = match self {
-            Self::Input { input, .. } => input.0.value().is_empty(),
-            Self::Prompt(pending) => self.takes_text() && pending.input.0.value().is_empty(),
+            Self::Input { input, .. } => input.is_empty(),
+            Self::Prompt(pending) => self.takes_text() && pending.input.is_empty(),
             Self::Choose { .. } => false,
         };
 
@@ -452,7 +438,7 @@ fn submit(model: &mut Model) -> Vec<Effect> {
         Dialog::Choose { kind, .. } => submit_choice(model, kind, choice),
         Dialog::Prompt(pending) => submit_prompt(model, pending, choice),
         Dialog::Input { kind: DialogKind::Bookmark, input, .. } => {
-            add_bookmark(model, input.0.value().trim())
+            add_bookmark(model, input.text())
         }
         Dialog::Input { kind: DialogKind::Student, input, .. } => set_student(model, input),
         Dialog::Input { kind, name, input } => confirm_name(model, kind, name, input),
@@ -477,13 +463,9 @@ fn submit_choice(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Eff
     }
 }
 
-fn submit_prompt(
-    model: &mut Model,
-    mut pending: Box<PendingPrompt>,
-    choice: Choice,
-) -> Vec<Effect> {
+fn submit_prompt(model: &mut Model, pending: Box<PendingPrompt>, choice: Choice) -> Vec<Effect> {
     // An empty password would count as a failed login.
-    let lacks_text = pending.prompt.needs_text() && pending.input.0.value().is_empty();
+    let lacks_text = pending.prompt.needs_text() && pending.input.is_empty();
     if choice == Choice::Submit && lacks_text {
         model.dialogs.push_front(Dialog::Prompt(pending));
         return Vec::new();
@@ -491,7 +473,7 @@ fn submit_prompt(
 
     let reply = match choice {
         Choice::Accept => Reply::Yes,
-        Choice::Submit => Reply::Secret(Secret::from(pending.input.0.value_and_reset())),
+        Choice::Submit => Reply::Secret(pending.input.to_secret()),
         _ => Reply::No,
     };
     answer(model, &pending, reply)
@@ -504,13 +486,8 @@ fn forward_answer(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Ef
 }
 
 /// Checks the typed name, and keeps the dialog open until it matches.
-fn confirm_name(
-    model: &mut Model,
-    kind: DialogKind,
-    name: String,
-    input: TextInput,
-) -> Vec<Effect> {
-    if !confirmation::is_match(input.0.value(), &name) {
+fn confirm_name(model: &mut Model, kind: DialogKind, name: String, input: Field) -> Vec<Effect> {
+    if !confirmation::is_match(input.text(), &name) {
         model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
         model.dialogs.push_front(Dialog::Input { kind, name, input });
         return Vec::new();
@@ -531,8 +508,8 @@ fn confirm_name(
 }
 
 /// Takes the typed name, if there is one. The dialog stays open until it is valid.
-fn set_student(model: &mut Model, input: TextInput) -> Vec<Effect> {
-    let typed = input.0.value().trim();
+fn set_student(model: &mut Model, input: Field) -> Vec<Effect> {
+    let typed = input.text();
     if typed.is_empty() {
         model.student = None;
     } else if let Ok(student) = typed.parse() {

@@ -8,7 +8,5 @@ pub(crate) mod form;
 pub mod key_hints;
 pub mod keymap;
 pub mod mouse;
-pub mod old_form;
 pub mod outline;
-pub mod questions;
 pub mod word;

@@ -7,7 +7,7 @@ use std::{
 
 use super::{
     Context, PageId, Pages, PlanOrigin, StepStatus,
-    input::{field::Field, keymap::Command, old_form::LetterKeys, outline::Outline},
+    input::{field::Field, keymap::Command, outline::Outline},
     key_hints, live,
     page::Page,
 };
@@ -110,10 +110,7 @@ impl Model {
         match self.dialogs.front() {
             Some(dialog) => dialog.takes_text(),
             None if self.overlay.is_some() => self.scroll.prompt.is_some(),
-            None => {
-                self.outline().has_fields()
-                    || self.current_page().letter_keys(&self.cx) == LetterKeys::Type
-            }
+            None => self.outline().has_fields(),
         }
     }
 

@@ -1,16 +1,10 @@
 //! The interface of a page.
 
 use ratatui::{buffer::Buffer, text::Line};
-use tui_input::InputRequest;
 
 use super::{
     Choice, Context, DialogKind, Effect, KeyHint,
-    input::{
-        form::FormDriver,
-        keymap::Command,
-        mouse,
-        old_form::{Form, LetterKeys},
-    },
+    input::{form::FormDriver, keymap::Command},
     navigation::{
         breadcrumbs::{self, StepStatus},
         wizard,
@@ -73,13 +67,6 @@ pub(crate) trait Page: FormDriver {
         Vec::new()
     }
 
-    /// Selects the clicked entry, by the index that the page gave its mouse target. Returns whether
-    /// it was selected already, in which case the click acts as Enter.
-    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
-        self.form(cx)
-            .is_some_and(|form| mouse::select(&mut form.focus, index.min(form.fields.len())))
-    }
-
     /// Called when the user clicks on a node's row.
     fn select_node(&mut self, cx: &mut Context, index: usize) {
         cx.pick_node(index);
@@ -124,32 +111,6 @@ pub(crate) trait Page: FormDriver {
     /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
         None
-    }
-
-    /// The page's form, if the user can type into it now.
-    fn form<'a>(&self, _: &'a mut Context) -> Option<&'a mut Form> {
-        None
-    }
-
-    fn letter_keys(&self, _: &Context) -> LetterKeys {
-        LetterKeys::Command
-    }
-
-    /// Starts editing a field with this input; false if no field takes it.
-    fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
-        self.form(cx).is_some_and(|form| form.begin_with(request))
-    }
-
-    /// Handles a key that types text.
-    fn type_in(&mut self, cx: &mut Context, request: InputRequest) {
-        if let Some(form) = self.form(cx) {
-            form.edit(request);
-        }
-    }
-
-    /// Called after the user has changed a form field.
-    fn on_old_edit(&mut self, _: &mut Context, _field: usize, _before: &str) -> Vec<Effect> {
-        Vec::new()
     }
 
     /// Handles pasted text, or a line that was typed where no field takes it. Returns `None` to

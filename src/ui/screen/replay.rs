@@ -263,8 +263,8 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
 
     if model.is_node_picked {
         key_hints.push(KeyHint::new(&[Command::Back], "back to the recorded view"));
-    } else if replay.nested {
-        key_hints.push(KeyHint::new(&[Command::Back], "back"));
+    } else {
+        key_hints.push(KeyHint::new(&[Command::Back], if replay.nested { "back" } else { "" }));
     }
     key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
     key_hints
@@ -317,11 +317,13 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
 
         Command::Back if replay.nested && !is_node_picked => nested::leave(model),
         Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
-        Command::Back => {
+        Command::Back if is_node_picked => {
             model.is_node_picked = false;
             follow_replay(model);
         }
-        Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+        Command::Back | Command::Quit | Command::Interrupt => {
+            return vec![Effect::Exit(Exit::Quit)];
+        }
         _ => {}
     }
     Vec::new()

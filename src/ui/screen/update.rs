@@ -11,20 +11,13 @@ mod words;
 
 use std::{ops::ControlFlow, time::Duration};
 
-use crossterm::event::KeyEvent;
-use tui_input::InputRequest;
-
 pub use self::follow::follow_replay;
 use super::{
-    Artifact, Context, Destination, Dialog, Effect, Exit, Job, JobError, JobProgress, JobResult,
-    Model, Msg, Overlay, PageId, RunCommand,
+    Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult, Model,
+    Msg, Overlay, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     applications, backups, dialog, firewalls, fixes,
-    input::{
-        field::edit_for as input_request,
-        keymap::{Command, command_for},
-        outline::Control,
-    },
+    input::{keymap::Command, outline::Control},
     live, other_ca, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
 };
@@ -303,115 +296,6 @@ fn on_engine_exited(model: &mut Model) -> Vec<Effect> {
     }
     model.dialogs.clear();
     vec![Effect::Open(Destination::Page(PageId::Cluster))]
-}
-
-fn on_old_form_key(model: &mut Model, key: &KeyEvent) -> Option<Vec<Effect>> {
-    if !model.dialogs.is_empty() || model.overlay.is_some() || !model.outline().controls.is_empty()
-    {
-        return None;
-    }
-    let command = command_for(key, model.typing());
-    if model.typing() && command != Some(Command::Mouse) {
-        return Some(on_key_while_editing(model, key, command));
-    }
-    let is_bound = command.is_some_and(|command| {
-        model.accepts(command) && !matches!(command, Command::Up | Command::Down)
-    });
-    (!is_bound && begin_typing(model, key)).then(Vec::new)
-}
-
-/// Starts editing the focused field with `key`. Returns whether a field accepted it.
-fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
-    if !model.dialogs.is_empty() || model.overlay.is_some() {
-        return false;
-    }
-    let Some(request @ InputRequest::InsertChar(_)) = input_request(key) else {
-        return false;
-    };
-    let (page, cx) = model.current_page_mut();
-    page.begin_typing(cx, request)
-}
-
-/// Handles a key during editing: arrows move the cursor, Enter and Tab commit, Esc reverts.
-fn on_key_while_editing(
-    model: &mut Model,
-    key: &KeyEvent,
-    command: Option<Command>,
-) -> Vec<Effect> {
-    match command {
-        Some(command @ (Command::Interrupt | Command::Suspend)) => on_command(model, command),
-        Some(command) if leaves_field(model, command) => {
-            if model.dialogs.is_empty() {
-                on_form_command(model, command)
-            } else {
-                on_command(model, command)
-            }
-        }
-        _ => {
-            if let Some(request) = input_request(key) {
-                type_in(model, request);
-            }
-            Vec::new()
-        }
-    }
-}
-
-/// Whether `command` applies to the form or dialog, and not to the text being edited.
-fn leaves_field(model: &Model, command: Command) -> bool {
-    match command {
-        Command::Enter | Command::Back | Command::Next | Command::Previous => true,
-        Command::Up | Command::Down if model.dialogs.is_empty() => {
-            let has_single_field = model.page == PageId::Access;
-            // Questions are always being edited, so the arrows are the way to move between them.
-            let has_questions = matches!(model.page, PageId::Edit | PageId::Import);
-            let has_rows = model.page == PageId::Nodes;
-            has_single_field || has_questions || has_rows
-        }
-        _ => false,
-    }
-}
-
-/// Completes, reverts or commits the field being edited.
-fn on_form_command(model: &mut Model, command: Command) -> Vec<Effect> {
-    let has_single_field = model.page == PageId::Access;
-    let (page, cx) = model.current_page_mut();
-    let Some(form) = page.form(cx) else { return on_command(model, command) };
-
-    if command == Command::Next
-        && let Some(prefix) = form.path_prefix()
-    {
-        model.notice = Some("Looking for matching folders.".to_owned());
-        return vec![Effect::Job(Job::CompletePath { prefix })];
-    }
-    if command == Command::Back {
-        form.undo();
-        return Vec::new();
-    }
-
-    let index = form.focus;
-    let before = form.original.clone().unwrap_or_default();
-    let changed = form.end();
-    if !has_single_field {
-        form.move_focus(command);
-    }
-
-    if changed {
-        page.on_old_edit(cx, index, &before)
-    } else if has_single_field && command != Command::Enter {
-        on_command(model, command)
-    } else {
-        Vec::new()
-    }
-}
-
-/// Types into the field being edited, or into the dialog above the page.
-fn type_in(model: &mut Model, request: InputRequest) {
-    if model.dialogs.is_empty() {
-        let (page, cx) = model.current_page_mut();
-        page.type_in(cx, request);
-    } else {
-        dialog::edit(model, request);
-    }
 }
 
 fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {

@@ -2,7 +2,6 @@
 
 pub(crate) mod activity;
 pub(crate) mod ascii;
-pub(crate) mod buttons;
 pub(crate) mod change_list;
 pub(crate) mod cluster_file;
 pub(crate) mod cluster_overview;
@@ -37,7 +36,6 @@ pub(crate) mod picture;
 pub(crate) mod prediction;
 pub(crate) mod progress;
 pub(crate) mod prose;
-pub(crate) mod questions;
 pub(crate) mod quorum;
 pub(crate) mod replay;
 pub mod row_writer;

@@ -22,8 +22,8 @@ pub(crate) fn compare_fingerprint(model: &mut Model, text: &str) -> Option<Strin
 /// Handles a key that types text.
 pub(crate) fn edit(model: &mut Model, request: InputRequest) {
     match model.dialogs.front_mut() {
-        Some(Dialog::Prompt(pending)) => drop(pending.input.0.handle(request)),
-        Some(Dialog::Input { input, .. }) => drop(input.0.handle(request)),
+        Some(Dialog::Prompt(pending)) => drop(pending.input.edit(request)),
+        Some(Dialog::Input { input, .. }) => drop(input.edit(request)),
         _ => {}
     }
 }

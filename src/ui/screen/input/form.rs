@@ -73,22 +73,3 @@ pub(crate) trait Form {
         controls.id(controls.outline.entry)
     }
 }
-
-macro_rules! without_controls {
-    ($page:ty) => {
-        impl $crate::ui::screen::input::form::Form for $page {
-            type Id = ();
-            fn controls(&self, _: &$crate::ui::screen::Context) -> $crate::ui::screen::input::controls::Controls<()> {
-                $crate::ui::screen::input::controls::Controls::new()
-            }
-            fn focus(&self) -> &$crate::ui::screen::input::focus::Focus<()> {
-                thread_local!(static FOCUS: &'static $crate::ui::screen::input::focus::Focus<()> = Box::leak(Box::default()));
-                FOCUS.with(|focus| *focus)
-            }
-            fn activate(&mut self, _: &mut $crate::ui::screen::Context, (): &()) -> Vec<$crate::ui::screen::Effect> {
-                Vec::new()
-            }
-        }
-    };
-}
-pub(crate) use without_controls;

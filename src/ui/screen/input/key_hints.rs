@@ -3,12 +3,10 @@
 
 use std::borrow::Cow;
 
-use crossterm::event::KeyCode;
 use itertools::Itertools;
 
 use super::{
     keymap::{Command, KeyBinding, key_of},
-    old_form::LetterKeys,
     outline::{Control, Outline},
 };
 use crate::ui::screen::{Context, Model, Overlay, predictions, replay};
@@ -117,16 +115,7 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
         key_hints.extend(bookmark(model));
         key_hints.push(KeyHint::new(&[Command::Help], "help"));
     }
-
-    if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
-        key_hints.retain(|hint| !hint.commands.iter().copied().any(is_on_letter_key));
-        key_hints.push(KeyHint::new(&[Command::Interrupt], "quit"));
-    }
     key_hints
-}
-
-fn is_on_letter_key(command: Command) -> bool {
-    key_of(command).is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
 }
 
 /// Enables the form's keys, and labels Enter on the buttons that the page knows nothing of.

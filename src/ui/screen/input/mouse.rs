@@ -8,17 +8,14 @@ use ratatui::layout::{Position, Rect};
 use super::keymap::Command;
 use crate::ui::screen::{Context, Overlay, PageId};
 
-/// The [`Target::Entry`] index of the button on a wizard page.
-pub(crate) const BUTTON: usize = usize::MAX;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
     /// A key hint.
     Key(Command),
-    /// A menu entry, row or field, by the index that its page or dialog selects it with.
+    /// A field, list entry or button, by its index in the outline of its page or dialog.
     Entry(usize),
     /// One of the values in an entry's row, which Left and Right choose from.
-    Value { entry: usize, index: usize, current: usize },
+    Value { entry: usize, index: usize },
     /// *More*, or the arrow that leads back from it, with the hidden button that it selects.
     Fold(usize),
     /// An index into the run's nodes.
@@ -79,9 +76,4 @@ impl Context {
     fn layer(&self) -> Layer {
         Layer { page: self.page, overlay: self.overlay, dialog_count: self.dialogs.len() }
     }
-}
-
-/// Moves a selection, and returns whether it was there already.
-pub(crate) fn select<T: PartialEq>(selection: &mut T, clicked: T) -> bool {
-    std::mem::replace(selection, clicked) == *selection
 }

@@ -23,9 +23,6 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     if model.shell_has_focus() && !is_kept_from_shell(key) {
         return on_shell_key(model, key);
     }
-    if let Some(effects) = super::on_old_form_key(model, key) {
-        return effects;
-    }
 
     if let Some(edit) = edit_for(key)
         && is_for_field(model, edit)

@@ -10,7 +10,7 @@ use crate::ui::screen::{
     Effect, Model,
     input::{
         keymap::{Command, key_of},
-        mouse::{BUTTON, Target},
+        mouse::Target,
         outline::Control,
         word::Word,
     },
@@ -98,7 +98,7 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
     let mut effects = Vec::new();
 
     match target {
-        Target::Entry(index) if !model.outline().controls.is_empty() => {
+        Target::Entry(index) => {
             return click_control(model, index, position);
         }
         Target::Key(command) => return click_key(model, command, position),
@@ -108,20 +108,13 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
             let (page, cx) = model.current_page_mut();
             page.select_node(cx, index);
         }
-        Target::Entry(entry) => {
-            let was_selected = select(model, entry, &mut effects);
-            if was_selected.is_some_and(|was_selected| was_selected || entry == BUTTON) {
-                effects.extend(click_key(model, Command::Enter, position));
-            }
-        }
-        Target::Value { entry, index, current } => {
-            if select(model, entry, &mut effects).is_some() {
-                let arrow = if index < current { Command::Left } else { Command::Right };
-                effects.extend((0..index.abs_diff(current)).flat_map(|_| press(model, arrow)));
-            }
+        Target::Value { entry, index } if model.replay.is_none() => {
+            effects = keys::focus_at(model, entry);
+            let (page, cx) = model.current_page_mut();
+            effects.extend(page.choose_option(cx, index));
         }
         Target::Fold(index) => return keys::focus_at(model, index),
-        Target::Timeline => {}
+        Target::Timeline | Target::Value { .. } => {}
     }
     effects
 }
@@ -149,30 +142,6 @@ fn click_control(model: &mut Model, index: usize, position: Position) -> Vec<Eff
         effects.extend(click_key(model, Command::Enter, position));
     }
     effects
-}
-
-/// Returns whether the entry was selected already; `None` if it cannot be selected now.
-fn select(model: &mut Model, entry: usize, effects: &mut Vec<Effect>) -> Option<bool> {
-    if !model.outline().controls.is_empty() {
-        effects.extend(keys::focus_at(model, entry));
-        return Some(false);
-    }
-    if model.replay.is_some() || model.overlay.is_some() {
-        return None;
-    }
-
-    let (page, cx) = model.current_page_mut();
-    let was_editing = page.form(cx).is_some_and(|form| form.editing());
-    if was_editing {
-        effects.extend(press(model, Command::Enter));
-    }
-
-    // Committing the field may have opened a dialog.
-    if !model.dialogs.is_empty() {
-        return None;
-    }
-    let (page, cx) = model.current_page_mut();
-    Some(page.select(cx, entry) && !was_editing)
 }
 
 fn click_key(model: &mut Model, command: Command, position: Position) -> Vec<Effect> {

@@ -35,10 +35,6 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     let line = text.trim_end_matches('\n').replace(['\n', '\t'], " ");
     let edits: Vec<_> =
         line.chars().filter(|ch| !ch.is_control()).map(InputRequest::InsertChar).collect();
-    if model.dialogs.is_empty() && model.outline().controls.is_empty() {
-        edits.into_iter().for_each(|edit| super::type_in(model, edit));
-        return Vec::new();
-    }
     keys::apply_edits(model, &edits)
 }
 

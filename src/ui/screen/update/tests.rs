@@ -1,6 +1,6 @@
 //! Feeds keys and events to `update`, and checks the resulting effects and pages.
 
-use crossterm::event::{KeyCode, KeyModifiers};
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use strum::VariantArray;
 
 use super::*;

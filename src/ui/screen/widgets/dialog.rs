@@ -18,8 +18,9 @@ use crate::{
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     },
     ui::screen::{
-        Dialog, DialogKind, Model, applications, backups, fixes, input::mouse::Target, operations,
-        other_ca,
+        Dialog, DialogKind, Model, applications, backups, fixes,
+        input::{field::Field, mouse::Target},
+        operations, other_ca,
     },
 };
 
@@ -58,12 +59,9 @@ pub(crate) fn draw(
 
     match dialog {
         Dialog::Prompt(pending) if dialog.takes_text() => {
-            let masked = field::masked_input(pending);
-            Some(draw_input(&masked, pending.input.0.cursor(), inner, &mut writer))
+            Some(draw_input(&pending.input, inner, &mut writer))
         }
-        Dialog::Input { input, .. } => {
-            Some(draw_input(input.0.value(), input.0.cursor(), inner, &mut writer))
-        }
+        Dialog::Input { input, .. } => Some(draw_input(input, inner, &mut writer)),
         _ => {
             draw_choices(model, dialog, theme, &mut writer);
             None
@@ -82,9 +80,10 @@ fn draw_choices(model: &Model, dialog: &Dialog, theme: &Theme, writer: &mut RowW
 }
 
 /// Writes the line being typed; returns the cursor's position.
-fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
+fn draw_input(input: &Field, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
     let available = usize::from(inner.width).saturating_sub(2);
-    let [before, under, after] = field::split_at_cursor(line, cursor, available);
+    let [before, under, after] =
+        field::split_at_cursor(&input.display(), input.cursor(), available);
     let column = cells(2 + text::width(&before));
     writer.line(format!("> {before}{under}{after}"));
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))

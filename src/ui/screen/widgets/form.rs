@@ -81,7 +81,7 @@ impl<'a, Id: Clone + PartialEq> FormView<'a, Id> {
         let mut line = self.label(id, label);
         for (index, label) in labels.iter().enumerate() {
             let area = writer.next_cells(line.width(), text::width(label) + 2);
-            self.cx.add_target(area, Target::Value { entry, index, current: *current });
+            self.cx.add_target(area, Target::Value { entry, index });
             if index == *current {
                 line.extend(["[".into(), Span::styled(label.clone(), style), "] ".into()]);
             } else {

@@ -1,10 +1,10 @@
-//! A menu below a page. The page's status line has the sentence about the selected entry.
+//! The row of buttons below a page. The page's status line has the sentence about the selected one.
 
 use std::ops::Range;
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
-use super::{header::cells, layout::split_bottom, row_writer::RowWriter, text, theme::Theme};
+use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
 use crate::ui::screen::{
     Context,
     input::{mouse::Target, outline::Outline},
@@ -17,69 +17,6 @@ const EARLIER: &str = "← ";
 const MORE: &str = "  More ";
 /// The most entries in a row, with *More*.
 const MAX_ENTRIES: usize = 6;
-
-/// The selected entry: the first one by default, and none if it has left the menu.
-pub(crate) fn selected<T: Copy + PartialEq>(entries: &[T], choice: Option<T>) -> Option<T> {
-    entries.iter().copied().find(|entry| choice.is_none_or(|choice| choice == *entry))
-}
-
-/// The entry after `selected`, without wrapping around. Without a selection, the first entry.
-pub(crate) fn next<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) -> Option<T> {
-    let index = entries.iter().position(|entry| Some(*entry) == selected);
-    entries.get(index.map_or(0, |index| index + 1)).copied().or(selected)
-}
-
-/// The entry before `selected`. Without one, the first.
-pub(crate) fn previous<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) -> Option<T> {
-    let index = entries.iter().position(|entry| Some(*entry) == selected);
-    entries.get(index.map_or(0, |index| index.saturating_sub(1))).copied()
-}
-
-/// Draws the entries side by side in the last row of `area`, and returns the area above. Those that
-/// do not fit are behind *More*, until the selection reaches them. `selected` is `None` while the
-/// focus is elsewhere. A recording has no menu.
-pub(crate) fn draw(
-    cx: &Context,
-    theme: &Theme,
-    labels: &[String],
-    selected: Option<usize>,
-    area: Rect,
-    buf: &mut Buffer,
-) -> Rect {
-    draw_folded(cx, theme, labels, labels.len(), selected, area, buf)
-}
-
-/// Like [`draw`], but the entries from the index `fold` on are always behind *More*.
-pub(crate) fn draw_folded(
-    cx: &Context,
-    theme: &Theme,
-    labels: &[String],
-    fold: usize,
-    selected: Option<usize>,
-    area: Rect,
-    buf: &mut Buffer,
-) -> Rect {
-    if !theme.has_keys {
-        return area;
-    }
-    let (rest, row) = split_bottom(area, 1);
-    // A replay keeps the row, so that its page is the one that was on the screen.
-    if cx.replay.is_some() {
-        return rest;
-    }
-
-    let available = usize::from(row.width).saturating_sub(1);
-    let shown = visible(labels, fold, selected.unwrap_or(0), available);
-    let mut writer = RowWriter::new(row, buf);
-    let mut column = 1;
-    for (index, span) in entry_spans(labels, shown, selected, theme) {
-        let width = span.width();
-        cx.add_target(writer.next_cells(column, width), Target::Entry(index));
-        writer.put(cells(column), span);
-        column += width;
-    }
-    rest
-}
 
 /// Draws the buttons side by side. Those that do not fit are behind *More*.
 pub(crate) fn draw_buttons(
@@ -139,33 +76,6 @@ fn shown_buttons(outline: &Outline, columns: u16) -> Range<usize> {
     let fold = outline.fold.unwrap_or(labels.len());
     let width = usize::from(columns).saturating_sub(1);
     visible(&labels, fold, focused_button(outline).unwrap_or(0), width)
-}
-
-/// The `shown` entries and the markers around them, each with the index that a click on it selects.
-fn entry_spans(
-    labels: &[String],
-    shown: Range<usize>,
-    selected: Option<usize>,
-    theme: &Theme,
-) -> Vec<(usize, Span<'static>)> {
-    let mut spans = Vec::new();
-    if shown.start > 0 {
-        spans.push((shown.start - 1, theme.muted(EARLIER)));
-    }
-
-    for (index, label) in labels.iter().enumerate().take(shown.end).skip(shown.start) {
-        let span = if selected == Some(index) {
-            Span::styled(format!("▸ {label} "), theme.selected)
-        } else {
-            Span::raw(format!("  {label} "))
-        };
-        spans.push((index, span));
-    }
-
-    if shown.end < labels.len() {
-        spans.push((shown.end, Span::raw(MORE)));
-    }
-    spans
 }
 
 /// The entries that share a row of `width` cells with the selected one.
