@@ -18,6 +18,7 @@ mod edits;
 mod exercises;
 mod failure;
 mod guided;
+mod habits;
 mod history;
 mod import;
 mod legibility;

@@ -1,0 +1,334 @@
+//! The rules for keys, as seeded properties of every state of every page.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use proptest::{
+    prelude::{Strategy, prop},
+    strategy::ValueTree,
+    test_runner::TestRunner,
+};
+use quorate::{
+    app::user_files::completion::Completion,
+    runtime::ssh::{connect::RootAccess, prompt::Reply},
+    ui::screen::{
+        Choice, Dialog, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, RunMode,
+        backups::BackupJob, input::outline::Control, update,
+    },
+};
+
+use super::{
+    HEALTHY, key, model_at,
+    shared::sweep::sweep,
+    sizes::{all_pages, page_states},
+    ui_text,
+    wizard::logged_in,
+};
+
+/// How many random cases each state gets in a full sweep.
+const ROUNDS: usize = 6;
+const MOVES: &[KeyCode] = &[KeyCode::Up, KeyCode::Down, KeyCode::Tab, KeyCode::BackTab];
+
+struct Dice(TestRunner);
+
+impl Dice {
+    fn roll<S: Strategy>(&mut self, strategy: S) -> S::Value {
+        strategy.new_tree(&mut self.0).expect("a value").current()
+    }
+
+    /// Moves the focus to a random control.
+    fn wander(&mut self, model: &mut Model) {
+        for code in self.roll(prop::collection::vec(prop::sample::select(MOVES), 0..8)) {
+            key(model, code);
+        }
+    }
+}
+
+/// Checks each state in which the page gets the keys. `check` returns whether it applied.
+fn for_every_state(mut check: impl FnMut(&mut Model, &mut Dice) -> bool) {
+    let mut dice = Dice(TestRunner::default());
+    let mut checked = 0;
+    for _ in sweep(0..ROUNDS) {
+        for mut model in all_pages().flat_map(page_states) {
+            model.overlay = None;
+            model.dialogs.clear();
+            if model.replay.is_none() && !model.shell_has_focus() {
+                checked += usize::from(check(&mut model, &mut dice));
+            }
+        }
+    }
+    assert!(checked >= 5, "the property applied to only {checked} states");
+}
+
+fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
+    update(model, Msg::Key(code.into()))
+}
+
+fn wait(model: &mut Model, ms: u64) -> Vec<Effect> {
+    update(model, Msg::Tick(model.now + Duration::from_millis(ms)))
+}
+
+/// Types at eight keys a second. A newline is Enter.
+fn type_text(model: &mut Model, text: &str) -> Vec<Effect> {
+    let mut effects = Vec::new();
+    for ch in text.chars() {
+        effects.extend(press(model, if ch == '\n' { KeyCode::Enter } else { KeyCode::Char(ch) }));
+        effects.extend(wait(model, 125));
+    }
+    effects
+}
+
+/// The text that the user has entered in each field. Defaults are left out.
+fn entered(model: &mut Model) -> Vec<String> {
+    let text = |index| {
+        let field = model.field_at(index).filter(|field| !field.is_suggestion())?;
+        Some(field.text().to_owned()).filter(|text| !text.is_empty())
+    };
+    (0..100).filter_map(text).collect()
+}
+
+fn is_in_field(model: &Model) -> bool {
+    model.dialogs.is_empty() && model.outline().focused().is_some_and(Control::is_field)
+}
+
+fn exits(effects: &[Effect]) -> bool {
+    effects.iter().any(|effect| matches!(effect, Effect::Exit(_)))
+}
+
+/// Whether the effect changes a machine, trusts a host key, or issues an application's key.
+fn needs_deliberate_choice(effect: &Effect) -> bool {
+    match effect {
+        Effect::Send(RunCommand::Drill(_) | RunCommand::Remedy { .. })
+        | Effect::Exit(Exit::UndoAll | Exit::StartOver)
+        | Effect::Job(Job::Connect(_))
+        | Effect::Reply { reply: Reply::Yes, .. } => true,
+        Effect::Send(command) => command.is_approval(),
+        Effect::Job(Job::Backup(job)) => matches!(job, BackupJob::Rehearse(_)),
+        _ => false,
+    }
+}
+
+#[test]
+fn every_printable_character_arrives_in_the_field() {
+    for_every_state(|model, dice| {
+        if !model.outline().has_fields() {
+            return false;
+        }
+        dice.wander(model);
+        let page = model.page;
+
+        let printable: Vec<char> = ('!'..='~').chain(['ä', '界']).collect();
+        let text = String::from_iter(dice.roll(prop::strategy::Just(printable).prop_shuffle()));
+        let effects = type_text(model, &text);
+
+        assert!(!exits(&effects) && model.page == page && model.overlay.is_none(), "{page:?}");
+        assert!(entered(model).iter().any(|field| field.contains(&text)), "{}", ui_text(model));
+        true
+    });
+}
+
+/// Results that can arrive at any time, whichever page is open.
+fn late_results(model: &Model) -> Vec<Msg> {
+    let completion = Completion { suffix: "late".to_owned(), message: None };
+    let mut results = vec![
+        JobResult::PathCompleted { prefix: "/earlier".to_owned(), completion },
+        JobResult::ApplicationsChecked(Vec::new()),
+        JobResult::ConnectionsListed(Ok(Vec::new())),
+    ];
+    // The last login would end the page that asks for it.
+    for address in model.answers.nodes.logins.keys().skip(1) {
+        results.push(JobResult::LoginFinished {
+            address: *address,
+            login: logged_in(RootAccess::Sudo, 5, None),
+        });
+    }
+
+    let mut messages: Vec<_> = results.into_iter().map(Msg::Done).collect();
+    messages.extend([Msg::Tick(model.now + Duration::from_secs(2)), Msg::Resized(80, 30)]);
+    messages
+}
+
+#[test]
+fn late_results_change_neither_text_nor_focus() {
+    /// A list entry's description can report a result.
+    fn focused(model: &Model) -> String {
+        let outline = model.outline();
+        match outline.focused() {
+            Some(Control::Entry { title, .. }) if !title.is_empty() => title.clone(),
+            Some(Control::Button { label, .. }) => label.clone(),
+            _ => format!("control {:?}", outline.focus),
+        }
+    }
+
+    for_every_state(|model, dice| {
+        dice.wander(model);
+        if is_in_field(model) {
+            type_text(model, &dice.roll("[a-z0-9]{1,6}"));
+        }
+
+        let before = (model.page, entered(model), focused(model));
+        let mut results = late_results(model);
+        while !results.is_empty() {
+            update(model, results.swap_remove(dice.roll(0..results.len())));
+            assert_eq!((model.page, entered(model), focused(model)), before, "{}", ui_text(model));
+        }
+        true
+    });
+}
+
+#[test]
+fn tab_reaches_every_field_and_button_and_shows_where_it_is() {
+    for_every_state(|model, dice| {
+        dice.wander(model);
+        let mut reached = BTreeSet::new();
+        for _ in 0..2 * model.outline().controls.len() {
+            key(model, KeyCode::Tab);
+            let outline = model.outline();
+            reached.extend(outline.focus);
+            if let Some(Control::Button { label, .. }) = outline.focused() {
+                let label = if outline.is_on_more { "More" } else { label };
+                assert!(ui_text(model).contains(&format!("▸ {label}")), "{}", ui_text(model));
+            }
+        }
+
+        for (index, control) in model.outline().controls.iter().enumerate() {
+            assert!(
+                control.is_entry() || reached.contains(&index),
+                "{control:?}\n{}",
+                ui_text(model)
+            );
+        }
+        !reached.is_empty()
+    });
+}
+
+#[test]
+fn back_and_forward_lose_nothing() {
+    for_every_state(|model, dice| {
+        if !model.outline().has_fields() {
+            return false;
+        }
+        dice.wander(model);
+        type_text(model, &dice.roll("[a-z]{1,6}"));
+        let (page, before) = (model.page, entered(model));
+
+        key(model, KeyCode::Esc);
+        key(model, KeyCode::Enter);
+        assert_eq!((model.page, entered(model)), (page, before), "{}", ui_text(model));
+        true
+    });
+}
+
+/// Makes the machines the user's own. Returns `false` for a page that comes after a confirmed plan.
+fn as_unconfirmed(model: &mut Model) -> bool {
+    model.mode = RunMode::Live;
+    let is_in_drill = model.run.drill.as_ref().is_some_and(|drill| !drill.ended);
+    !matches!(model.page, PageId::Guided | PageId::ByHand) && !is_in_drill
+}
+
+#[test]
+fn until_a_plan_is_confirmed_repeated_enter_changes_no_real_machine() {
+    for_every_state(|model, dice| {
+        if !as_unconfirmed(model) {
+            return false;
+        }
+        // After a run, moving to a drill's stop or to a remedy is the deliberate choice.
+        if !matches!(model.page, PageId::Drill | PageId::Cluster | PageId::HostKeys) {
+            dice.wander(model);
+        }
+        for _ in 0..12 {
+            let screen = ui_text(model);
+            let effects = press(model, KeyCode::Enter);
+            assert!(!effects.iter().any(needs_deliberate_choice), "{screen}");
+            if exits(&effects) {
+                break;
+            }
+        }
+        true
+    });
+}
+
+#[test]
+fn a_password_on_a_question_without_fields_does_nothing() {
+    let questions =
+        [PageId::HostKeys, PageId::Etcd, PageId::Changes, PageId::Backups, PageId::Connect];
+    for_every_state(|model, dice| {
+        let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
+        if !(questions.contains(&model.page) || is_connecting) || model.typing() {
+            return false;
+        }
+        model.capabilities.shell = true;
+
+        let before = (model.page, model.outline().focus);
+        for first in ('a'..='z').chain('1'..='5') {
+            let password = format!("{first}{}\n", dice.roll("[a-p]{2}-[a-z0-9]{4}"));
+            let effects = type_text(model, &password);
+            assert!(!exits(&effects) && !effects.iter().any(needs_deliberate_choice), "{password}");
+            assert!(model.dialogs.is_empty() && model.overlay.is_none(), "{password}");
+            assert_eq!((model.page, model.outline().focus), before, "{password}");
+        }
+        true
+    });
+}
+
+#[test]
+fn a_dialog_takes_yes_and_no_but_no_other_word() {
+    for (typed, selected) in [
+        ("y", Choice::StartRun),
+        ("YES", Choice::StartRun),
+        ("j", Choice::StartRun),
+        ("no", Choice::Cancel),
+        ("yn", Choice::Cancel),
+        ("ny", Choice::Cancel),
+        ("yesterday", Choice::Cancel),
+        ("jenny", Choice::Cancel),
+        ("change", Choice::Cancel),
+        ("2", Choice::Cancel),
+    ] {
+        let mut model = model_at(HEALTHY, 500);
+        model.dialogs.push_front(Dialog::start_run());
+        type_text(&mut model, typed);
+        let dialog = &model.dialogs[0];
+        assert_eq!(dialog.choices()[dialog.selected()], selected, "{typed}");
+    }
+}
+
+#[test]
+fn ctrl_c_only_cancels_a_confirmation_and_ctrl_l_redraws() {
+    let ctrl = |ch| Msg::Key(KeyEvent::new(KeyCode::Char(ch), KeyModifiers::CONTROL));
+    let mut model = model_at(HEALTHY, 500);
+    model.dialogs.push_front(Dialog::undo_all("prod".to_owned()));
+    assert!(matches!(update(&mut model, ctrl('l'))[..], [Effect::Redraw]));
+    assert!(update(&mut model, ctrl('c')).is_empty() && model.dialogs.is_empty());
+}
+
+#[test]
+fn a_dialog_leaves_the_page_beside_it_intact() {
+    let edges = |model: &Model| -> Vec<String> {
+        ui_text(model).lines().take(21).map(|row| row.chars().take(10).collect()).collect()
+    };
+    let mut model = model_at(HEALTHY, 3000);
+    let before = edges(&model);
+    model.dialogs.push_front(Dialog::stop());
+    assert_eq!(edges(&model), before);
+}
+
+#[test]
+fn an_overlay_takes_the_keys_of_less() {
+    let mut model = model_at(HEALTHY, 3000);
+    let mut after = |keys: &str| {
+        assert!(!exits(&type_text(&mut model, keys)));
+        ui_text(&model)
+    };
+    let top = after("?");
+    for (down, up) in [("j", "k"), (" ", "b"), ("G", "g")] {
+        assert_ne!(after(down), top, "{down:?}");
+        assert_eq!(after(up), top, "{up:?}");
+    }
+
+    assert!(!top.contains("quorum"));
+    assert!(after("/QUORUM\n").contains("quorum"));
+    assert!(after("/qqq\n").contains("No line contains \"qqq\"."));
+    after("q");
+    assert!(model.overlay.is_none() && model.dialogs.is_empty());
+}
