@@ -9,7 +9,9 @@ use quorate::{
         survey::{Facts, restrictions::PackageRestriction},
     },
     runtime::ssh::connect::RootAccess,
-    ui::screen::{Effect, Job, JobResult, Model, Msg, PageId, answers::etcd::Setting, update},
+    ui::screen::{
+        Effect, Job, JobResult, MenuItem, Model, Msg, PageId, answers::etcd::Setting, update,
+    },
 };
 
 use super::{
@@ -212,4 +214,15 @@ fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
         model.answers.nodes.logins.insert("198.18.30.36".parse().expect("an address"), login);
         assert_eq!(is_closed(&model), expected, "the package of {release}");
     }
+}
+
+#[test]
+fn a_draft_keeps_the_labs_name_for_other_machines() {
+    let draft = r#"{"done": 3, "rows": [["db1", "192.0.2.11"]], "etcd": {"name": "icc-etcd"}}"#;
+    let mut model = welcome();
+    model.pages.welcome.unfinished = serde_json::from_str(draft).expect("a draft");
+    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
+    key(&mut model, Enter);
+    model.answers.etcd.suggest_name("db-etcd");
+    assert_eq!(saved(&mut model).cluster.name.as_str(), "icc-etcd");
 }

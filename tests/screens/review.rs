@@ -16,7 +16,7 @@ use quorate::{
     },
     ui::screen::{
         Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, PageId,
-        RunCommand, update, widgets::exit_summary,
+        RunCommand, RunMode, update, widgets::exit_summary,
     },
 };
 
@@ -334,5 +334,23 @@ fn promise_3_guided_mode_asks_before_it_changes_real_machines() {
         super::select_entry(&mut model, "Guided, step by step");
         super::edits::type_text(&mut model, "\ny\n");
         assert_eq!(model.page, PageId::Guided);
+    }
+}
+
+#[test]
+fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
+    let mut earlier = super::model_at(HEALTHY, 500);
+    let node = "icc-etcd-1".parse().expect("a name");
+    let opened = Detail::ChecklistOpened { node, step: Step::Install, hides_commands: false };
+    earlier.run.apply(&Record::new(500, Entry::new(RunEvent::Unknown, opened)));
+
+    for (mode, page) in [(RunMode::Practice, PageId::Guided), (RunMode::Live, PageId::Review)] {
+        let mut model = super::model_at(HEALTHY, 500);
+        (model.mode, model.page) = (mode, PageId::Run);
+        model.capabilities.back = Some(OpenedFrom::Welcome);
+        model.run.course = Some(model.course.syllabus.clone().into());
+        model.live.earlier = earlier.lab_work();
+        update(&mut model, Msg::Run(Box::new(Record::new(500, RunEvent::Ready))));
+        assert_eq!(model.page, page);
     }
 }

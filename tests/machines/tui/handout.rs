@@ -43,7 +43,10 @@ pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machine
     let university = University::prepare(lab);
     let mut session = university.start(&[], (80, 24));
     university.walk_to_review(&mut session);
-    press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
+    press_each(
+        &mut session,
+        &[("Enter guided", ENTER), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", ENTER)],
+    );
 
     let mut student = Student(session);
     student.copy_certificates();
@@ -66,7 +69,10 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     let university = University::prepare(lab);
     let mut session = university.start(&[], (80, 24));
     university.walk_to_review(&mut session);
-    press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
+    press_each(
+        &mut session,
+        &[("Enter guided", ENTER), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", ENTER)],
+    );
     run_step(&mut session, "Install");
     run_step(&mut session, "Configure");
 

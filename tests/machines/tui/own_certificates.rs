@@ -105,7 +105,10 @@ pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {
     session.wait_for("▸ The lab");
     session.press(ENTER);
 
-    press_each(&mut session, &[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
+    press_each(
+        &mut session,
+        &[("Enter guided", ENTER), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", ENTER)],
+    );
     select(&mut session, "Do it by hand");
     answer_if_asked(&mut session);
     session.press(ENTER);

@@ -63,8 +63,18 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     continue_to(&mut session, "▸ Run all steps");
     assert!(session.text().contains("no changes yet"), "{}", session.text());
 
+    for (key, text) in [("x", "certificates.directory"), ("d", "+ ETCD_NAME"), ("t", "PEER ADDRS")]
+    {
+        session.press(key);
+        session.wait_for(text);
+        session.press("\x1b");
+        session.wait_for("Nothing is in the way.");
+    }
+
     // Running needs a confirmation, which is not preselected.
-    for cancel_key in ["\r", "\x1b"] {
+    for (button, cancel_key) in [("▸ Run all", "\r"), ("▸ Run all", "\x1b"), ("▸ Guided", "\r")]
+    {
+        session.choose(RIGHT, button);
         session.press("\r");
         session.wait_for("Change these machines now?");
         session.wait_for("▸ Cancel");

@@ -115,6 +115,10 @@ impl Draft {
         cx.answers.access.set_user(&self.user);
         cx.answers.access.set_key_file(&self.key_file);
         cx.answers.certificates.restore_folder(&self.certificates);
+        // Only a name that differs from the one for these machines is the user's own.
+        if !cx.answers.nodes.valid_members().is_empty() {
+            nodes::suggest_cluster_name(cx);
+        }
         cx.answers.etcd.restore(&self.etcd);
         cx.answers.clients.addresses.set(&self.clients);
         cx.answers.clients.admits_this_computer = self.admits_this_computer;

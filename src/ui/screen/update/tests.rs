@@ -94,7 +94,7 @@ fn an_approved_run_shows_no_review_between_its_preflight_and_its_start() {
 fn on_live_machines_go_needs_a_confirmation_that_is_not_preselected() {
     let mut model = ready_model(RunMode::Live);
     assert_eq!(model.page, PageId::Review);
-    press(&mut model, KeyCode::Left);
+    press(&mut model, KeyCode::End);
     let leaves = press(&mut model, KeyCode::Enter);
     assert!(leaves.iter().any(|e| matches!(e, Effect::Exit(Exit::Quit))));
 
