@@ -68,11 +68,16 @@ fn enter_secret(session: &mut Session, label: &str, secret: &str) {
     session.press("\r");
 }
 
-/// Continues from Certificates to the review, keeping the defaults.
+/// Continues from Certificates to the review, with the cluster name `etcd`.
 fn continue_to_review(session: &mut Session) {
     session.wait_for(LOGGED_IN);
     session.press("\r");
     session.wait_for("What is the cluster for?");
+    // The proposed name comes from the servers' host name, which is this computer's.
+    session.press("\t\t\retcd\r");
+    session.wait_for("▸ Saved in");
+    session.press("\x1b");
+    session.wait_for("saved in ./etcd ");
     session.press("\r");
     session.wait_for("Only read-only commands ran");
 }

@@ -171,8 +171,10 @@ impl KeyCache {
             return Some(file.text.clone());
         }
 
+        // The wizard takes a relative path, which its cluster file has as an absolute one.
+        let path = std::path::absolute(&file.path).unwrap_or_else(|_| file.path.clone());
         let mut cache = self.decrypted.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(cached) = cache.get(&file.path) {
+        if let Some(cached) = cache.get(&path) {
             return cached.clone();
         }
 
@@ -181,14 +183,14 @@ impl KeyCache {
             match prompter.ask(&prompt) {
                 Some(Reply::Secret(passphrase)) => {
                     if let Some(key) = file.decrypt(&passphrase) {
-                        cache.insert(file.path.clone(), Some(key.clone()));
+                        cache.insert(path, Some(key.clone()));
                         return Some(key);
                     }
                     debug!("wrong passphrase for the key {}", printable(file.path.display()));
                 }
                 // The user declined: skip this key on all hosts. Another method may still work.
                 Some(_) => {
-                    cache.insert(file.path.clone(), None);
+                    cache.insert(path, None);
                     return None;
                 }
                 None => return None,
