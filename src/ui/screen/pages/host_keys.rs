@@ -108,7 +108,7 @@ impl Page for HostKeys {
     fn status_line(&self, cx: &Context) -> String {
         match keys::untrusted(cx).len() {
             0 => "quorate checks the host key at every login.",
-            1 => "Nothing secret has been sent to it.",
+            1 => "Nothing secret has been sent to that machine.",
             _ => "Nothing secret has been sent to them.",
         }
         .to_owned()
