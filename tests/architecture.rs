@@ -379,6 +379,7 @@ const PORTABLE_RUSTIX: &str = "
     LOOP LocalModes Mode NOENT NONBLOCK OFlags OUT OptionalActions PEEK Pid PollFd PollFlags RDONLY
     RecvAncillaryBuffer RecvAncillaryMessage RecvFlags STOP SendAncillaryBuffer SendAncillaryMessage
     SendFlags Shutdown Signal SocketType TERM Termios Timespec WOULDBLOCK WRITE_OK access cmsg_space
+    buffer spare_capacity
     connect empty event fcntl_setfd flock from_raw_mode fs geteuid getpid getuid io ioctl_fionbio
     ioctl_fionread kill_process net open poll process recv recvmsg retry_on_intr send sendmsg
     set_socket_keepalive set_socket_recv_buffer_size set_socket_send_buffer_size set_tcp_keepcnt

@@ -11,6 +11,7 @@ use crate::{
     cluster::Login,
     runtime::{
         engine::{Connector, Vault, connector::ssh::SshConnector, status::StatusReader},
+        history::paths::state_dir,
         practice,
         ssh::{host_keys::FALLBACK_FILE, network::Network, prompt::Prompter},
     },
@@ -21,13 +22,19 @@ pub(crate) fn network(loaded: &LoadedCluster) -> Network {
     lab_dir(loaded).and_then(practice::network_socket).map_or(Network::Host, Network::Namespace)
 }
 
+/// Creates the connector for one command, or one visit to the screen.
+pub(crate) fn new_connector(prompter: Arc<dyn Prompter>, accept_new: bool) -> SshConnector {
+    let history = state_dir().ok().map(|dir| dir.join("logins"));
+    SshConnector::new(Login::default(), prompter, accept_new).with_history(history)
+}
+
 /// Creates an SSH connector whose errors identify practice machines that are switched off.
 pub(crate) fn ssh_connector(
     loaded: &LoadedCluster,
     prompter: Arc<dyn Prompter>,
     accept_new: bool,
 ) -> SshConnector {
-    for_cluster(&SshConnector::new(Login::default(), prompter, accept_new), loaded)
+    for_cluster(&new_connector(prompter, accept_new), loaded)
 }
 
 /// A connector for the cluster that shares the passwords and keys of `connector`.

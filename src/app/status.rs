@@ -27,10 +27,7 @@ use crate::{
     },
     pki::Bundle,
     runtime::engine::{
-        Connector,
-        connector::ssh::{SilentConnector, SshConnector},
-        evaluate,
-        status::without_root::PendingReports,
+        Connector, connector::ssh::SshConnector, evaluate, status::without_root::PendingReports,
     },
 };
 
@@ -137,11 +134,13 @@ pub(crate) fn query(
     depth: Depth,
 ) -> Result<StatusReport> {
     let is_switched_off = options_if_all_off(loaded).is_some();
-    let ssh = Arc::new(ssh);
+    // Monitoring runs this every minute, so a login that fails must not be repeated.
+    let ssh = Arc::new(if ssh.can_prompt() { ssh } else { ssh.non_interactive() });
     let needs_reports =
         !is_switched_off && (depth != Depth::Metrics || loaded.etcd.backup.is_some());
-    let reports =
-        needs_reports.then(|| PendingReports::start(&loaded.cluster, &(Arc::clone(&ssh) as _)));
+    let start_reports =
+        || needs_reports.then(|| PendingReports::start(&loaded.cluster, &(Arc::clone(&ssh) as _)));
+    let reports = start_reports();
     let (answers, backups) = thread::scope(|scope| {
         let backups = scope.spawn(|| backups::status(loaded, &ssh));
         let answers = if is_switched_off {
@@ -153,6 +152,8 @@ pub(crate) fn query(
     });
     let MemberAnswers { status, mut notes, warnings: member_warnings } = answers?;
 
+    // The user may have opened logins that the first attempt left out.
+    let reports = if ssh.has_prompted() { start_reports() } else { reports };
     let reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());
@@ -201,7 +202,7 @@ pub(crate) fn query(
 
 /// Asks the members as [`query`] does, but nothing else, and without a prompt.
 pub(crate) fn poll(loaded: &LoadedCluster, ssh: &Arc<SshConnector>) -> Result<Status> {
-    let ssh = Arc::new(SilentConnector(Arc::clone(ssh)));
+    let ssh = Arc::new(ssh.non_interactive());
     Ok(status_reader(loaded, open_vault(loaded)?, Some(ssh)).poll())
 }
 
@@ -345,7 +346,7 @@ fn query_members(
         Arc::new(status_reader(loaded, Arc::clone(&vault), can_log_in.then_some(ssh)))
     };
     // A cause is not worth a prompt, or the wait for a machine that is off.
-    let diagnoser = reader_with(Arc::new(SilentConnector(Arc::clone(ssh))));
+    let diagnoser = reader_with(Arc::new(ssh.non_interactive()));
     let reader = reader_with(Arc::clone(ssh) as _);
 
     let mut status = reader.poll();

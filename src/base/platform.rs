@@ -58,6 +58,9 @@ pub trait Platform {
     /// The setting without which programs cannot reach the local network, if the system has one.
     fn local_network_setting(&self) -> Option<&'static str>;
 
+    /// The command that loads the SSH keys whose passphrases the system keeps, if it can keep any.
+    fn keychain_command(&self) -> Option<&'static str>;
+
     /// `None` where practice machines cannot run.
     fn containers(&self) -> Option<&'static dyn Containers>;
 }

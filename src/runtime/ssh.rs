@@ -5,6 +5,7 @@
 mod auth;
 pub mod cancel;
 mod channel_io;
+mod channel_source;
 pub mod connect;
 mod download;
 pub mod etcd_login;
@@ -13,9 +14,12 @@ pub mod host_keys;
 pub mod https;
 pub mod keys;
 mod login;
+mod login_history;
 mod login_log;
 mod metered;
 pub mod network;
+mod passwords;
+pub mod pool;
 pub mod prompt;
 mod proxy;
 mod script_runner;
@@ -28,6 +32,7 @@ pub mod ssh_host;
 pub mod sudo;
 pub mod transfer;
 mod tunnel;
+mod turn;
 mod upload;
 
 use std::{
@@ -113,6 +118,9 @@ pub enum HostError {
     /// The file cannot be read locally, or cannot be stored on the node.
     #[error("{0}")]
     UploadFailed(String),
+    /// A cloud image lets root log in only to name its own user.
+    #[error("this machine wants you to log in as {user}")]
+    OtherUser { user: String },
     /// Root access was denied.
     #[error("{0}")]
     NoRoot(String),
@@ -126,7 +134,7 @@ pub trait ByteStream: Read + Write {}
 
 impl<T: Read + Write> ByteStream for T {}
 
-/// A connection to a node. Only one thread uses it, because libssh2's handles must not be shared.
+/// One thread's access to a node, with its own shells.
 pub trait Host: Send {
     /// Runs the scripts sequentially, and returns their results in order.
     ///

@@ -24,14 +24,13 @@ use crate::{
         Exit, FailedTo, Result,
         certificates::{ca_key, client_expiry, expiry_warning, new_ca},
         cluster_file::LoadedCluster,
-        connector::{for_cluster, network},
+        connector::{for_cluster, network, new_connector},
         disposable,
         edits::PendingEdits,
         keys::missing as missing_keys,
         launch::{run_config, set_course, set_start_time},
         run::{Claim, Run},
     },
-    cluster::Login,
     event::Intent,
     logic::{
         record::Entry,
@@ -65,7 +64,7 @@ impl SharedLogin {
         let prompter = Arc::clone(&relay) as Arc<_>;
         let connector = match earlier {
             Some(earlier) => earlier.with_prompter(prompter),
-            None => SshConnector::new(Login::default(), prompter, false),
+            None => new_connector(prompter, false),
         };
         Self { connector: Arc::new(connector), relay }
     }

@@ -40,6 +40,7 @@ mod health {
     pub(crate) mod data;
     pub(crate) mod diagnosis;
     pub(crate) mod latency;
+    pub(crate) mod logins;
     pub(crate) mod node_diff;
     pub(crate) mod reach;
     pub(crate) mod status;

@@ -12,7 +12,7 @@ use super::{
     support::{
         fixture::{
             Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins, variants,
-            with_both_firewalls, with_puppet, with_selinux, with_ufw,
+            with_both_firewalls, with_fail2ban, with_puppet, with_selinux, with_ufw,
         },
         lab::Lab,
         pool::Test,
@@ -480,6 +480,8 @@ fn health() -> Vec<Test> {
         diagnosis::an_old_unit_a_linked_folder_and_automatic_reboots_are_handled => bare(3),
         latency::a_check_from_far_away_passes => cluster(5).timed(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(3),
+        logins::status_and_the_cluster_page_leave_no_failed_login => with_fail2ban(),
+        logins::status_keeps_up_with_etcdctl_over_ssh => cluster(3).benchmark(),
         reach::ufw_firewalld_and_no_firewall_make_a_healthy_cluster => with_both_firewalls(3),
         reach::a_machine_that_answers_nothing_is_reported_before_ssh_gives_up => cluster(3),
         reach::a_schedule_behind_a_sudo_password_is_seen_or_reported => cluster(3),

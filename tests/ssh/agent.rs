@@ -16,7 +16,7 @@ use super::{
 };
 
 /// A test ssh-agent. Killed when dropped.
-struct Agent(Child);
+pub(crate) struct Agent(Child);
 
 impl Drop for Agent {
     fn drop(&mut self) {
@@ -26,7 +26,7 @@ impl Drop for Agent {
 }
 
 impl Agent {
-    fn start(socket: &Path) -> Self {
+    pub(crate) fn start(socket: &Path) -> Self {
         let mut command = Command::new("ssh-agent");
         let mut child =
             command.args(["-D", "-a"]).arg(socket).stdout(Stdio::piped()).spawn().unwrap();

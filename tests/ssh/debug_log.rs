@@ -80,7 +80,7 @@ fn the_log_names_the_refused_key_and_the_offered_methods() {
             &format!("the key {missing}: skipped ("),
             &format!("the key {key}: refused"),
             "password: skipped (prompting is unavailable)",
-            "login failed: 127.0.0.1 rejected the login as bob",
+            "login failed: 127.0.0.1 wants a password or a code for bob",
         ],
     );
 }

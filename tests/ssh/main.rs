@@ -17,11 +17,14 @@ mod floods;
 mod host_keys;
 mod jump;
 mod lines;
+mod lockout;
 mod login;
 mod loss;
 mod messages;
 mod packages;
 mod secrets;
+mod setups;
+mod sharing;
 mod shell;
 mod sudo;
 mod tunnel;
@@ -32,7 +35,9 @@ mod wizard;
 mod authority;
 mod client;
 mod proxy;
+mod security_key;
 mod server;
+mod site;
 mod subprocess;
 
 #[path = "../shared"]

@@ -26,6 +26,10 @@ pub(crate) const PASSWORD: &str = "correct horse";
 const HOTP_SECRET: &str = "3132333435363738393031323334353637383930";
 pub(crate) const CODE: &str = "755224";
 
+/// The start of the line that sshd logs for each connection, and below it for each complete login.
+pub(crate) const CONNECTION: &str = "Connection from";
+pub(crate) const LOGIN: &str = "Accepted";
+
 const SETUP: &str = include_str!("server.sh");
 
 /// The folder with the unpacked package of sshd.
@@ -80,12 +84,14 @@ impl Server {
         let known = format!("[{ip}]:{port} {}", text("host_key.pub"));
         fs::write(path("known_hosts"), known).unwrap();
         fs::write(path("sudoers"), "").unwrap();
+        // As an argument, it would show up in the tests that search the process list.
+        fs::write(path("password"), PASSWORD).unwrap();
 
         // A background job may ignore SIGINT, and sshd's shells would inherit that.
         let mut child = Command::new("env")
             .args(["--default-signal=INT", "unshare", "-m", "sh", "-c", SETUP, "sh"])
             .arg(folder.path())
-            .args([PASSWORD, HOTP_SECRET])
+            .arg(HOTP_SECRET)
             .current_dir(&*PACKAGE)
             .env_clear()
             .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
@@ -149,6 +155,22 @@ impl Server {
         wait_until(&format!("sshd logs {text:?}"), || {
             self.log.lock().unwrap().iter().any(|line| line.contains(text))
         });
+    }
+
+    /// The number of lines in the log that start with `text`.
+    pub(crate) fn count(&self, text: &str) -> usize {
+        // Once this line has come through the log's pipe, so have all before it.
+        let marker = format!("mark {}.", self.log.lock().unwrap().len());
+        fs::write(format!("/proc/{}/fd/2", self.child.id()), format!("{marker}\n")).unwrap();
+        self.wait_for_log(&marker);
+        // "Accepted key … found at" only announces a login.
+        let counts = |line: &&String| line.starts_with(text) && !line.contains(" found at ");
+        self.log.lock().unwrap().iter().filter(counts).count()
+    }
+
+    /// How often sshd or sudo has had PAM ask for a password.
+    pub(crate) fn pam_attempts(&self) -> usize {
+        fs::read_to_string(self.file("pam.log")).unwrap().lines().count()
     }
 
     /// A silent command that outlasts every timeout of the tests, but not this server.

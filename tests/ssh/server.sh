@@ -1,8 +1,9 @@
 # Sets up a mount namespace with the tests' users, and becomes sshd. Starts in the unpacked package.
-# $1 is the server's folder, $2 the users' password, and $3 erin's HOTP secret.
+# $1 is the server's folder, which has the users' password, and $2 is erin's HOTP secret.
 set -eu
 umask 022
-folder=$1 password=$2 hotp_secret=$3
+folder=$1 password=$(cat "$1/password") hotp_secret=$2
+rm "$folder/password"
 
 for hidden in /run /home /root /var/log /var/lib/sudo; do
   mount -t tmpfs -o mode=755 tmpfs "$hidden"
@@ -43,6 +44,9 @@ auth required pam_permit.so
 account required pam_unix.so
 session required pam_unix.so
 END
+# One line for each authentication that starts, because pam_faillock counts an abandoned one too.
+install -m 666 /dev/null "$folder/pam.log"
+sed -i "1i auth optional pam_exec.so log=$folder/pam.log /bin/true" /etc/pam.d/sshd /etc/pam.d/sudo
 echo "HOTP erin - $hotp_secret" >/etc/oath
 cat >>/etc/pam.d/sshd <<'END'
 auth [success=ignore default=1] pam_succeed_if.so quiet user = erin

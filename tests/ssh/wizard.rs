@@ -18,8 +18,8 @@ use super::{
 };
 use crate::shared::session::Session;
 
-const LOGIN_PAGE: &str = "How do you log in?";
-const LOGGED_IN: &str = "✓ Access ─ ▸ Certificates";
+pub(super) const LOGIN_PAGE: &str = "How do you log in?";
+pub(super) const LOGGED_IN: &str = "✓ Access ─ ▸ Certificates";
 
 /// Creates a home directory with an encrypted key, an ssh alias per server, and `extra_config`.
 pub(super) fn home(servers: &[Server], extra_config: &str) -> TempDir {
@@ -58,7 +58,7 @@ fn fingerprints(servers: &[Server]) -> String {
 }
 
 /// Types `secret` into the field `label`, which must show one dot per character.
-fn enter_secret(session: &mut Session, label: &str, secret: &str) {
+pub(super) fn enter_secret(session: &mut Session, label: &str, secret: &str) {
     let prompt = format!("▸ {label}");
     session.wait_for(&prompt);
     session.press(secret);
@@ -201,11 +201,9 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     let home = home(&servers, "");
     let mut session = open_host_keys(home.path(), "etcd-1");
     session.press("yes\r");
-    session.wait_for("for ~/.ssh/id_icc");
-    session.press("\r\r");
-    enter_secret(&mut session, "Passphrase", PASSPHRASE);
     session.wait_for("Type another user");
-    session.press("\x1b[A\x1b[Abob\r\r");
+    session.press("bob\r\r");
+    enter_secret(&mut session, "Passphrase", PASSPHRASE);
     continue_to_review(&mut session);
     let file = fs::read_to_string(home.path().join("etcd/cluster.toml")).unwrap();
     assert!(file.contains("[ssh]\nuser = \"bob\""), "{file}");

@@ -62,6 +62,10 @@ impl Platform for Linux {
         })
     }
 
+    fn keychain_command(&self) -> Option<&'static str> {
+        None
+    }
+
     fn local_network_setting(&self) -> Option<&'static str> {
         None
     }

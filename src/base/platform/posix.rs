@@ -75,6 +75,10 @@ impl Platform for Posix {
         })
     }
 
+    fn keychain_command(&self) -> Option<&'static str> {
+        Some("ssh-add --apple-load-keychain")
+    }
+
     fn local_network_setting(&self) -> Option<&'static str> {
         Some("System Settings, Privacy & Security, Local Network")
     }

@@ -12,13 +12,13 @@ use serde_json::json;
 use crate::{
     app::{
         self, Exit,
+        connector::new_connector,
         importing::{self, PendingImport},
     },
     base::input_file::{self, FileKind},
     cli::{args::GlobalArgs, error::usage_error, output::print_note, stream},
-    cluster::Login,
     logic::script::quote,
-    runtime::{engine::connector::ssh::SshConnector, import::Entry},
+    runtime::import::Entry,
     ui::plain::{ask, lines::Paint},
 };
 
@@ -78,7 +78,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
         print_note(global, &note)?;
     }
 
-    let ssh = SshConnector::new(Login::default(), global.prompter(), args.accept_new_host_keys);
+    let ssh = new_connector(global.prompter(), args.accept_new_host_keys);
     let import = PendingImport::discover(&ssh, &entry, &args.into)?;
 
     let found = import.summary();

@@ -5,12 +5,11 @@
 //! Decrypted keys are cached for the other hosts ([`super::keys`]).
 
 mod banner;
-mod certificate_agent;
+mod prompts;
+mod relay_agent;
 mod responder;
 
 use std::{
-    io::{self, Read, Write},
-    os::unix::net::UnixStream,
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -18,31 +17,48 @@ use std::{
 
 use ssh2::{Agent, ErrorCode};
 use tracing::debug;
-use zeroize::Zeroizing;
 
-use self::{
-    certificate_agent::CertificateAgent,
-    responder::{AbortReason, PromptKind, Responder},
-};
+use self::relay_agent::{RelayAgent, request_identities};
 use super::{
-    connect::{AuthMethod, ConnectError},
+    Cancel,
+    connect::{AuthMethod, ConnectError, Limit},
     host_keys::fingerprint,
-    keys::{KeyCache, KeyFile, wire_format},
+    keys::{KeyCache, KeyFile, is_certificate, is_security_key, wire_format},
     login_log::printable,
-    prompt::{Prompt, Prompter, Reply},
+    prompt::{Attendance, Prompter},
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
-    ssh_config::Settings,
+    ssh_config::{Method, Settings},
 };
 use crate::{base::sanitize, cluster::Secret};
 
-const MAX_PASSWORD_ATTEMPTS: usize = 3;
 /// The time an agent has to list its keys.
 const AGENT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Generous, because the user may have to confirm the signature or touch a token.
 const SIGNING_TIMEOUT: Duration = Duration::from_mins(2);
 /// The limit on authentication methods that a server can require in sequence.
 const MAX_AUTH_ROUNDS: usize = 8;
+
+/// What a login takes from the user, least first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Needs {
+    Nothing,
+    /// Nothing, although it has a keyboard-interactive step, as for an account without a second factor.
+    EmptyChallenge,
+    Passphrase,
+    Password,
+    /// Something new each time: a code, a touch or an approval.
+    User,
+}
+
+/// What earlier connections to the server have shown.
+pub(super) struct Recollection {
+    /// A password that worked before, or was entered for a connection that has since closed.
+    pub(super) password: Option<Secret>,
+    pub(super) last_needs: Option<Needs>,
+    /// The server has ended the last connection after a wrong answer.
+    pub(super) was_cut_off: bool,
+}
 
 /// The state of authentication on one session.
 pub(super) struct Authenticator<'a> {
@@ -55,8 +71,13 @@ pub(super) struct Authenticator<'a> {
     pub(super) configured_key: Option<&'a Path>,
     pub(super) keys: &'a KeyCache,
     pub(super) prompter: &'a dyn Prompter,
-    /// A password that worked before, or was entered for a connection that has since closed.
-    pub(super) password: &'a mut Option<Secret>,
+    pub(super) known: &'a mut Recollection,
+    /// What the login has taken so far.
+    pub(super) needs: Needs,
+    /// What has kept a key from being offered.
+    pub(super) limit: Option<Limit>,
+    /// A method was left out, because the user cannot be asked.
+    pub(super) lacks_answer: bool,
     pub(super) tried: Vec<String>,
     /// The method that has succeeded so far.
     pub(super) auth_method: AuthMethod,
@@ -76,6 +97,16 @@ enum Offer {
 }
 
 impl Offer {
+    fn needs(&self) -> Needs {
+        match self {
+            Self::File(file) if file.encrypted => Needs::Passphrase,
+            Self::Agent(key, _) | Self::Certificate { key, .. } if is_security_key(key.blob()) => {
+                Needs::User
+            }
+            _ => Needs::Nothing,
+        }
+    }
+
     fn method(&self) -> AuthMethod {
         match self {
             Self::File(key) => {
@@ -142,75 +173,64 @@ impl AgentEntries {
 /// The result of one authentication attempt.
 enum AuthResult {
     Success,
-    /// The credential was accepted, but the server requires another one.
-    Partial,
+    /// The credential was accepted, but the server requires one of these methods too.
+    Partial(String),
     Refused,
 }
 
 impl Authenticator<'_> {
-    /// Logs in, and returns the method.
-    pub(super) fn run(self) -> Result<AuthMethod, ConnectError> {
-        let session = self.session;
-        self.authenticate().map_err(|error| banner::add_to(error, session))
+    /// Logs in, and returns how.
+    pub(super) fn run(mut self) -> Result<(AuthMethod, Needs), ConnectError> {
+        self.authenticate().map_err(|error| banner::add_to(error, self.session))?;
+        Ok((self.auth_method, self.needs))
     }
 
-    fn authenticate(mut self) -> Result<AuthMethod, ConnectError> {
-        // A stage returns no methods once the user is logged in.
-        let Some(methods) = self.auth_methods_after_banner()? else { return Ok(self.auth_method) };
-        let Some(methods) = self.try_keys(methods)? else { return Ok(self.auth_method) };
-        self.finish_with_prompts(methods)?;
-        Ok(self.auth_method)
-    }
-
-    /// Returns the methods that the server accepts after the keys; `None` once authenticated.
-    fn try_keys(&mut self, mut methods: String) -> Result<Option<String>, ConnectError> {
-        if !methods.contains("publickey") {
+    /// Follows the server through the methods that it requires, in whatever order.
+    fn authenticate(&mut self) -> Result<(), ConnectError> {
+        let Some(mut methods) = self.auth_methods_after_banner()? else { return Ok(()) };
+        if !Method::list(&methods).contains(&Method::PublicKey) {
             debug!("keys: skipped (the server does not offer publickey)");
-            return Ok(Some(methods));
         }
 
-        let agent = self.agent()?.map(Arc::new);
-        for offer in self.offers(agent.as_deref())? {
-            match self.try_offer(agent.as_ref(), &offer)? {
-                AuthResult::Success => {
-                    self.auth_method = offer.method();
-                    return Ok(None);
-                }
-                AuthResult::Refused => {}
-                AuthResult::Partial => {
-                    self.auth_method = offer.method();
-                    let Some(remaining) = self.methods()? else { return Ok(None) };
-                    methods = remaining;
-                    if !methods.contains("publickey") {
-                        break;
-                    }
-                }
-            }
-        }
-        Ok(Some(methods))
-    }
-
-    /// Prompts for each further method that the server requires.
-    fn finish_with_prompts(&mut self, mut methods: String) -> Result<(), ConnectError> {
+        let mut remaining = self.settings.methods.clone();
         for _ in 0..MAX_AUTH_ROUNDS {
-            let (outcome, method) = self.try_prompts(&methods)?;
-            if self.auth_method == AuthMethod::NotRequired
-                && !matches!(outcome, AuthResult::Refused)
-            {
-                self.auth_method = method;
-            }
-
-            match outcome {
+            let offered = Method::list(&methods);
+            let Some(&method) = remaining.iter().find(|method| offered.contains(method)) else {
+                break;
+            };
+            let result = match method {
+                Method::PublicKey => self.try_keys(&methods)?,
+                Method::KeyboardInteractive | Method::Password => {
+                    self.try_prompts(method, &methods)?
+                }
+            };
+            match result {
                 AuthResult::Success => return Ok(()),
-                AuthResult::Refused => return Err(self.refused(&methods)),
-                AuthResult::Partial => match self.methods()? {
-                    None => return Ok(()),
-                    Some(same) if same == methods => return Err(self.refused(&methods)),
-                    Some(remaining) => methods = remaining,
-                },
+                AuthResult::Partial(next) => methods = next,
+                AuthResult::Refused => remaining.retain(|other| *other != method),
             }
         }
         Err(self.refused(&methods))
+    }
+
+    /// Offers keys until the login is complete, or the server wants other `methods`.
+    fn try_keys(&mut self, methods: &str) -> Result<AuthResult, ConnectError> {
+        let agent = self.agent()?.map(Arc::new);
+        for offer in self.offers(agent.as_deref())? {
+            let result = self.try_offer(agent.as_ref(), &offer)?;
+            if matches!(result, AuthResult::Refused) {
+                continue;
+            }
+            self.auth_method = offer.method();
+            self.needs = self.needs.max(offer.needs());
+            if !matches!(&result, AuthResult::Partial(next) if next == methods) {
+                return Ok(result);
+            }
+        }
+        if self.settings.has_pkcs11_provider {
+            self.limit = Some(Limit::Pkcs11);
+        }
+        Ok(AuthResult::Refused)
     }
 
     fn refused(&self, methods: &str) -> ConnectError {
@@ -222,7 +242,21 @@ impl Authenticator<'_> {
         if self.is_this_computer && methods.contains("publickey") {
             return ConnectError::RefusedByThisComputer { user, host, tried };
         }
-        let accepted_methods = sanitize::line(methods.as_bytes());
+
+        let unsupported = [("gssapi", Limit::Kerberos), ("hostbased", Limit::HostBased)]
+            .into_iter()
+            .find_map(|(name, limit)| methods.contains(name).then_some(limit));
+        let has_common_method =
+            Method::list(methods).iter().any(|method| self.settings.methods.contains(method));
+        if let Some(limit) = self.limit.or(unsupported.filter(|_| !has_common_method)) {
+            return ConnectError::Unsupported { host, limit };
+        }
+        if self.lacks_answer {
+            return ConnectError::CannotAsk { user, host, tried };
+        }
+
+        let note = unsupported.map(|limit| format!(", but {limit}")).unwrap_or_default();
+        let accepted_methods = sanitize::line(methods.as_bytes()) + &note;
         ConnectError::LoginRefused { user, host, tried, accepted_methods }
     }
 
@@ -307,8 +341,8 @@ impl Authenticator<'_> {
         let no_response = format!("the agent at {} (does not answer)", socket.display());
 
         let path = socket.clone();
-        let ping = cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path));
-        if !matches!(ping, Some(Ok(()))) {
+        let ping = cancel.run_detached("agent", AGENT_TIMEOUT, move || request_identities(&path));
+        if !matches!(ping, Some(Ok(_))) {
             let reason =
                 ping.and_then(Result::err).map_or_else(|| "no answer".to_owned(), printable);
             debug!("agent: skipped ({reason})");
@@ -318,7 +352,7 @@ impl Authenticator<'_> {
 
         let log_skip =
             |error: &ssh2::Error| debug!("agent: skipped ({})", printable(reason(error)));
-        let Ok(mut agent) = self.session.inner.agent().inspect_err(log_skip) else {
+        let Ok(mut agent) = self.session.libssh2().agent().inspect_err(log_skip) else {
             return Ok(None);
         };
         if agent.set_identity_path(&socket).inspect_err(log_skip).is_err() {
@@ -340,20 +374,20 @@ impl Authenticator<'_> {
         }
     }
 
-    /// An agent that lists only `certificate`, and that entry.
-    fn certificate_agent(
+    /// An agent that lists only `listed`, and that entry. The user's agent signs with `key`, if any.
+    fn relay_agent(
         &self,
-        certificate: &[u8],
-        key: &ssh2::PublicKey,
-    ) -> Option<(Agent, ssh2::PublicKey)> {
-        let socket = self.settings.agent.as_ref()?;
+        listed: &[u8],
+        key: Option<&[u8]>,
+    ) -> Option<(Arc<Agent>, Arc<ssh2::PublicKey>)> {
+        let signer = key.and(self.settings.agent.as_deref());
         let relay =
-            CertificateAgent::start(socket, certificate.to_vec(), key.blob().to_vec()).ok()?;
-        let mut agent = self.session.inner.agent().ok()?;
+            RelayAgent::start(signer, listed.to_vec(), key.unwrap_or_default().to_vec()).ok()?;
+        let mut agent = self.session.libssh2().agent().ok()?;
         agent.set_identity_path(&relay.socket()).ok()?;
         agent.connect().and_then(|()| agent.list_identities()).ok()?;
         let listed = agent.identities().ok()?.pop()?;
-        Some((agent, listed))
+        Some((Arc::new(agent), Arc::new(listed)))
     }
 
     /// The error after abandoning an agent call. The thread that still waits for the agent blocks
@@ -394,19 +428,48 @@ impl Authenticator<'_> {
             Offer::Agent(key, _) => {
                 let Some(agent) = agent else { return Ok(AuthResult::Refused) };
                 let name = format!("the agent's key {}", sanitize::line(key.comment().as_bytes()));
+                if is_security_key(key.blob()) || is_certificate(key.blob()) {
+                    return self.try_relayed(name, key.blob(), key.blob());
+                }
                 let result = self.try_agent_key(agent, key)?;
                 self.classify_key_result(name, result)
             }
             Offer::Certificate { certificate, key, file } => {
                 let name = format!("the certificate of the key {}", file.display());
-                let Some((agent, listed)) = self.certificate_agent(certificate, key) else {
-                    return Ok(self.skip_key(&name, "the agent cannot sign for it"));
-                };
-                let result = self.try_agent_key(&Arc::new(agent), &Arc::new(listed))?;
-                self.classify_key_result(name, result)
+                self.try_relayed(name, certificate, key.blob())
             }
             Offer::File(file) => self.try_key_file(file),
         }
+    }
+
+    /// Offers `listed`, for which the agent signs with `key`.
+    fn try_relayed(
+        &mut self,
+        name: String,
+        listed: &[u8],
+        key: &[u8],
+    ) -> Result<AuthResult, ConnectError> {
+        if is_security_key(key) && self.prompter.attendance() == Attendance::Background {
+            return Ok(self.skip_key(&name, "it needs a touch"));
+        }
+        let Some((agent, listed)) = self.relay_agent(listed, Some(key)) else {
+            return Ok(self.skip_key(&name, "the agent cannot sign for it"));
+        };
+        let result = self.try_agent_key(&agent, &listed)?;
+        self.classify_key_result(name, result)
+    }
+
+    /// Offers the public key without signing, as ssh does before it asks for a passphrase. Returns the
+    /// failure, unless the server may accept the key.
+    fn preview(&self, file: &KeyFile) -> Result<Option<WaitError>, ConnectError> {
+        let has_certificate = !file.certificates(&self.settings.certificates).is_empty();
+        let public = file.public.as_ref().filter(|_| !has_certificate);
+        let Some((agent, listed)) = public.and_then(|key| self.relay_agent(key, None)) else {
+            return Ok(None);
+        };
+        let failure = self.try_agent_key(&agent, &listed)?.err();
+        Ok(failure
+            .filter(|stop| !matches!(stop, WaitError::Failed(e) if e.code() == KEY_UNVERIFIED)))
     }
 
     /// Tries the key's certificates, and then the key alone.
@@ -415,7 +478,14 @@ impl Authenticator<'_> {
         if file.is_public_only {
             return Ok(self.skip_key(&name, "only its public half: load it with ssh-add"));
         }
+        let is_attended = self.prompter.attendance() == Attendance::Present;
+        if (file.is_security_key() || (file.encrypted && is_attended))
+            && let Some(failure) = self.preview(file)?
+        {
+            return self.classify_key_result(name, Err(failure));
+        }
         if file.is_security_key() {
+            self.limit = Some(Limit::SecurityKeyFile);
             return Ok(self.skip_key(&name, "a security key: load it with ssh-add"));
         }
 
@@ -456,156 +526,33 @@ impl Authenticator<'_> {
     }
 
     /// After a valid credential, checks whether the server requires another one.
-    fn success_or_partial(&self) -> AuthResult {
-        if self.session.inner.authenticated() { AuthResult::Success } else { AuthResult::Partial }
+    fn success_or_partial(&self) -> Result<AuthResult, ConnectError> {
+        if self.session.libssh2().authenticated() {
+            return Ok(AuthResult::Success);
+        }
+        Ok(self.methods()?.map_or(AuthResult::Success, AuthResult::Partial))
     }
 
     /// libssh2 first asks whether the server accepts the key, so an "unverified" signature means
-    /// partial success.
+    /// partial success, unless the callback that signs has failed.
     fn classify_key_result(
         &mut self,
         name: String,
         result: Result<(), WaitError>,
     ) -> Result<AuthResult, ConnectError> {
         log_attempt(&name, &result);
-        let Err(error) = result else { return Ok(self.success_or_partial()) };
+        let Err(error) = result else { return self.success_or_partial() };
         self.tried.push(name);
 
         match error {
-            WaitError::Failed(e) if e.code() == KEY_UNVERIFIED => Ok(AuthResult::Partial),
+            WaitError::Failed(e)
+                if e.code() == KEY_UNVERIFIED && !e.message().starts_with("Callback") =>
+            {
+                self.success_or_partial()
+            }
             WaitError::Failed(e) if !is_disconnected(&e) => Ok(AuthResult::Refused),
             stop => Err(self.connect_error(stop)),
         }
-    }
-
-    /// Tries keyboard-interactive before password authentication, as ssh does. Both can use PAM,
-    /// but only the former can answer a second PAM prompt.
-    fn try_prompts(&mut self, methods: &str) -> Result<(AuthResult, AuthMethod), ConnectError> {
-        let accepts = |method: &str| methods.split(',').any(|m| m == method);
-        if accepts("keyboard-interactive") {
-            let (outcome, prompted) = self.try_keyboard_interactive()?;
-            let method = if prompted == PromptKind::Password {
-                AuthMethod::Password
-            } else {
-                AuthMethod::KeyboardInteractive
-            };
-            // If the server sent no prompts, password authentication may still work.
-            if prompted != PromptKind::Nothing || !matches!(outcome, AuthResult::Refused) {
-                return Ok((outcome, method));
-            }
-        }
-
-        if accepts("password") {
-            return Ok((self.try_password()?, AuthMethod::Password));
-        }
-        Ok((AuthResult::Refused, AuthMethod::NotRequired))
-    }
-
-    fn try_password(&mut self) -> Result<AuthResult, ConnectError> {
-        for attempt in 0..MAX_PASSWORD_ATTEMPTS {
-            let Some(secret) = self.take_or_ask_password(attempt > 0)? else {
-                debug!("password: skipped (prompting is unavailable)");
-                return Ok(AuthResult::Refused);
-            };
-            let text = Zeroizing::new(String::from_utf8_lossy(secret.reveal()).into_owned());
-            if self.session.is_closed() {
-                *self.password = Some(secret);
-                return Err(closed_during_prompt());
-            }
-
-            let user = &self.settings.user;
-            let result =
-                self.session.with_retry(REQUEST_TIMEOUT, |s| s.userauth_password(user, &text));
-            log_attempt("password", &result);
-            match result {
-                Ok(()) => {
-                    *self.password = Some(secret);
-                    return Ok(self.success_or_partial());
-                }
-                Err(WaitError::Failed(e)) if !is_disconnected(&e) => {}
-                Err(stop) => {
-                    self.tried.push("a password".to_owned());
-                    return Err(self.connect_error(stop));
-                }
-            }
-        }
-
-        self.tried.push("a password".to_owned());
-        Ok(AuthResult::Refused)
-    }
-
-    /// Returns `None` if no password is known, and prompting is unavailable.
-    fn take_or_ask_password(&mut self, is_retry: bool) -> Result<Option<Secret>, ConnectError> {
-        if let Some(secret) = self.password.take() {
-            return Ok(Some(secret));
-        }
-
-        let prompt = Prompt::Password {
-            user: self.settings.user.clone(),
-            host: self.settings.host.clone(),
-            is_jump_host: self.is_jump_host,
-            is_retry,
-        };
-        match self.prompter.ask(&prompt) {
-            Some(Reply::Secret(secret)) => Ok(Some(secret)),
-            Some(_) => Err(ConnectError::Declined),
-            None => Ok(None),
-        }
-    }
-
-    fn try_keyboard_interactive(&mut self) -> Result<(AuthResult, PromptKind), ConnectError> {
-        let user = self.settings.user.clone();
-        let mut prompted = PromptKind::Nothing;
-        for attempt in 0..MAX_PASSWORD_ATTEMPTS {
-            let mut responder = Responder {
-                settings: self.settings,
-                is_jump_host: self.is_jump_host,
-                prompter: self.prompter,
-                password: self.password.take(),
-                password_reused: false,
-                prompted,
-                is_retry: attempt > 0,
-                session: self.session,
-                aborted: None,
-            };
-            let result = self.session.with_retry(REQUEST_TIMEOUT, |s| {
-                s.userauth_keyboard_interactive(&user, &mut responder)
-            });
-            let aborted = responder.aborted;
-            let entered = responder.password;
-            prompted = responder.prompted;
-            log_keyboard_interactive(&result, aborted.as_ref(), prompted);
-
-            match (result, aborted) {
-                (_, Some(AbortReason::Declined)) => return Err(ConnectError::Declined),
-                (_, Some(AbortReason::NoPrompter)) => return Ok((AuthResult::Refused, prompted)),
-                (_, Some(AbortReason::Disconnected)) => {
-                    *self.password = entered;
-                    return Err(closed_during_prompt());
-                }
-                (Ok(()), None) => {
-                    *self.password = entered;
-                    return Ok((self.success_or_partial(), prompted));
-                }
-                // The server sent no prompts.
-                (Err(WaitError::Failed(e)), None)
-                    if !is_disconnected(&e) && prompted == PromptKind::Nothing =>
-                {
-                    return Ok((AuthResult::Refused, prompted));
-                }
-                // libssh2 also reports a missing response as a rejection.
-                (Err(WaitError::Failed(e)), None) if e.message().starts_with("Waiting") => {
-                    self.tried.push("the server's questions".to_owned());
-                    self.methods()?;
-                    return Ok((AuthResult::Refused, prompted));
-                }
-                (Err(WaitError::Failed(e)), None) if !is_disconnected(&e) => {}
-                (Err(stop), None) => return Err(self.connect_error(stop)),
-            }
-        }
-
-        self.tried.push("the server's questions".to_owned());
-        Ok((AuthResult::Refused, prompted))
     }
 
     /// Explains why a session ended during authentication. After too many attempts, the server
@@ -664,44 +611,25 @@ fn log_attempt(name: &str, result: &Result<(), WaitError>) {
     debug!("{}: {}", printable(name), printable(outcome));
 }
 
-/// The server's prompts are not logged, because one can quote an earlier answer.
-fn log_keyboard_interactive(
-    result: &Result<(), WaitError>,
-    aborted: Option<&AbortReason>,
-    prompted: PromptKind,
-) {
-    let prompts = match prompted {
-        PromptKind::Nothing => "nothing",
-        PromptKind::Password => "a password",
-        PromptKind::Other => "something other than a password",
-    };
-    debug!("keyboard-interactive: the server asked for {prompts}");
+/// Bytes that change whenever a login would offer other keys or certificates. They are not secret.
+pub(super) fn keys_at_hand(
+    settings: &Settings,
+    configured_key: Option<&Path>,
+    cancel: &Cancel,
+) -> Vec<u8> {
+    let in_agent = settings.agent.clone().and_then(|socket| {
+        cancel.run_detached("agent", AGENT_TIMEOUT, move || request_identities(&socket))?.ok()
+    });
+    let mut bytes = in_agent.unwrap_or_default();
 
-    match aborted {
-        None => log_attempt("keyboard-interactive", result),
-        Some(AbortReason::NoPrompter) => {
-            debug!("keyboard-interactive: skipped (prompting is unavailable)");
-        }
-        Some(AbortReason::Declined) => debug!("keyboard-interactive: the user declined"),
-        Some(AbortReason::Disconnected) => {
-            debug!("keyboard-interactive: the server disconnected during the prompt");
-        }
+    let paths = configured_key.into_iter().chain(settings.identities.iter().map(PathBuf::as_path));
+    for file in paths.filter_map(|path| KeyFile::read(path).ok()) {
+        bytes.extend(file.path.as_os_str().as_encoded_bytes());
+        bytes.extend(file.certificates(&settings.certificates).concat().bytes());
+        bytes.push(file.encrypted.into());
+        bytes.extend(file.public.unwrap_or_default());
     }
-}
-
-/// The server closed the connection during a prompt. The user's answer is kept for the next one.
-fn closed_during_prompt() -> ConnectError {
-    ConnectError::Lost { reason: "the server closed the connection before answering".to_owned() }
-}
-
-/// Requests the agent's keys to check that it responds, because libssh2 would wait forever for a
-/// frozen agent. `SSH_AGENTC_REQUEST_IDENTITIES` is 11 (draft-miller-ssh-agent, 6.1).
-fn ping_agent(socket: &Path) -> io::Result<()> {
-    let mut agent = UnixStream::connect(socket)?;
-    agent.set_read_timeout(Some(AGENT_TIMEOUT))?;
-    agent.set_write_timeout(Some(AGENT_TIMEOUT))?;
-    agent.write_all(&[0, 0, 0, 1, 11])?;
-    agent.read_exact(&mut [0; 5])
+    bytes
 }
 
 const AUTHENTICATION_FAILED: ErrorCode =

@@ -4,16 +4,11 @@
 //! window with stderr. Line length and captured output are bounded, whatever the peer sends.
 
 use std::{
-    io::{ErrorKind, Read, Write},
+    io::{ErrorKind, Write},
     time::Instant,
 };
 
-use ssh2::{BlockDirections, Channel};
-
-use super::{
-    HostError, ScriptOutput, Stream,
-    session::{SshSession, WaitError},
-};
+use super::{HostError, ScriptOutput, Stream, session::Channel};
 use crate::base::sanitize;
 
 /// A binary dumped to stdout must not become one huge string.
@@ -24,85 +19,67 @@ const MAX_READS_PER_STREAM: usize = 16;
 /// Writes as much of `input` as possible, and passes available output to `sink`. If no data moved,
 /// waits briefly, until `deadline` at the latest. Returns `true` at EOF.
 pub(super) fn pump(
-    session: &SshSession,
     channel: &mut Channel,
     input: &mut &[u8],
     deadline: Instant,
     sink: &mut dyn FnMut(Stream, &[u8]),
 ) -> Result<bool, HostError> {
-    let has_written = write_input(session, channel, input)?;
-    let has_read = read_output(session, channel, sink)?;
+    let has_written = write_input(channel, input)?;
+    let has_read = read_output(channel, sink)?;
     if has_written || has_read {
-        return if session.cancel.is_cancelled() { Err(HostError::Cancelled) } else { Ok(false) };
+        return if channel.session.cancel.is_cancelled() {
+            Err(HostError::Cancelled)
+        } else {
+            Ok(false)
+        };
     }
 
-    if session.half_sent.get() {
-        session.wait(deadline)?;
-        return Ok(false);
-    }
     if channel.eof() {
         return Ok(true);
     }
 
-    if let Err(error) = session.inner.keepalive_send()
-        && error.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN)
-    {
-        return Err(WaitError::Failed(error).into());
-    }
-    session.wait(deadline)?;
+    channel.session.wait(deadline)?;
     Ok(false)
 }
 
 /// Writes the start of `input` and advances past it. Returns whether any bytes were written.
-fn write_input(
-    session: &SshSession,
-    channel: &mut Channel,
-    input: &mut &[u8],
-) -> Result<bool, HostError> {
+fn write_input(channel: &mut Channel, input: &mut &[u8]) -> Result<bool, HostError> {
     if input.is_empty() {
         return Ok(false);
     }
 
-    session.half_sent.set(false);
     match channel.write(input) {
         Ok(n) => {
             *input = input.get(n..).unwrap_or_default();
             Ok(n > 0)
         }
-        Err(e) if e.kind() == ErrorKind::WouldBlock => {
-            // With a full window, libssh2 waits only for inbound data, and no packet is half sent.
-            let waits_for = session.inner.block_directions();
-            session.half_sent.set(!matches!(waits_for, BlockDirections::Inbound));
-            Ok(false)
-        }
+        Err(e) if e.kind() == ErrorKind::WouldBlock => Ok(false),
         // A shell that has ended reads nothing, but its output still has to be read.
         Err(_) if channel.eof() => {
             *input = &[];
             Ok(false)
         }
-        Err(_) => Err(HostError::Lost { reason: session.last_error() }),
+        Err(error) => Err(HostError::Lost { reason: error.to_string() }),
     }
 }
 
 /// Passes the available output to `sink`. Returns whether there was any.
 fn read_output(
-    session: &SshSession,
-    channel: &Channel,
+    channel: &mut Channel,
     sink: &mut dyn FnMut(Stream, &[u8]),
 ) -> Result<bool, HostError> {
     let mut has_read = false;
     let mut buffer = [0; 16 * 1024];
     for (id, stream) in [(0, Stream::Out), (1, Stream::Err)] {
         for _ in 0..MAX_READS_PER_STREAM {
-            match channel.stream(id).read(&mut buffer) {
+            match channel.read_stream(id, &mut buffer) {
                 Ok(0) => break,
                 Ok(n) => {
                     has_read = true;
-                    session.mark_consumed(n);
                     sink(stream, buffer.get(..n).unwrap_or_default());
                 }
                 Err(e) if e.kind() == ErrorKind::WouldBlock => break,
-                Err(_) => return Err(HostError::Lost { reason: session.last_error() }),
+                Err(error) => return Err(HostError::Lost { reason: error.to_string() }),
             }
         }
     }

@@ -120,7 +120,7 @@ impl fmt::Display for RootAccess {
 }
 
 /// A failed connection attempt. The message follows a prefix such as "failed to connect to n3: ".
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum ConnectError {
     #[error(
         "cannot find the address of {host} ({reason}); use an IP address, or a name that this \
@@ -243,6 +243,19 @@ pub enum ConnectError {
         /// The methods that the server accepts.
         accepted_methods: String,
     },
+    /// An optional login was left out.
+    #[error(
+        "the last login to {host} needed you or was refused, so quorate does not repeat it by itself"
+    )]
+    NeedsUser { host: String },
+    /// The keys were not enough, and there is no way to prompt.
+    #[error(
+        "{host} wants a password or a code for {user}, and quorate cannot ask for it here; tried {tried}"
+    )]
+    CannotAsk { user: String, host: String, tried: String },
+    /// ssh may be able to log in, in a way that libssh2 lacks.
+    #[error("cannot log in to {host}: {limit}")]
+    Unsupported { host: String, limit: Limit },
     /// Users copy their key to the other machines, and forget the one that they work on.
     #[error(
         "{host} is this computer; add your public key to ~{user}/.ssh/authorized_keys here \
@@ -280,7 +293,40 @@ pub enum ConnectError {
     Local(String),
 }
 
+/// A way to log in that only OpenSSH has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Limit {
+    #[error("quorate does not support Kerberos (GSSAPI)")]
+    Kerberos,
+    #[error("quorate does not support host-based authentication")]
+    HostBased,
+    #[error("quorate supports a security key only in an agent; load it with ssh-add")]
+    SecurityKeyFile,
+    #[error("quorate supports a PKCS11Provider only in an agent; load it with ssh-add -s")]
+    Pkcs11,
+}
+
+impl From<std::io::Error> for ConnectError {
+    fn from(error: std::io::Error) -> Self {
+        Self::Local(error.to_string())
+    }
+}
+
 impl ConnectError {
+    /// Whether the server has seen an authentication that did not succeed.
+    pub(super) fn is_refusal(&self) -> bool {
+        match self {
+            Self::LoginRefused { .. }
+            | Self::RefusedByThisComputer { .. }
+            | Self::CannotAsk { .. }
+            | Self::Unsupported { .. }
+            | Self::Waiting { .. }
+            | Self::Declined => true,
+            Self::WithBanner { error, .. } => error.is_refusal(),
+            _ => false,
+        }
+    }
+
     /// Whether a retry may help: the server did not respond, or the connection was lost, even after
     /// the login.
     pub fn is_transient(&self) -> bool {

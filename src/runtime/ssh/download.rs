@@ -3,13 +3,12 @@
 use std::time::Instant;
 
 use memchr::memmem;
-use ssh2::Channel;
 
 use super::{
     Call, HostError, ScriptOutput, Stream,
     channel_io::{self, Lines},
     frame, script_runner,
-    session::SshSession,
+    session::Channel,
 };
 
 /// The limit on output before the script starts, such as a login banner.
@@ -17,7 +16,6 @@ const MAX_BANNER_BYTES: usize = 256 * 1024;
 
 /// Runs the script on a channel that is running `sh -s`.
 pub(super) fn receive(
-    session: &SshSession,
     channel: &mut Channel,
     call: Call<'_>,
     sink: &mut dyn FnMut(&[u8]) -> bool,
@@ -35,7 +33,7 @@ pub(super) fn receive(
     let mut eof = false;
     let mut deadline = started_at + call.timeout;
     while !eof {
-        eof = channel_io::pump(session, channel, &mut input, deadline, &mut |stream, bytes| {
+        eof = channel_io::pump(channel, &mut input, deadline, &mut |stream, bytes| {
             if stream == Stream::Err {
                 stderr.feed(bytes, &mut |_| ());
             } else if let Some(seen) = &mut banner {

@@ -108,9 +108,9 @@ impl KeyFile {
         fields.is_some_and(|fields| blob.windows(fields.len().max(1)).any(|part| part == fields))
     }
 
-    /// Whether the private key is on a FIDO token. Its wire format begins with a length and a type.
+    /// Whether the private key is on a FIDO token.
     pub(super) fn is_security_key(&self) -> bool {
-        self.public.as_ref().and_then(|blob| blob.get(4..)).is_some_and(|t| t.starts_with(b"sk-"))
+        self.public.as_deref().is_some_and(is_security_key)
     }
 
     /// Decrypts the key; `None` if the passphrase is wrong.
@@ -131,6 +131,15 @@ impl KeyFile {
 /// The key or certificate in a line of a `.pub` file.
 pub(super) fn wire_format(line: &str) -> Option<Vec<u8>> {
     decode_block(line.split_whitespace().nth(1)?).ok()
+}
+
+/// Whether a key or a certificate, in wire format, is that of a FIDO token.
+pub(super) fn is_security_key(blob: &[u8]) -> bool {
+    split_string(blob).is_some_and(|(kind, _)| kind.starts_with(b"sk-"))
+}
+
+pub(super) fn is_certificate(blob: &[u8]) -> bool {
+    split_string(blob).is_some_and(|(kind, _)| kind.ends_with(b"-cert-v01@openssh.com"))
 }
 
 /// Splits off a string that starts with its length (RFC 4251, 5).

@@ -5,7 +5,10 @@ use std::{
     net::SocketAddr,
     os::fd::OwnedFd,
     path::{Path, PathBuf},
-    sync::atomic::{AtomicBool, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -15,25 +18,24 @@ use tracing::{debug, info, warn};
 
 use super::{
     Cancel,
-    auth::Authenticator,
+    auth::{self, Authenticator, Needs, Recollection},
+    channel_source::MAX_CONNECTIONS,
     connect::{AuthMethod, ConnectError, HostSpec},
     host_keys::{self, KnownHosts, Verdict},
-    keys::KeyCache,
     login_log::{self, printable},
     metered::MeteredSocket,
     network::Network,
-    prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
-    proxy::Proxy,
+    passwords::Scope,
+    pool::{AuthenticatedSession, LoginPool, LoginRequest},
+    prompt::{Attendance, HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
+    proxy::{self, Proxy},
     script_runner::REQUEST_TIMEOUT,
-    session::{SshSession, WaitError, reason},
+    session::{ChannelKind, OpenError, SshSession, WaitError, reason},
     socket,
     ssh_config::{self, Settings, UserSource},
     tunnel,
 };
-use crate::{
-    base::{numeric_name::is_numeric_name, sanitize},
-    cluster::Secret,
-};
+use crate::base::{numeric_name::is_numeric_name, sanitize};
 
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The limit on chained jump hosts; a longer chain is treated as a loop.
@@ -46,32 +48,25 @@ const BUSY_BACKOFF_SECS: [u64; 3] = [1, 2, 4];
 const BUSY_MESSAGES: [&str; 2] = ["Exceeded MaxStartups", "Not allowed at this time"];
 const NO_COMMON_ALGORITHM: ErrorCode = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_KEX_FAILURE);
 
-pub(super) struct AuthenticatedSession {
-    pub(super) session: SshSession,
-    pub(super) proxy: Option<Proxy>,
-    pub(super) user: String,
-    pub(super) auth_method: AuthMethod,
-    pub(super) address: Option<SocketAddr>,
-    pub(super) key: PublicKey,
-}
-
 /// The connection under an SSH session.
 struct Transport {
     socket: OwnedFd,
     /// The server's address; `None` behind a jump host or a proxy.
     address: Option<SocketAddr>,
-    proxy: Option<Proxy>,
+    proxy: Option<Arc<Proxy>>,
 }
 
-/// Logs in to a node.
+/// Logs in to a node, unless the pool has a connection besides those of the `crowded` sessions.
 pub(super) fn log_in(
     spec: &HostSpec,
-    keys: &KeyCache,
+    pool: &LoginPool,
     prompter: &dyn Prompter,
     cancel: &Cancel,
+    crowded: &[SshSession],
 ) -> Result<AuthenticatedSession, ConnectError> {
+    let _span = login_log::node_span(spec).entered();
     let route = SshRoute {
-        keys,
+        pool,
         prompter,
         cancel,
         network: &spec.network,
@@ -81,7 +76,9 @@ pub(super) fn log_in(
         replaced: spec.replaced,
         jump: spec.jump.as_deref(),
     };
-    route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
+    resolve_settings(spec, cancel)
+        .and_then(|settings| route.session(&settings, spec.identity.as_deref(), 0, crowded))
+        .inspect_err(|error| warn!("login failed: {}", login_log::describe(error)))
 }
 
 /// The settings from the cluster file, completed by `~/.ssh/config`.
@@ -114,7 +111,7 @@ fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, Connec
 
 /// The settings shared by every connection on the route to a node.
 struct SshRoute<'a> {
-    keys: &'a KeyCache,
+    pool: &'a LoginPool,
     prompter: &'a dyn Prompter,
     cancel: &'a Cancel,
     network: &'a Network,
@@ -136,8 +133,11 @@ struct PromptTracker<'a> {
 
 impl Prompter for PromptTracker<'_> {
     fn ask(&self, prompt: &Prompt) -> Option<Reply> {
-        self.prompted.store(true, Ordering::Relaxed);
-        self.prompter.ask(prompt)
+        self.prompter.ask(prompt).inspect(|_| self.prompted.store(true, Ordering::Relaxed))
+    }
+
+    fn attendance(&self) -> Attendance {
+        self.prompter.attendance()
     }
 
     fn report_host_key(&self, key: &PresentedHostKey) {
@@ -146,26 +146,69 @@ impl Prompter for PromptTracker<'_> {
 }
 
 impl SshRoute<'_> {
-    /// Logs in, retrying if the server is busy or timed out during a prompt.
-    fn log_in(
+    /// Shares an open connection, or logs in.
+    fn session(
         &self,
         settings: &Settings,
         identity: Option<&Path>,
         depth: usize,
+        crowded: &[SshSession],
+    ) -> Result<AuthenticatedSession, ConnectError> {
+        let _span = (depth > 0).then(|| login_log::jump_host_span(&settings.host).entered());
+        let jump = self.jump.map(|jump| &jump.host);
+        let way = (jump, &settings.jump, &settings.proxy_command, self.network);
+        let request = LoginRequest {
+            route: format!("{} {way:?}", settings.destination()),
+            credentials: format!("{:?}", (identity, &settings.identities, &settings.agent)),
+            host: &settings.host,
+            attendance: self.prompter.attendance(),
+            crowded,
+            cancel: self.cancel,
+        };
+
+        let mut is_shared = true;
+        let keys_at_hand = || auth::keys_at_hand(settings, identity, self.cancel);
+        let login = self.pool.get(&request, keys_at_hand, |last_needs| {
+            is_shared = false;
+            let scope = Scope::Login(settings.destination());
+            self.pool.passwords.try_with(scope, self.prompter, self.cancel, |password, prompter| {
+                let mut known =
+                    Recollection { password: password.take(), last_needs, was_cut_off: false };
+                let result = self.log_in(settings, identity, &mut known, prompter, depth);
+                *password = known.password;
+                result
+            })
+        })?;
+
+        // The connection may have been opened with another `known_hosts` file.
+        if is_shared {
+            self.check_host_key(&read_known_hosts(settings)?, login.address, &login.key, settings)
+                .inspect_err(|_| login.session.retire())?;
+        }
+        Ok(login)
+    }
+
+    /// Logs in, retrying if the server is busy or timed out during a prompt. `prompter` is only for this
+    /// server, and not for its jump hosts.
+    fn log_in(
+        &self,
+        settings: &Settings,
+        identity: Option<&Path>,
+        known: &mut Recollection,
+        prompter: &dyn Prompter,
+        depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
         let Settings { host, port, user, .. } = settings;
-        let _span = (depth > 0).then(|| login_log::jump_host_span(host).entered());
         info!("logging in to {} port {port} as {}", printable(host), printable(user));
 
-        let mut password = None;
         let mut reconnects = 0;
         let mut backoff = BUSY_BACKOFF_SECS.into_iter();
         loop {
-            let tracker =
-                PromptTracker { prompter: self.prompter, prompted: AtomicBool::new(false) };
+            let tracker = PromptTracker { prompter, prompted: AtomicBool::new(false) };
             let route = SshRoute { prompter: &tracker, ..*self };
 
-            match route.attempt(settings, identity, &mut password, depth) {
+            let transport = self.open_transport(settings, depth)?;
+            match route.attempt(transport, settings, identity, known, depth) {
                 Err(ConnectError::Lost { .. })
                     if tracker.prompted.load(Ordering::Relaxed) && reconnects < MAX_RECONNECTS =>
                 {
@@ -186,18 +229,18 @@ impl SshRoute<'_> {
 
     fn attempt(
         &self,
+        Transport { socket, address, proxy }: Transport,
         settings: &Settings,
         identity: Option<&Path>,
-        password: &mut Option<Secret>,
+        known: &mut Recollection,
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
-        let Transport { socket, address, proxy } = self.open_transport(settings, depth)?;
         let is_this_computer = address.is_some_and(|peer| socket::is_own_sshd(&socket, peer));
 
         let known_hosts = read_known_hosts(settings)?;
         let algorithms = known_hosts.preference(&settings.known_hosts_name());
         let endpoint = address.map_or_else(|| settings.host.clone(), |peer| peer.to_string());
-        let session = self.handshake(socket, &algorithms, &endpoint);
+        let session = self.handshake(socket, proxy.clone(), &algorithms, &endpoint);
         log_handshake(&session, proxy.is_some());
         let session = session.map_err(|error| match &proxy {
             Some(proxy) => proxy.explain(error),
@@ -213,16 +256,29 @@ impl SshRoute<'_> {
             is_jump_host: depth > 0,
             is_this_computer,
             configured_key: identity,
-            keys: self.keys,
+            keys: &self.pool.keys,
             prompter: self.prompter,
-            password,
+            known,
+            needs: Needs::Nothing,
+            limit: None,
+            lacks_answer: false,
             tried: Vec::new(),
             auth_method: AuthMethod::NotRequired,
         };
-        let auth_method = authenticator.run()?;
+        let (auth_method, needs) = authenticator.run()?;
+        session.finish_login(needs == Needs::User)?;
         let user = settings.user.clone();
         info!("logged in as {}", printable(&user));
-        Ok(AuthenticatedSession { session, proxy, user, auth_method, address, key })
+        Ok(AuthenticatedSession {
+            session,
+            user,
+            destination: settings.destination(),
+            auth_method,
+            needs,
+            address,
+            key,
+            sudo_refusal: Arc::default(),
+        })
     }
 
     /// Opens the transport: direct TCP, a proxy command, or a tunnel through a jump host.
@@ -234,10 +290,8 @@ impl SshRoute<'_> {
 
         if let Some(jump) = self.jump {
             debug!("route: the jump host {}, from the cluster file", printable(&jump.host));
-            let route = self.for_jump_host();
             let transport = resolve_settings(jump, self.cancel)
-                .and_then(|hop| route.log_in(&hop, jump.identity.as_deref(), depth + 1))
-                .and_then(|session| forward(session, &jump.host, settings));
+                .and_then(|hop| self.forward(&hop, jump.identity.as_deref(), settings, depth));
             let hop = jump.host.clone();
             return transport.map_err(|error| ConnectError::Jump { hop, error: Box::new(error) });
         }
@@ -252,7 +306,7 @@ impl SshRoute<'_> {
             let program = login_log::program_name(command);
             debug!("route: the proxy command {}", program.as_deref().unwrap_or("(name omitted)"));
             let (socket, proxy) = Proxy::start(command, settings.proxy_passes_socket, self.cancel)?;
-            return Ok(Transport { socket, address: None, proxy: Some(proxy) });
+            return Ok(Transport { socket, address: None, proxy: Some(proxy.into()) });
         }
 
         debug!("route: direct");
@@ -261,8 +315,32 @@ impl SshRoute<'_> {
         Ok(Transport { socket, address: Some(address), proxy: None })
     }
 
-    fn for_jump_host(&self) -> Self {
-        Self { replaced: false, jump: None, ..*self }
+    /// Opens a tunnel from the jump host `hop` to the sshd of `to`.
+    fn forward(
+        &self,
+        hop: &Settings,
+        identity: Option<&Path>,
+        to: &Settings,
+        depth: usize,
+    ) -> Result<Transport, ConnectError> {
+        if let Some(command) = proxy::through_master(hop, to) {
+            debug!("ssh's ControlMaster connection to the jump host is used");
+            let (socket, proxy) = Proxy::start(&command, false, self.cancel)?;
+            return Ok(Transport { socket, address: None, proxy: Some(proxy.into()) });
+        }
+
+        let route = Self { replaced: false, jump: None, ..*self };
+        let kind = ChannelKind::Tunnel(to.host.clone(), to.port);
+        let mut crowded = Vec::new();
+        let channel = loop {
+            let session = route.session(hop, identity, depth + 1, &crowded)?.session;
+            match session.open(&kind, REQUEST_TIMEOUT) {
+                Err(OpenError::Crowded) if crowded.len() < MAX_CONNECTIONS => crowded.push(session),
+                opened => break opened.map_err(|error| forward_error(error, hop, to))?,
+            }
+        };
+        debug!("TCP connection from {}: established", printable(&hop.host));
+        Ok(Transport { socket: tunnel::relay(channel)?, address: None, proxy: None })
     }
 
     fn jump(
@@ -292,12 +370,13 @@ impl SshRoute<'_> {
                 self.fallback_known_hosts.iter().map(PathBuf::from).collect();
         }
 
-        forward(self.for_jump_host().log_in(&hop_settings, None, depth + 1)?, hop, settings)
+        self.forward(&hop_settings, None, settings, depth)
     }
 
     fn handshake(
         &self,
         socket: OwnedFd,
+        proxy: Option<Arc<Proxy>>,
         host_key_algorithms: &str,
         endpoint: &str,
     ) -> Result<SshSession, ConnectError> {
@@ -305,10 +384,9 @@ impl SshRoute<'_> {
             endpoint: endpoint.to_owned(),
             reason: reason(&e),
         })?;
-        let local = |e: std::io::Error| ConnectError::Local(e.to_string());
-        let (metered, libssh2_end) = MeteredSocket::new(socket).map_err(local)?;
+        let (metered, libssh2_end) = MeteredSocket::new(socket)?;
         inner.set_tcp_stream(libssh2_end);
-        let session = SshSession::new(inner.clone(), metered, self.cancel.clone());
+        let session = SshSession::new(inner.clone(), metered, proxy, self.cancel.clone())?;
 
         let mut banner = Vec::new();
         let result = session.with_retry(HANDSHAKE_TIMEOUT, |_| {
@@ -382,7 +460,7 @@ impl SshRoute<'_> {
         PresentedHostKey { host, address, key_type, fingerprint, .. }: PresentedHostKey,
         replaces: Option<String>,
     ) -> Result<(), ConnectError> {
-        let was_accepted = self.keys.unsaved_host_keys().get(&host) == Some(&fingerprint);
+        let was_accepted = self.pool.keys.unsaved_host_keys().get(&host) == Some(&fingerprint);
         if self.accept_new || was_accepted {
             debug!("the new host key is accepted without a prompt");
             return Ok(());
@@ -413,7 +491,7 @@ impl SshRoute<'_> {
         let name = settings.known_hosts_name();
         // The wizard has no cluster folder yet. The first login of its run saves the key there.
         let Some(file) = settings.known_hosts.first() else {
-            self.keys.unsaved_host_keys().insert(name, host_keys::fingerprint(key));
+            self.pool.keys.unsaved_host_keys().insert(name, host_keys::fingerprint(key));
             return Ok(());
         };
 
@@ -477,7 +555,7 @@ fn handshake_error(stop: WaitError, banner: &[u8], endpoint: String) -> ConnectE
 }
 
 fn host_key(session: &SshSession, endpoint: String) -> Result<PublicKey, ConnectError> {
-    let key = session.inner.host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
+    let key = session.libssh2().host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
     key.ok_or_else(|| ConnectError::Handshake {
         endpoint,
         reason: "its host key cannot be read".to_owned(),
@@ -487,7 +565,7 @@ fn host_key(session: &SshSession, endpoint: String) -> Result<PublicKey, Connect
 fn log_handshake(result: &Result<SshSession, ConnectError>, has_proxy: bool) {
     match result {
         Ok(session) => {
-            debug!("server version: {}", printable(session.inner.banner().unwrap_or_default()));
+            debug!("server version: {}", printable(session.libssh2().banner().unwrap_or_default()));
         }
         // With a proxy command, the line can be its own, and quote its arguments.
         Err(
@@ -511,26 +589,17 @@ fn log_host_key(key: &PresentedHostKey, verdict: &Verdict) {
     }
 }
 
-/// Opens a tunnel from the jump host `hop` to the sshd of `to`.
-fn forward(
-    jump_host: AuthenticatedSession,
-    hop: &str,
-    to: &Settings,
-) -> Result<Transport, ConnectError> {
-    let opened = tunnel::open(&jump_host.session, &to.host, to.port, REQUEST_TIMEOUT);
-    let channel = opened.map_err(|stop| match stop {
-        WaitError::Cancelled => ConnectError::Cancelled,
-        WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: to.host.clone(), after },
-        WaitError::Flooded => ConnectError::Flooded { endpoint: hop.to_owned() },
-        WaitError::Failed(e) => {
+fn forward_error(error: OpenError, hop: &Settings, to: &Settings) -> ConnectError {
+    match error {
+        OpenError::Wait(WaitError::Cancelled) => ConnectError::Cancelled,
+        OpenError::Wait(WaitError::Flooded) => ConnectError::Flooded { endpoint: hop.host.clone() },
+        OpenError::Wait(WaitError::TimedOut(_)) | OpenError::Crowded | OpenError::Pending => {
+            ConnectError::TimedOut { endpoint: to.host.clone(), after: REQUEST_TIMEOUT }
+        }
+        OpenError::Wait(WaitError::Failed(e)) | OpenError::Refused(e) => {
             ConnectError::NotForwarded { to: to.host.clone(), reason: reason(&e) }
         }
-    })?;
-    debug!("TCP connection from {}: established", printable(hop));
-
-    let local = |e: std::io::Error| ConnectError::Local(e.to_string());
-    let socket = tunnel::relay(jump_host.session, channel).map_err(local)?;
-    Ok(Transport { socket, address: None, proxy: jump_host.proxy })
+    }
 }
 
 /// One jump host in `ProxyJump`.

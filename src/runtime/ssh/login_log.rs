@@ -85,6 +85,9 @@ pub(super) fn describe(error: &ConnectError) -> String {
         | ConnectError::KnownHosts { .. }
         | ConnectError::LoginRefused { .. }
         | ConnectError::RefusedByThisComputer { .. }
+        | ConnectError::NeedsUser { .. }
+        | ConnectError::CannotAsk { .. }
+        | ConnectError::Unsupported { .. }
         | ConnectError::NumericName(_)
         | ConnectError::Key { .. }
         | ConnectError::Declined

@@ -4,9 +4,15 @@
 //! So it gets one end of a socket pair instead of the network socket. One chunk is relayed between
 //! calls, which keeps timeouts and cancellation working whatever the server sends.
 
-use std::{cell::RefCell, io, ops::Range, os::fd::OwnedFd};
+use std::{
+    io,
+    ops::Range,
+    os::fd::OwnedFd,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
 
 use rustix::{
+    buffer::spare_capacity,
     event::{PollFd, PollFlags},
     io::{Errno, ioctl_fionbio},
     net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown},
@@ -31,13 +37,16 @@ pub(super) struct MeteredSocket {
     relay_end: OwnedFd,
     /// A duplicate of libssh2's end, used to check for unread data.
     libssh2_end: OwnedFd,
-    flow: RefCell<Flow>,
+    flow: Mutex<Flow>,
 }
 
 #[derive(Default)]
 struct Flow {
     inbound: RelayBuffer,
-    outbound: RelayBuffer,
+    /// libssh2's output that the network has not taken yet.
+    outbound: Vec<u8>,
+    /// A backlog in `outbound` has shrunk since the last exchange.
+    has_sent: bool,
     /// The server has hung up.
     eof: bool,
     /// Bytes received but not yet consumed.
@@ -60,13 +69,14 @@ impl MeteredSocket {
         for socket in [&network, &relay_end, &libssh2_end] {
             ioctl_fionbio(socket, true)?;
         }
-        Ok((Self { network, relay_end, libssh2_end, flow: RefCell::default() }, for_libssh2))
+        Ok((Self { network, relay_end, libssh2_end, flow: Mutex::default() }, for_libssh2))
     }
 
     /// Relays one chunk in each direction without blocking. Returns `true` on progress.
     pub(super) fn exchange(&self, logged_in: bool) -> Result<bool, Flooded> {
-        let mut flow = self.flow.borrow_mut();
-        let sent = flow.outbound.relay(&self.relay_end, &self.network).moved;
+        self.flush();
+        let mut flow = self.flow();
+        let sent = std::mem::take(&mut flow.has_sent);
         let received = flow.inbound.relay(&self.network, &self.relay_end);
         flow.unread += received.read;
         if received.eof && !flow.eof {
@@ -76,30 +86,64 @@ impl MeteredSocket {
             return Ok(true);
         }
         let limit = if logged_in { MAX_UNREAD_BYTES } else { MAX_PRE_AUTH_BYTES };
-        if flow.unread > limit { Err(Flooded) } else { Ok(sent || received.moved) }
+        if flow.unread.max(flow.outbound.len()) > limit {
+            Err(Flooded)
+        } else {
+            Ok(sent || received.moved)
+        }
     }
 
-    /// Sends as much of libssh2's output as possible without blocking.
-    pub(super) fn flush(&self) {
-        let mut flow = self.flow.borrow_mut();
-        while flow.outbound.relay(&self.relay_end, &self.network).moved {}
+    /// Takes all of libssh2's output, and sends as much as possible without blocking. Returns
+    /// whether libssh2 had any.
+    pub(super) fn flush(&self) -> bool {
+        let mut flow = self.flow();
+        let backlog = flow.outbound.len();
+        loop {
+            flow.outbound.reserve(CHUNK_BYTES);
+            let space = spare_capacity(&mut flow.outbound);
+            if !matches!(recv(&self.relay_end, space, RecvFlags::empty()), Ok((1.., _))) {
+                break;
+            }
+        }
+
+        let total = flow.outbound.len();
+        if total > 0 {
+            let sent = match send(&self.network, &flow.outbound, SendFlags::empty()) {
+                Ok(sent) => sent,
+                Err(Errno::AGAIN | Errno::INTR) => 0,
+                // The next read reports the lost connection.
+                Err(_) => total,
+            };
+            flow.outbound.drain(..sent);
+            flow.has_sent |= backlog > 0 && sent > 0;
+        }
+        total > backlog
     }
 
-    /// Closes the connection, without sending any more of libssh2's output.
-    pub(super) fn disconnect(&self) {
-        // An error means that the server has already closed it.
+    /// Whether the channels have to wait with further data.
+    pub(super) fn is_congested(&self) -> bool {
+        self.flow().outbound.len() >= CHUNK_BYTES
+    }
+
+    pub(super) fn hang_up(&self) {
+        // Either call fails only if that socket is closed already.
+        let _ = shutdown(&self.libssh2_end, Shutdown::Write);
         let _ = shutdown(&self.network, Shutdown::Both);
+    }
+
+    fn flow(&self) -> MutexGuard<'_, Flow> {
+        self.flow.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Credits bytes read from a channel against the flood limit.
     pub(super) fn mark_consumed(&self, bytes: usize) {
-        let mut flow = self.flow.borrow_mut();
+        let mut flow = self.flow();
         flow.unread = flow.unread.saturating_sub(bytes + PACKET_OVERHEAD_BYTES);
     }
 
     /// The descriptors to poll for incoming data, or for space to send.
     pub(super) fn poll_fds(&self) -> [PollFd<'_>; 2] {
-        let flow = self.flow.borrow();
+        let flow = self.flow();
         let mut flags = PollFlags::empty();
         flags.set(PollFlags::IN, flow.inbound.is_empty() && !flow.eof);
         flags.set(PollFlags::OUT, !flow.outbound.is_empty());
@@ -113,15 +157,21 @@ impl MeteredSocket {
 
     /// Whether the server has disconnected, and all of its data has been read.
     pub(super) fn is_closed(&self) -> bool {
-        let next = |fd| recv(fd, &mut [0; 1], RecvFlags::PEEK);
-        match next(&self.libssh2_end) {
-            Ok((n, _)) => n == 0,
-            Err(Errno::AGAIN) => match next(&self.network) {
-                Ok((n, _)) => n == 0,
-                Err(error) => error != Errno::AGAIN,
-            },
-            Err(_) => true,
-        }
+        is_at_end(&self.libssh2_end).unwrap_or_else(|| self.has_hung_up())
+    }
+
+    /// Whether the server has disconnected, although libssh2 may have data left to read.
+    pub(super) fn has_hung_up(&self) -> bool {
+        is_at_end(&self.network) == Some(true)
+    }
+}
+
+/// `None` if the socket is open, and has nothing to read.
+fn is_at_end(socket: &OwnedFd) -> Option<bool> {
+    match recv(socket, &mut [0; 1], RecvFlags::PEEK) {
+        Ok((n, _)) => Some(n == 0),
+        Err(Errno::AGAIN) => None,
+        Err(_) => Some(true),
     }
 }
 

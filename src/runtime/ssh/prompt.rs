@@ -118,10 +118,26 @@ pub enum HostKeyStatus {
     Revoked(EntryLocation),
 }
 
+/// How much a login can expect of the user, least first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Attendance {
+    /// The user has not asked for this login, so it must cost them nothing: no failed attempt, and
+    /// no touch of a key.
+    Background,
+    /// The user has asked for it, but cannot be prompted.
+    Absent,
+    Present,
+}
+
 /// Asks the user. Shared by all threads; `ask` blocks until there is an answer.
 pub trait Prompter: Send + Sync {
     /// Returns the user's reply, or `None` if prompting is unavailable.
     fn ask(&self, prompt: &Prompt) -> Option<Reply>;
+
+    /// PAM counts an unanswered prompt as a failure, so a login has to know this beforehand.
+    fn attendance(&self) -> Attendance {
+        Attendance::Present
+    }
 
     /// Reports a presented host key, without prompting.
     fn report_host_key(&self, _: &PresentedHostKey) {}
@@ -134,5 +150,9 @@ pub struct NoPrompter;
 impl Prompter for NoPrompter {
     fn ask(&self, _: &Prompt) -> Option<Reply> {
         None
+    }
+
+    fn attendance(&self) -> Attendance {
+        Attendance::Absent
     }
 }

@@ -17,7 +17,7 @@ use rustix::{
     net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg},
 };
 
-use super::{Cancel, connect::ConnectError};
+use super::{Cancel, connect::ConnectError, ssh_config::Settings};
 use crate::base::{platform, sanitize};
 
 /// The time that a command has to connect and pass the socket back.
@@ -91,6 +91,17 @@ impl Drop for Proxy {
         drop(self.child.kill());
         drop(self.child.wait());
     }
+}
+
+/// The command that reaches `to` through an open `ControlMaster` connection to the jump host.
+pub(super) fn through_master(jump_host: &Settings, to: &Settings) -> Option<String> {
+    let socket =
+        jump_host.control_path.as_ref().filter(|path| UnixStream::connect(path).is_ok())?;
+    let socket = socket.to_str()?.replace('%', "%%");
+    let target = format!("[{}]:{}", to.host.trim_matches(['[', ']']), to.port);
+    // If the master is gone by then, ssh must not log in by itself.
+    let no_login = "-oProxyCommand=false";
+    shlex::try_join(["ssh", "-F/dev/null", no_login, "-S", &socket, "-W", &target, "master"]).ok()
 }
 
 /// `None` if the command has ended without sending a descriptor.

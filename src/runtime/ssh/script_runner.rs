@@ -5,14 +5,14 @@
 
 use std::time::{Duration, Instant};
 
-use ssh2::Channel;
 use zeroize::Zeroizing;
 
 use super::{
     Call, HostError, ScriptOutput, Stream,
     channel_io::{self, Lines},
+    channel_source::ChannelSource,
     frame::{self, Delimiter, Piece, Reader},
-    session::{SshSession, WaitError},
+    session::Channel,
 };
 use crate::base::sanitize;
 
@@ -57,42 +57,10 @@ pub(super) fn nonce() -> Result<String, HostError> {
     Ok(format!("{:032x}", u128::from_ne_bytes(bytes)))
 }
 
-/// Opens a channel for a command, unless sshd's `MaxSessions` is reached.
-pub(super) fn try_open_channel(session: &SshSession) -> Result<Channel, HostError> {
-    let refusal = ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_CHANNEL_FAILURE);
-    match session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session) {
-        Err(WaitError::Failed(error)) if error.code() == refusal => Err(HostError::SessionLimit),
-        result => Ok(result?),
-    }
-}
-
-/// Waits for a free session. sshd counts a closed one until its process has ended, and does not
-/// report that end.
-pub(super) fn open_channel(session: &SshSession) -> Result<Channel, HostError> {
-    for doublings in 0..10 {
-        match try_open_channel(session) {
-            Err(HostError::SessionLimit) => {
-                if session.cancel.sleep(Duration::from_millis(4 << doublings)) {
-                    return Err(HostError::Cancelled);
-                }
-            }
-            result => return result,
-        }
-    }
-    try_open_channel(session)
-}
-
-/// Starts `command` on a new channel.
-pub(super) fn exec(session: &SshSession, command: &str) -> Result<Channel, HostError> {
-    let mut channel = open_channel(session)?;
-    session.with_retry(REQUEST_TIMEOUT, |_| channel.exec(command))?;
-    Ok(channel)
-}
-
 impl ScriptRunner {
     /// Starts a shell as the user who logged in, whatever their login shell is.
-    pub(super) fn open(session: &SshSession) -> Result<Self, HostError> {
-        Self::from_channel(exec(session, "exec sh -s")?)
+    pub(super) fn open(channels: &mut ChannelSource) -> Result<Self, HostError> {
+        Self::from_channel(channels.exec("exec sh -s")?)
     }
 
     /// Wraps a channel that is already running `sh -s`.
@@ -111,7 +79,6 @@ impl ScriptRunner {
     /// Runs `calls`, numbering them from `first_index` for `sink`.
     pub(super) fn run(
         &mut self,
-        session: &SshSession,
         calls: &[Call<'_>],
         first_index: usize,
         sink: &mut dyn FnMut(usize, Stream, &str),
@@ -144,8 +111,7 @@ impl ScriptRunner {
                 self.parser.distribute(stream, bytes, first_frame, &mut states, &mut on_line);
             };
             let deadline = call_start + call.timeout;
-            let eof =
-                channel_io::pump(session, &mut self.channel, &mut input, deadline, &mut on_output)?;
+            let eof = channel_io::pump(&mut self.channel, &mut input, deadline, &mut on_output)?;
 
             while states.get(done).is_some_and(|state| state.ended_at.is_some()) {
                 done += 1;
@@ -154,6 +120,9 @@ impl ScriptRunner {
             }
 
             if done < calls.len() && eof {
+                if let Some(user) = self.advised_user() {
+                    return Err(HostError::OtherUser { user });
+                }
                 let reason = self.exit_reason(states.into_iter().nth(done));
                 return Err(HostError::Lost { reason });
             }
@@ -184,9 +153,11 @@ impl ScriptRunner {
         format!("the shell there stopped halfway{}", last_line.unwrap_or_default())
     }
 
-    /// Closes the channel without waiting for the server.
-    pub(super) fn close(mut self, session: &SshSession) {
-        session.close(&mut self.channel);
+    /// The user that cloud-init's forced command names (its `ssh_util.py`, `DISABLE_USER_OPTS`).
+    fn advised_user(&self) -> Option<String> {
+        let output = String::from_utf8_lossy(&self.parser.preamble);
+        let (user, _) = output.split_once("Please login as the user \"")?.1.split_once('"')?;
+        (!self.parser.saw_delimiter).then(|| sanitize::line(user.as_bytes()))
     }
 }
 

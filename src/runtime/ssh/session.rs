@@ -3,28 +3,64 @@
 //! libssh2's own timeouts restart with every byte, and its blocking calls cannot be cancelled. So
 //! the session is non-blocking from the start, and all waiting is done here.
 
+mod channel;
+mod connection;
+mod opening;
+
 use std::{
-    cell::Cell,
-    os::fd::BorrowedFd,
+    io::{self, Read},
+    os::{fd::BorrowedFd, unix::net::UnixStream},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::{Duration, Instant},
 };
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use ssh2::{Channel, ErrorCode, Session};
+use ssh2::{ErrorCode, Session};
 
+use self::connection::Connection;
+pub(super) use self::{
+    channel::Channel,
+    opening::{ChannelKind, OpenError},
+};
 use super::{
     Cancel, HostError,
     metered::{Flooded, MeteredSocket},
+    proxy::Proxy,
 };
 
-/// A session, its socket, and a way to cancel it. Used by one thread.
+/// One thread's use of a connection. A clone is for the same thread; see [`Self::share`].
+#[derive(Clone)]
 pub(super) struct SshSession {
-    pub(super) inner: Session,
-    socket: MeteredSocket,
+    connection: Arc<Connection>,
+    user: Arc<User>,
     pub(super) cancel: Cancel,
-    /// Whether a packet is partially sent. libssh2 sends nothing else until the same write is
-    /// retried and completes.
-    pub(super) half_sent: Cell<bool>,
+}
+
+struct User {
+    id: u64,
+    /// The connection's progress when this user last stopped waiting.
+    seen_progress: AtomicU64,
+    wake_tx: Arc<UnixStream>,
+    wake_rx: UnixStream,
+}
+
+impl User {
+    fn new() -> io::Result<Arc<Self>> {
+        static NEXT_ID: AtomicU64 = AtomicU64::new(0);
+        let (wake_tx, wake_rx) = UnixStream::pair()?;
+        wake_tx.set_nonblocking(true)?;
+        wake_rx.set_nonblocking(true)?;
+        let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
+        Ok(Arc::new(Self {
+            id,
+            seen_progress: AtomicU64::new(0),
+            wake_tx: wake_tx.into(),
+            wake_rx,
+        }))
+    }
 }
 
 /// The reason why waiting for a session operation failed.
@@ -38,14 +74,51 @@ pub(super) enum WaitError {
 }
 
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Keeps the server from closing an idle session.
-const KEEPALIVE_SECS: u32 = 10;
 
 impl SshSession {
-    pub(super) fn new(session: Session, socket: MeteredSocket, cancel: Cancel) -> Self {
-        session.set_blocking(false);
-        session.set_keepalive(true, KEEPALIVE_SECS);
-        Self { inner: session, socket, cancel, half_sent: Cell::new(false) }
+    pub(super) fn new(
+        session: Session,
+        socket: MeteredSocket,
+        proxy: Option<Arc<Proxy>>,
+        cancel: Cancel,
+    ) -> io::Result<Self> {
+        let connection = Arc::new(Connection::new(session, socket, proxy));
+        Ok(Self { connection, user: User::new()?, cancel })
+    }
+
+    /// Only for the login, during which no other thread has the connection.
+    pub(super) fn libssh2(&self) -> &Session {
+        &self.connection.libssh2
+    }
+
+    /// Starts the keepalives. A login `is_costly` if another one would need the user again.
+    pub(super) fn finish_login(&self, is_costly: bool) -> io::Result<()> {
+        let mut state = self.connection.lock();
+        state.is_costly = is_costly;
+        state.answered_at = Some(Instant::now());
+        self.connection.start_upkeep()
+    }
+
+    /// A session on the same connection, for another thread.
+    pub(super) fn share(&self, cancel: Cancel) -> io::Result<Self> {
+        Ok(Self { connection: Arc::clone(&self.connection), user: User::new()?, cancel })
+    }
+
+    pub(super) fn shares_connection(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.connection, &other.connection)
+    }
+
+    /// Keeps new users away from a connection that may be broken.
+    pub(super) fn retire(&self) {
+        self.connection.lock().is_retired = true;
+    }
+
+    pub(super) fn is_usable(&self) -> bool {
+        let mut state = self.connection.lock();
+        // The end of the connection can be behind data that nobody has waited for.
+        self.connection.exchange(&mut state).is_ok()
+            && !state.is_retired
+            && !self.connection.socket.has_hung_up()
     }
 
     /// Retries `operation` until it stops returning `EAGAIN`. Only waiting counts toward `timeout`,
@@ -58,7 +131,9 @@ impl SshSession {
         let mut deadline = Instant::now() + timeout;
         loop {
             let started_at = Instant::now();
-            let result = operation(&self.inner);
+            let state = self.connection.lock();
+            let result = self.connection.complete(|| operation(self.libssh2()), would_block);
+            drop(state);
             deadline += started_at.elapsed();
             match result {
                 Err(e) if would_block(&e) => {
@@ -67,10 +142,7 @@ impl SshSession {
                     }
                     self.wait(deadline)?;
                 }
-                result => {
-                    self.socket.flush();
-                    return result.map_err(WaitError::Failed);
-                }
+                result => return result.map_err(WaitError::Failed),
             }
         }
     }
@@ -89,57 +161,45 @@ impl SshSession {
         if self.cancel.is_cancelled() {
             return Err(WaitError::Cancelled);
         }
-        let logged_in = self.inner.authenticated();
-        if self.socket.exchange(logged_in)? {
-            return Ok(());
+        let Self { connection, user, .. } = self;
+        let mut state = connection.lock();
+        connection.exchange(&mut state)?;
+
+        if state.progress == user.seen_progress.load(Ordering::Relaxed) {
+            state.sleepers.push(Arc::clone(&user.wake_tx));
+            let mut fds = Vec::from(connection.socket.poll_fds());
+            fds.push(PollFd::new(&user.wake_rx, PollFlags::IN));
+            fds.extend(extra_fd.map(|(fd, flags)| PollFd::from_borrowed_fd(fd, flags)));
+            drop(state);
+
+            let timeout =
+                deadline.saturating_duration_since(Instant::now()).min(CANCEL_POLL_INTERVAL);
+            let timeout = Timespec { tv_sec: 0, tv_nsec: i64::from(timeout.subsec_nanos()) };
+            // Ignore an interrupt or a closed socket: the next session call reports any failure.
+            let _ = poll(&mut fds, Some(&timeout));
+
+            state = connection.lock();
+            state.sleepers.retain(|sleeper| !Arc::ptr_eq(sleeper, &user.wake_tx));
+            drop((&user.wake_rx).read(&mut [0; 8]));
+            connection.exchange(&mut state)?;
         }
-
-        let timeout = deadline.saturating_duration_since(Instant::now()).min(CANCEL_POLL_INTERVAL);
-        let timeout = Timespec { tv_sec: 0, tv_nsec: i64::from(timeout.subsec_nanos()) };
-        let [network, unread] = self.socket.poll_fds();
-        // Ignore an interrupt or a closed socket: the next session call reports any failure.
-        let _ = match extra_fd {
-            None => poll(&mut [network, unread], Some(&timeout)),
-            Some((fd, flags)) => {
-                let extra_fd = PollFd::from_borrowed_fd(fd, flags);
-                poll(&mut [network, unread, extra_fd], Some(&timeout))
-            }
-        };
-        self.socket.exchange(logged_in)?;
+        user.seen_progress.store(state.progress, Ordering::Relaxed);
         Ok(())
-    }
-
-    /// Credits bytes read from a channel against the flood limit.
-    pub(super) fn mark_consumed(&self, bytes: usize) {
-        self.socket.mark_consumed(bytes);
-    }
-
-    /// Closes a channel without waiting for the server.
-    pub(super) fn close(&self, channel: &mut Channel) {
-        // `EAGAIN` is expected in non-blocking mode; the close message is still sent.
-        drop(channel.close());
-        self.socket.flush();
-    }
-
-    /// Closes the connection. Nothing that libssh2 sends from now on reaches the server.
-    pub(super) fn disconnect(&self) {
-        self.socket.disconnect();
     }
 
     /// Copies the next bytes that the session will read, without consuming them.
     pub(super) fn peek(&self, buffer: &mut [u8]) -> usize {
-        self.socket.peek(buffer)
+        self.connection.socket.peek(buffer)
     }
 
     /// Whether the server has disconnected, and all of its data has been read.
     pub(super) fn is_closed(&self) -> bool {
-        self.socket.is_closed()
+        self.connection.socket.is_closed()
     }
 
-    /// Describes libssh2's most recent error.
-    pub(super) fn last_error(&self) -> String {
-        ssh2::Error::last_session_error(&self.inner)
-            .map_or_else(|| "no reason given".to_owned(), |e| reason(&e))
+    /// Ends the connection. Nothing that libssh2 sends afterwards reaches the server.
+    pub(super) fn hang_up(&self) {
+        self.connection.socket.hang_up();
     }
 }
 

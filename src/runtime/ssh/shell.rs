@@ -1,7 +1,7 @@
 //! An interactive login shell on a node, with its own PTY.
 //!
-//! This module relays raw bytes, and leaves terminal emulation to the caller. Each shell has its
-//! own SSH session, so heavy output slows nothing else down. `handle` runs the shell's thread.
+//! This module relays raw bytes, and leaves terminal emulation to the caller.
+//! `handle` runs the shell's thread.
 
 pub mod handle;
 
@@ -12,14 +12,13 @@ use std::{
 };
 
 use rustix::event::PollFlags;
-use ssh2::Channel;
 use zeroize::Zeroizing;
 
 pub use self::handle::{ShellEnd, ShellEvent, ShellHandle, ShellInput, spawn};
 use super::{
     HostError,
     script_runner::{self, REQUEST_TIMEOUT},
-    session::WaitError,
+    session::Channel,
     ssh_host::SshHost,
 };
 use crate::cluster::Secret;
@@ -65,41 +64,39 @@ pub enum Exit {
 
 /// An open shell, used by one thread. Dropping it closes the channel and hangs up its programs.
 pub struct Shell {
-    // Dropped before the session that carries it.
     channel: Channel,
-    ssh: SshHost,
+    sudo_password: Option<Secret>,
     unsent: Vec<u8>,
-    /// Whether a packet is partially sent. Nothing else can be sent until libssh2 finishes it.
-    half_sent: bool,
     sudo: Option<SudoPromptFilter>,
 }
 
 impl SshHost {
-    /// Opens a login shell, which takes over this session.
+    /// Opens a login shell, in place of the shells for scripts.
     ///
     /// # Errors
     /// If the server refuses the PTY or the shell.
     pub fn open_shell(mut self, account: ShellAccount, size: Size) -> Result<Shell, HostError> {
-        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
+        self.close_runners();
         let needs_sudo = account == ShellAccount::Root && self.connection_info.user != "root";
         let sudo = if needs_sudo { Some(SudoPromptFilter::new()?) } else { None };
 
-        let session = &self.session;
-        let mut channel = super::script_runner::open_channel(session)?;
+        let mut channel = self.channels.command_channel()?;
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));
-        session.with_retry(REQUEST_TIMEOUT, |_| channel.request_pty(TERM, None, cells))?;
+        channel.request(REQUEST_TIMEOUT, |channel| channel.request_pty(TERM, None, cells))?;
         match &sudo {
-            None => session.with_retry(REQUEST_TIMEOUT, |_| channel.shell())?,
-            Some(sudo) => session.with_retry(REQUEST_TIMEOUT, |_| channel.exec(&sudo.command()))?,
+            None => channel.request(REQUEST_TIMEOUT, ssh2::Channel::shell)?,
+            Some(sudo) => {
+                channel.request(REQUEST_TIMEOUT, |channel| channel.exec(&sudo.command()))?
+            }
         }
-        Ok(Shell { channel, ssh: self, unsent: Vec::new(), half_sent: false, sudo })
+        Ok(Shell { channel, sudo_password: self.sudo_password, unsent: Vec::new(), sudo })
     }
 }
 
 impl Shell {
     /// The password that sudo has accepted at the login, if it needs one.
     pub fn sudo_password(&self) -> Option<&Secret> {
-        self.ssh.sudo_password.as_ref()
+        self.sudo_password.as_ref()
     }
 
     /// Sends pending input and reads available output, without blocking.
@@ -108,19 +105,11 @@ impl Shell {
     /// If the connection is gone.
     pub fn read(&mut self, buffer: &mut [u8]) -> Result<ReadOutcome, HostError> {
         self.send()?;
-        if self.half_sent {
-            return Ok(ReadOutcome::Pending);
-        }
         match self.channel.read(buffer) {
-            // A zero-length read can mean either EOF or no data yet.
-            Ok(0) if self.channel.eof() => Ok(ReadOutcome::Eof),
-            Ok(0) => Ok(ReadOutcome::Pending),
-            Ok(n) => {
-                self.ssh.session.mark_consumed(n);
-                self.strip_sudo_prompt(buffer, n)
-            }
+            Ok(0) => Ok(ReadOutcome::Eof),
+            Ok(n) => self.strip_sudo_prompt(buffer, n),
             Err(e) if e.kind() == ErrorKind::WouldBlock => Ok(ReadOutcome::Pending),
-            Err(_) => Err(self.lost()),
+            Err(error) => Err(HostError::Lost { reason: error.to_string() }),
         }
     }
 
@@ -139,16 +128,9 @@ impl Shell {
     /// # Errors
     /// If the connection is gone.
     pub fn resize(&mut self, size: Size) -> Result<(), HostError> {
-        let deadline = Instant::now() + REQUEST_TIMEOUT;
-        while self.half_sent && Instant::now() < deadline {
-            self.send()?;
-            self.ssh.session.wait(deadline)?;
-        }
-
-        let channel = &mut self.channel;
-        let resized =
-            |_: &_| channel.request_pty_size(size.cols.into(), size.rows.into(), None, None);
-        Ok(self.ssh.session.with_retry(REQUEST_TIMEOUT, resized)?)
+        Ok(self.channel.request(REQUEST_TIMEOUT, |channel| {
+            channel.request_pty_size(size.cols.into(), size.rows.into(), None, None)
+        })?)
     }
 
     /// Waits briefly for data from the shell or on `extra_fd`, until `deadline` at the latest.
@@ -160,13 +142,7 @@ impl Shell {
         deadline: Instant,
         extra_fd: Option<BorrowedFd<'_>>,
     ) -> Result<(), HostError> {
-        if !self.half_sent
-            && let Err(error) = self.ssh.session.inner.keepalive_send()
-            && error.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN)
-        {
-            return Err(WaitError::Failed(error).into());
-        }
-        Ok(self.ssh.session.wait_with_fd(deadline, extra_fd.map(|fd| (fd, PollFlags::IN)))?)
+        Ok(self.channel.session.wait_with_fd(deadline, extra_fd.map(|fd| (fd, PollFlags::IN)))?)
     }
 
     /// Returns the exit status or signal. Call this after reading [`ReadOutcome::Eof`].
@@ -174,15 +150,13 @@ impl Shell {
     /// # Errors
     /// If the connection was lost before the status arrived.
     pub fn exit(&mut self) -> Result<Exit, HostError> {
-        let channel = &mut self.channel;
-        self.ssh.session.with_retry(REQUEST_TIMEOUT, |_| channel.wait_close())?;
-        let signal = channel.exit_signal().ok().and_then(|signal| signal.exit_signal);
-        match signal {
-            Some(signal) => Ok(Exit::Signal(crate::base::sanitize::line(signal.as_bytes()))),
-            None => {
-                channel.exit_status().map(Exit::Status).map_err(|e| WaitError::Failed(e).into())
+        Ok(self.channel.request(REQUEST_TIMEOUT, |channel| {
+            channel.wait_close()?;
+            match channel.exit_signal().ok().and_then(|signal| signal.exit_signal) {
+                Some(signal) => Ok(Exit::Signal(crate::base::sanitize::line(signal.as_bytes()))),
+                None => channel.exit_status().map(Exit::Status),
             }
-        }
+        })?)
     }
 
     fn send(&mut self) -> Result<(), HostError> {
@@ -190,33 +164,19 @@ impl Shell {
             self.sudo = None;
         }
         // sudo discards input typed before its prompt, or reads it as the password.
-        if self.sudo.is_some() && self.ssh.sudo_password.is_some() {
+        if self.sudo.is_some() && self.sudo_password.is_some() {
             return Ok(());
         }
 
         while !self.unsent.is_empty() {
             match self.channel.write(&self.unsent) {
-                Ok(0) => return Ok(()),
-                Ok(n) => {
-                    self.half_sent = false;
-                    self.unsent.drain(..n);
-                }
-                Err(e) if e.kind() == ErrorKind::WouldBlock => {
-                    // A full peer window also blocks, but leaves no partial packet. The session's
-                    // block direction tells the two apart.
-                    let blocked = self.ssh.session.inner.block_directions();
-                    self.half_sent = matches!(
-                        blocked,
-                        ssh2::BlockDirections::Outbound | ssh2::BlockDirections::Both
-                    );
-                    return Ok(());
-                }
+                Ok(n) => drop(self.unsent.drain(..n)),
+                Err(e) if e.kind() == ErrorKind::WouldBlock => return Ok(()),
                 // A shell that has exited accepts no input, but its output still has to be read.
                 Err(_) if self.channel.eof() => self.unsent.clear(),
-                Err(_) => return Err(self.lost()),
+                Err(error) => return Err(HostError::Lost { reason: error.to_string() }),
             }
         }
-        self.half_sent = false;
         Ok(())
     }
 
@@ -238,7 +198,7 @@ impl Shell {
     /// Sends the sudo password from the login. It bypasses the input queue, so that no copy
     /// remains.
     fn send_password(&mut self) -> Result<(), HostError> {
-        let Some(password) = &self.ssh.sudo_password else {
+        let Some(password) = &self.sudo_password else {
             let reason = "sudo now needs a password, but did not before".to_owned();
             return Err(HostError::NoRoot(reason));
         };
@@ -252,23 +212,12 @@ impl Shell {
             match self.channel.write(rest) {
                 Ok(n) => rest = rest.get(n..).unwrap_or_default(),
                 Err(e) if e.kind() == ErrorKind::WouldBlock && Instant::now() < deadline => {
-                    self.ssh.session.wait(deadline)?;
+                    self.channel.session.wait(deadline)?;
                 }
-                Err(_) => return Err(self.lost()),
+                Err(error) => return Err(HostError::Lost { reason: error.to_string() }),
             }
         }
         Ok(())
-    }
-
-    fn lost(&self) -> HostError {
-        HostError::Lost { reason: self.ssh.session.last_error() }
-    }
-}
-
-impl Drop for Shell {
-    fn drop(&mut self) {
-        // Closing the channel hangs up the programs on the PTY.
-        self.ssh.session.close(&mut self.channel);
     }
 }
 

@@ -47,6 +47,28 @@ pub struct Settings {
     pub proxy_command: Option<String>,
     /// That command passes a connected socket back instead (`ProxyUseFdpass`).
     pub proxy_passes_socket: bool,
+    /// The socket of a `ControlMaster`, which may not exist.
+    pub control_path: Option<PathBuf>,
+    /// The authentication methods to try, in order.
+    pub methods: Vec<Method>,
+    pub has_pkcs11_provider: bool,
+}
+
+/// The authentication methods that libssh2 has, by their names in the protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Method {
+    #[strum(serialize = "publickey")]
+    PublicKey,
+    KeyboardInteractive,
+    Password,
+}
+
+impl Method {
+    /// Parses a list with commas, and leaves out all other methods.
+    pub(super) fn list(names: &str) -> Vec<Self> {
+        names.split(',').filter_map(|name| name.parse().ok()).collect()
+    }
 }
 
 /// The source of the login user name.
@@ -69,7 +91,7 @@ pub struct ConfigError {
 }
 
 /// The supported options. `ssh -G` runs only if a configuration file uses one of them.
-const KEYWORDS: [&str; 14] = [
+const KEYWORDS: [&str; 21] = [
     "hostname",
     "port",
     "user",
@@ -84,6 +106,13 @@ const KEYWORDS: [&str; 14] = [
     "globalknownhostsfile",
     "canonicalizehostname",
     "match",
+    "controlpath",
+    "preferredauthentications",
+    "pubkeyauthentication",
+    "passwordauthentication",
+    "kbdinteractiveauthentication",
+    "challengeresponseauthentication",
+    "pkcs11provider",
 ];
 
 impl Settings {
@@ -95,7 +124,10 @@ impl Settings {
             port: 22,
             user: local_user(),
             user_source: UserSource::LocalUser,
-            identities: ["id_rsa", "id_ecdsa", "id_ed25519"].iter().map(|f| ssh.join(f)).collect(),
+            identities: ["id_rsa", "id_ecdsa", "id_ecdsa_sk", "id_ed25519", "id_ed25519_sk"]
+                .iter()
+                .map(|f| ssh.join(f))
+                .collect(),
             certificates: Vec::new(),
             identities_only: false,
             agent: agent_from_env(),
@@ -108,6 +140,9 @@ impl Settings {
             jump: Vec::new(),
             proxy_command: None,
             proxy_passes_socket: false,
+            control_path: None,
+            methods: vec![Method::PublicKey, Method::KeyboardInteractive, Method::Password],
+            has_pkcs11_provider: false,
         }
     }
 
@@ -152,6 +187,16 @@ impl Settings {
         settings.user = user.map_or(settings.user, str::to_owned);
         settings.port = port.unwrap_or(settings.port);
         Ok(settings)
+    }
+
+    fn switch_method(&mut self, method: Method, value: &str) {
+        if matches!(value, "no" | "false") {
+            self.methods.retain(|other| *other != method);
+        }
+    }
+
+    pub(super) fn destination(&self) -> String {
+        format!("{}@{}:{}", self.user, self.host, self.port)
     }
 
     /// The host's name in `known_hosts`.
@@ -241,13 +286,14 @@ fn parse(original_host: &str, output: &str) -> Settings {
     let mut settings = Settings { identities: Vec::new(), ..Settings::defaults(original_host) };
     let lines = || output.lines().filter_map(|line| line.split_once(' '));
 
-    // Parse these options first, because tokens in the others expand to their values.
+    // Parse these options first, because the others depend on their values.
     for (keyword, value) in lines() {
         match keyword {
             "hostname" => value.clone_into(&mut settings.host),
             "user" => value.clone_into(&mut settings.user),
             "port" => settings.port = value.parse().unwrap_or(22),
             "hostkeyalias" => settings.alias = Some(value.to_owned()),
+            "preferredauthentications" => settings.methods = Method::list(value),
             "proxyjump" if value != "none" => {
                 settings.jump = value.split(',').map(|hop| hop.trim().to_owned()).collect();
             }
@@ -262,6 +308,13 @@ fn parse(original_host: &str, output: &str) -> Settings {
             "certificatefile" => settings.certificates.push(tokens.key_path(value)),
             "identitiesonly" => settings.identities_only = value == "yes",
             "proxyusefdpass" => settings.proxy_passes_socket = value == "yes",
+            "controlpath" if value != "none" => settings.control_path = Some(value.into()),
+            "pkcs11provider" => settings.has_pkcs11_provider = value != "none",
+            "pubkeyauthentication" => settings.switch_method(Method::PublicKey, value),
+            "passwordauthentication" => settings.switch_method(Method::Password, value),
+            "kbdinteractiveauthentication" => {
+                settings.switch_method(Method::KeyboardInteractive, value)
+            }
             "identityagent" => settings.agent = agent_socket(value, &tokens),
             "userknownhostsfile" => settings.known_hosts = tokens.path_list(value),
             "globalknownhostsfile" => settings.global_known_hosts = tokens.path_list(value),
@@ -441,6 +494,9 @@ mod tests {
             jump: vec!["a@j1:22".to_owned(), "j2".to_owned()],
             proxy_command: None,
             proxy_passes_socket: false,
+            control_path: None,
+            methods: vec![Method::PublicKey, Method::KeyboardInteractive, Method::Password],
+            has_pkcs11_provider: false,
         };
         assert_eq!(settings, want);
     }

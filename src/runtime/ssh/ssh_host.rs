@@ -4,6 +4,7 @@
 
 use std::{
     net::SocketAddr,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
@@ -11,14 +12,16 @@ use tracing::{info, warn};
 
 use super::{
     ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, Upload,
+    channel_source::{ChannelSource, Overflow},
     connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
     download, host_keys,
     keys::KeyCache,
     login, login_log,
+    passwords::Scope,
+    pool::{AuthenticatedSession, LoginPool},
     prompt::{NoPrompter, Prompter},
-    proxy::Proxy,
-    script_runner::{self, REQUEST_TIMEOUT, ScriptRunner},
-    session::{SshSession, WaitError},
+    script_runner::{REQUEST_TIMEOUT, ScriptRunner},
+    session::{Channel, ChannelKind, OpenError, WaitError},
     sudo::{self, SudoError},
     tunnel::{self, Tunnel},
     upload,
@@ -31,16 +34,14 @@ const HEARTBEAT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// An authenticated connection to a node.
 pub struct SshHost {
-    // Drop order matters: the runners, then their session, then the proxy.
     sudo_runner: Option<ScriptRunner>,
     user_runner: Option<ScriptRunner>,
-    pub(super) session: SshSession,
-    /// A tunnel that timed out while opening. libssh2 must finish it before opening another
-    /// channel.
-    pending_tunnel: Option<SocketAddr>,
+    pub(super) channels: ChannelSource,
     /// Set once the server refuses port forwarding, so that it is not requested again.
     no_forwarding: bool,
-    _proxy: Option<Proxy>,
+    /// See [`AuthenticatedSession`].
+    destination: String,
+    sudo_refusal: Arc<OnceLock<SudoError>>,
     spec: HostSpec,
     pub(super) sudo_password: Option<Secret>,
     pub connection_info: ConnectionInfo,
@@ -59,38 +60,44 @@ impl SshHost {
         cancel: &Cancel,
     ) -> Result<Self, ConnectError> {
         let started_at = Instant::now();
-        let mut ssh = Self::connect_without_root(spec, keys, prompter, cancel)?;
-
-        let _span = login_log::node_span(spec).entered();
-        ssh.become_root(prompter)
-            .inspect_err(|error| warn!("no root access: {}", login_log::describe(error)))?;
-        info!("root access: {}", ssh.connection_info.root);
-
+        let pool = LoginPool::new(keys.clone(), None);
+        let mut ssh = Self::new(spec, login::log_in(spec, &pool, prompter, cancel, &[])?, None);
+        ssh.become_root(&pool, prompter)?;
         ssh.connection_info.duration = started_at.elapsed();
         Ok(ssh)
     }
 
-    /// Only logs in, which is enough for tunnels.
+    /// Uses the pool's connection to the node, and logs in only if there is none. That is enough for
+    /// tunnels; see [`Self::become_root`].
     ///
     /// # Errors
     /// As [`Self::connect`].
-    pub fn connect_without_root(
+    pub fn from_pool(
         spec: &HostSpec,
-        keys: &KeyCache,
-        prompter: &dyn Prompter,
+        pool: &Arc<LoginPool>,
+        prompter: Arc<dyn Prompter>,
         cancel: &Cancel,
     ) -> Result<Self, ConnectError> {
-        let _span = login_log::node_span(spec).entered();
-        let logged_in = login::log_in(spec, keys, prompter, cancel)
-            .inspect_err(|error| warn!("login failed: {}", login_log::describe(error)))?;
+        let logged_in = login::log_in(spec, pool, &*prompter, cancel, &[])?;
 
-        Ok(Self {
+        let same_machine =
+            HostSpec { accept_new_host_keys: false, replaced: false, ..spec.clone() };
+        let pool = Arc::clone(pool);
+        let cancel = cancel.clone();
+        let overflow: Overflow = Box::new(move |crowded| {
+            Ok(login::log_in(&same_machine, &pool, &*prompter, &cancel, crowded)?.session)
+        });
+        Ok(Self::new(spec, logged_in, Some(overflow)))
+    }
+
+    fn new(spec: &HostSpec, logged_in: AuthenticatedSession, overflow: Option<Overflow>) -> Self {
+        Self {
             sudo_runner: None,
             user_runner: None,
-            session: logged_in.session,
-            pending_tunnel: None,
+            channels: ChannelSource { session: logged_in.session, overflow },
             no_forwarding: false,
-            _proxy: logged_in.proxy,
+            destination: logged_in.destination,
+            sudo_refusal: logged_in.sudo_refusal,
             spec: spec.clone(),
             sudo_password: None,
             connection_info: ConnectionInfo {
@@ -102,17 +109,57 @@ impl SshHost {
                 root: RootAccess::Login,
                 duration: Duration::ZERO,
             },
-        })
+        }
     }
 
-    fn become_root(&mut self, prompter: &dyn Prompter) -> Result<(), ConnectError> {
-        if self.connection_info.user != "root" {
-            self.sudo_runner = Some(self.open_sudo(prompter)?);
-            let has_password = self.sudo_password.is_some();
-            self.connection_info.root =
-                if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
+    /// Opens a root shell, through sudo unless root has logged in.
+    ///
+    /// # Errors
+    /// If sudo refuses, or no shell answers.
+    pub fn become_root(
+        &mut self,
+        pool: &LoginPool,
+        prompter: &dyn Prompter,
+    ) -> Result<(), ConnectError> {
+        let _span = login_log::node_span(&self.spec).entered();
+        let is_root = self.connection_info.user == "root";
+        let result = if is_root { Ok(()) } else { self.start_sudo(pool, prompter) };
+        result
+            .and_then(|()| self.probe())
+            .inspect_err(|error| warn!("no root access: {}", login_log::describe(error)))?;
+        info!("root access: {}", self.connection_info.root);
+        Ok(())
+    }
+
+    fn start_sudo(
+        &mut self,
+        pool: &LoginPool,
+        prompter: &dyn Prompter,
+    ) -> Result<(), ConnectError> {
+        if let Some(refusal) = self.sudo_refusal.get() {
+            return Err(refusal.clone().into());
         }
-        self.probe()
+
+        let scope = Scope::Sudo(self.destination.clone());
+        let cancel = self.channels.session.cancel.clone();
+        let runner = pool.passwords.try_with(scope, prompter, &cancel, |password, prompter| {
+            self.sudo_password = password.take();
+            let runner = self.open_sudo(prompter);
+            password.clone_from(&self.sudo_password);
+            Ok(runner?)
+        });
+        if let Err(ConnectError::Sudo(
+            refusal @ (SudoError::Refused { .. } | SudoError::NoShell { .. }),
+        )) = &runner
+        {
+            self.sudo_refusal.get_or_init(|| refusal.clone());
+        }
+
+        self.sudo_runner = Some(runner?);
+        let has_password = self.sudo_password.is_some();
+        self.connection_info.root =
+            if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
+        Ok(())
     }
 
     /// Checks that scripts run on the node as root.
@@ -137,13 +184,11 @@ impl SshHost {
 
     fn open_sudo(&mut self, prompter: &dyn Prompter) -> Result<ScriptRunner, SudoError> {
         let user = &self.connection_info.user;
-        sudo::open(&self.session, user, &self.spec.host, &mut self.sudo_password, prompter)
+        sudo::open(&mut self.channels, user, &self.spec.host, &mut self.sudo_password, prompter)
     }
 
     /// Opens another root shell with the cached password, to avoid prompting during a run.
     fn reopen_sudo(&mut self) -> Result<ScriptRunner, HostError> {
-        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-
         let _span = login_log::node_span(&self.spec).entered();
         let runner = self.open_sudo(&NoPrompter).inspect_err(|error| {
             warn!("failed to open another root shell: {}", login_log::describe_sudo(error));
@@ -155,28 +200,16 @@ impl SshHost {
     }
 
     /// Opens a separate root shell for a file transfer.
-    fn open_root_channel(&mut self) -> Result<ssh2::Channel, HostError> {
-        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
+    fn open_root_channel(&mut self) -> Result<Channel, HostError> {
         let root = self.connection_info.user == "root";
-        let runner = if root { ScriptRunner::open(&self.session)? } else { self.reopen_sudo()? };
+        let runner =
+            if root { ScriptRunner::open(&mut self.channels)? } else { self.reopen_sudo()? };
         Ok(runner.into_channel())
     }
 
-    /// Finishes and closes a tunnel that is still opening, so that a new channel can be opened.
-    pub(super) fn finish_pending_tunnel(&mut self, timeout: Duration) -> Result<(), HostError> {
-        if let Some(to) = self.pending_tunnel {
-            match tunnel::open(&self.session, &to.ip().to_string(), to.port(), timeout) {
-                Ok(mut channel) => self.session.close(&mut channel),
-                Err(WaitError::Failed(_)) => {}
-                Err(WaitError::TimedOut(_)) => {
-                    let reason = "the node is still trying an earlier connection".to_owned();
-                    return Err(HostError::Unreachable { to, reason });
-                }
-                Err(stop) => return Err(stop.into()),
-            }
-            self.pending_tunnel = None;
-        }
-        Ok(())
+    pub(super) fn close_runners(&mut self) {
+        self.sudo_runner = None;
+        self.user_runner = None;
     }
 
     /// Runs calls that all have the same privilege level.
@@ -192,20 +225,19 @@ impl SshHost {
         let mut runner = match cached {
             Some(runner) => runner,
             None if needs_sudo => self.reopen_sudo()?,
-            None => {
-                self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-                ScriptRunner::open(&self.session)?
-            }
+            None => ScriptRunner::open(&mut self.channels)?,
         };
 
-        match runner.run(&self.session, calls, first_index, sink) {
+        match runner.run(calls, first_index, sink) {
             Ok(answers) => {
                 let slot = if needs_sudo { &mut self.sudo_runner } else { &mut self.user_runner };
                 *slot = Some(runner);
                 Ok(answers)
             }
             Err(error) => {
-                runner.close(&self.session);
+                if error != HostError::Cancelled {
+                    runner.into_channel().session.retire();
+                }
                 Err(error)
             }
         }
@@ -218,10 +250,6 @@ impl Host for SshHost {
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<ScriptOutput>, HostError> {
-        if self.session.half_sent.get() {
-            let reason = "something was given up halfway to the machine".to_owned();
-            return Err(HostError::Lost { reason });
-        }
         let root = self.connection_info.user == "root";
         let mut answers = Vec::with_capacity(calls.len());
         for group in calls.chunk_by(|a, b| a.as_root == b.as_root || root) {
@@ -231,29 +259,28 @@ impl Host for SshHost {
     }
 
     fn keep_alive(&mut self) -> Result<(), HostError> {
-        Ok(self.session.with_retry(REQUEST_TIMEOUT, ssh2::Session::keepalive_send).map(drop)?)
+        Ok(self
+            .channels
+            .session
+            .with_retry(REQUEST_TIMEOUT, ssh2::Session::keepalive_send)
+            .map(drop)?)
     }
 
     fn upload(&mut self, file: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         let mut channel = self.open_root_channel()?;
         let root = self.connection_info.user == "root";
         let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
-        let session = &self.session;
 
-        let result = upload::send(session, &mut channel, file, sink, &mut || {
+        upload::send(&mut channel, file, sink, &mut || {
             let Some(mut runner) = cached.take() else { return Ok(()) };
             runner.run(
-                session,
                 &[Call { script: b"", as_root: true, timeout: HEARTBEAT_TIMEOUT }],
                 0,
                 &mut |_, _, _| (),
             )?;
             *cached = Some(runner);
             Ok(())
-        });
-
-        session.close(&mut channel);
-        result
+        })
     }
 
     fn download(
@@ -262,9 +289,7 @@ impl Host for SshHost {
         sink: &mut dyn FnMut(&[u8]) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         let mut channel = self.open_root_channel()?;
-        let result = download::receive(&self.session, &mut channel, call, sink);
-        self.session.close(&mut channel);
-        result
+        download::receive(&mut channel, call, sink)
     }
 
     fn dial(
@@ -281,48 +306,42 @@ impl Host for SshHost {
         to: &[SocketAddr],
         timeout: Duration,
     ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
-        if let Err(error) = self.finish_pending_tunnel(timeout) {
-            return vec![Err(error)];
-        }
-
-        let Self { session, pending_tunnel, no_forwarding, .. } = self;
-        let session: &SshSession = session;
         let mut dialed: Vec<Result<Box<dyn ByteStream + '_>, HostError>> =
             Vec::with_capacity(to.len());
         for &to in to {
-            if !*no_forwarding {
-                match tunnel::open(session, &to.ip().to_string(), to.port(), timeout) {
-                    Ok(channel) => {
-                        dialed.push(Ok(Box::new(Tunnel::new(session, channel, timeout))));
+            if !self.no_forwarding {
+                let kind = ChannelKind::Tunnel(to.ip().to_string(), to.port());
+                let opened = self.channels.open(&kind, timeout);
+                let is_blocked = matches!(
+                    opened,
+                    Err(_) | Ok(Err(OpenError::Pending | OpenError::Wait(WaitError::TimedOut(_))))
+                );
+                match opened
+                    .and_then(|opened| opened.map_err(|e| tunnel::classify_open_error(e, to)))
+                {
+                    Err(HostError::NoForwarding { .. }) => self.no_forwarding = true,
+                    channel => {
+                        dialed.push(
+                            channel.map(|channel| Box::new(Tunnel::new(channel, timeout)) as _),
+                        );
+                        if is_blocked {
+                            break;
+                        }
                         continue;
                     }
-                    Err(WaitError::TimedOut(after)) => {
-                        *pending_tunnel = Some(to);
-                        let reason = format!("no answer within {} ms", after.as_millis());
-                        dialed.push(Err(HostError::Unreachable { to, reason }));
-                        return dialed;
-                    }
-                    Err(stop) => match tunnel::classify_open_error(stop, to) {
-                        HostError::NoForwarding { .. } => *no_forwarding = true,
-                        other => {
-                            dialed.push(Err(other));
-                            continue;
-                        }
-                    },
                 }
             }
 
             let channel = if dialed.is_empty() {
-                script_runner::open_channel(session)
+                self.channels.command_channel()
             } else {
-                match script_runner::try_open_channel(session) {
+                match self.channels.try_command_channel() {
                     // The caller dials the rest once it has closed these.
                     Err(HostError::SessionLimit) => break,
                     channel => channel,
                 }
             };
-            let relay =
-                channel.and_then(|channel| tunnel::through_bash(session, channel, to, timeout));
+            let relay = channel.and_then(|channel| tunnel::through_bash(channel, to, timeout));
             dialed.push(relay.map(|relay| Box::new(relay) as Box<dyn ByteStream>));
         }
         dialed

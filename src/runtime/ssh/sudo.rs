@@ -6,15 +6,15 @@
 
 use std::time::{Duration, Instant};
 
-use ssh2::Channel;
 use tracing::debug;
 use zeroize::Zeroizing;
 
 use super::{
     HostError, Stream, channel_io,
-    prompt::{Prompt, Prompter, Reply},
+    channel_source::ChannelSource,
+    prompt::{Attendance, Prompt, Prompter, Reply},
     script_runner::{self, ScriptRunner},
-    session::SshSession,
+    session::Channel,
 };
 use crate::{base::sanitize, cluster::Secret};
 
@@ -74,7 +74,7 @@ const PROMPT_TIMEOUT_MESSAGE: &str = "timed out";
 /// Opens a root shell. `password` is tried first, and is updated to the password that worked. It
 /// stays `None` if sudo needs none.
 pub(super) fn open(
-    session: &SshSession,
+    channels: &mut ChannelSource,
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
@@ -83,7 +83,7 @@ pub(super) fn open(
     let mut failures = 0;
     let mut restarts = 0;
     loop {
-        match try_sudo(session, user, host, password, failures > 0, prompter)? {
+        match try_sudo(channels, user, host, password, failures > 0, prompter)? {
             Attempt::Root(shell) => return Ok(shell),
             // Keep the password for the next attempt.
             Attempt::PromptTimedOut if restarts < MAX_RESTARTS => {
@@ -119,7 +119,7 @@ enum Attempt {
 
 /// Runs sudo once, sending at most one password.
 fn try_sudo(
-    session: &SshSession,
+    channels: &mut ChannelSource,
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
@@ -129,7 +129,9 @@ fn try_sudo(
     let nonce = script_runner::nonce()?;
     let prompt = format!("[[password-{nonce}]]");
     let ready_marker = format!("[[go-{nonce}]]");
-    let mut channel = script_runner::exec(session, &sudo_command(&prompt, &ready_marker))?;
+    // PAM counts a prompt that gets no answer as a wrong password.
+    let can_answer = password.is_some() || prompter.attendance() == Attendance::Present;
+    let mut channel = channels.exec(&sudo_command(&prompt, &ready_marker, can_answer))?;
 
     let mut output = SudoOutput::default();
     let mut answer: Zeroizing<Vec<u8>>;
@@ -138,7 +140,7 @@ fn try_sudo(
     let mut deadline = Instant::now() + RESPONSE_TIMEOUT;
     loop {
         let mut sink = |stream, bytes: &[u8]| output.append(stream, bytes);
-        let eof = channel_io::pump(session, &mut channel, &mut input, deadline, &mut sink)?;
+        let eof = channel_io::pump(&mut channel, &mut input, deadline, &mut sink)?;
 
         match SudoState::parse(&output.stderr, &prompt, &ready_marker) {
             SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
@@ -146,13 +148,11 @@ fn try_sudo(
                 let owner =
                     password_owner(&output.stderr, &prompt).unwrap_or_else(|| user.to_owned());
                 if has_answered {
-                    session.close(&mut channel);
                     return Ok(Attempt::WrongPassword { owner });
                 }
 
                 debug!("sudo asks for a password");
-                answer = password_line(user, owner, host, password, is_retry, prompter)
-                    .inspect_err(|_| session.close(&mut channel))?;
+                answer = password_line(user, owner, host, password, is_retry, prompter)?;
                 input = &answer;
                 has_answered = true;
                 deadline = Instant::now() + RESPONSE_TIMEOUT;
@@ -161,13 +161,12 @@ fn try_sudo(
                 if has_answered && output.reports_prompt_timeout() {
                     return Ok(Attempt::PromptTimedOut);
                 }
-                let status = exit_status(session, &mut channel);
+                let status = exit_status(&mut channel);
                 debug!(status, "sudo ended without starting a shell");
                 return Err(classify_failure(user, status, &output.stderr, &output.stdout));
             }
             SudoState::Prompts(_) if Instant::now() >= deadline || output.is_flooding() => {
                 debug!("sudo timed out, or printed too much");
-                session.close(&mut channel);
                 return Err(classify_failure(user, None, &output.stderr, &output.stdout));
             }
             SudoState::Prompts(_) => {}
@@ -176,17 +175,19 @@ fn try_sudo(
 }
 
 /// The command that prints `ready_marker` as root, and then becomes a shell.
-fn sudo_command(prompt: &str, ready_marker: &str) -> String {
+fn sudo_command(prompt: &str, ready_marker: &str, can_answer: bool) -> String {
+    let input = if can_answer { "--stdin" } else { "-n" };
     // `LC_ALL=C` keeps sudo's messages in English. The inner `env` fails under sudo's `noexec`.
     // uutils's `env` would take sudo's short option `-S` for its own.
     format!(
-        "exec env LC_ALL=C sudo --stdin -p '[[%p]]{prompt}' sh -c 'env printf %s \"{ready_marker}\" >&2 && exec sh -s'"
+        "exec env LC_ALL=C sudo {input} -p '[[%p]]{prompt}' sh -c 'env printf %s \"{ready_marker}\" >&2 && exec sh -s'"
     )
 }
 
-fn exit_status(session: &SshSession, channel: &mut Channel) -> Option<i32> {
-    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.wait_close()).ok()?;
-    channel.exit_status().ok()
+fn exit_status(channel: &mut Channel) -> Option<i32> {
+    let status =
+        |channel: &mut ssh2::Channel| channel.wait_close().and_then(|()| channel.exit_status());
+    channel.request(script_runner::REQUEST_TIMEOUT, status).ok()
 }
 
 /// Whose password sudo asks for: root's with `targetpw`, which is the default on SUSE.
@@ -284,6 +285,10 @@ fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8
 
     if status == Some(127) {
         return SudoError::Missing;
+    }
+    // The second message is that of sudo-rs.
+    if last.contains("a password is required") || last.contains("authentication is required") {
+        return SudoError::PasswordRequired { user: user.to_owned(), owner: user.to_owned() };
     }
     if last.contains("must have a tty") {
         return SudoError::NeedsTty { user: user.to_owned() };

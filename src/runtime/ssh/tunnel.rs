@@ -12,37 +12,30 @@ use std::{
 };
 
 use rustix::event::PollFlags;
-use ssh2::{Channel, ExtendedData};
+use ssh2::ExtendedData;
 
 use super::{
     HostError, script_runner,
-    session::{SshSession, WaitError, reason},
+    session::{Channel, OpenError, WaitError, reason},
 };
 use crate::base::{platform, sanitize};
 
-/// Asks the node's sshd to connect to `host`:`port`.
-pub(super) fn open(
-    session: &SshSession,
-    host: &str,
-    port: u16,
-    timeout: Duration,
-) -> Result<Channel, WaitError> {
-    session.with_retry(timeout, |session| session.channel_direct_tcpip(host, port, None))
-}
-
 /// Classifies a failure to open a tunnel.
-pub(super) fn classify_open_error(stop: WaitError, to: SocketAddr) -> HostError {
-    match stop {
-        WaitError::Failed(e) if e.message().contains("prohibited") => {
-            HostError::NoForwarding { reason: reason(&e) }
+pub(super) fn classify_open_error(error: OpenError, to: SocketAddr) -> HostError {
+    let reason = match error {
+        OpenError::Refused(e) if e.message().contains("prohibited") => {
+            return HostError::NoForwarding { reason: reason(&e) };
         }
-        WaitError::Failed(e)
-            if e.code() == ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_CHANNEL_FAILURE) =>
-        {
-            HostError::Unreachable { to, reason: reason(&e) }
+        OpenError::Refused(e) => reason(&e),
+        OpenError::Crowded | OpenError::Pending => {
+            "the node is still trying an earlier connection".to_owned()
         }
-        other => other.into(),
-    }
+        OpenError::Wait(WaitError::TimedOut(after)) => {
+            format!("no answer within {} ms", after.as_millis())
+        }
+        OpenError::Wait(stop) => return stop.into(),
+    };
+    HostError::Unreachable { to, reason }
 }
 
 /// Connects to host $0 on port $1, prints $2, and relays bytes both ways. When either side closes,
@@ -55,29 +48,30 @@ const MAX_BANNER_BYTES: usize = 64 * 1024;
 
 /// Opens a tunnel through bash on the node, for servers with `AllowTcpForwarding no`.
 pub(super) fn through_bash(
-    session: &SshSession,
     mut channel: Channel,
     to: SocketAddr,
     timeout: Duration,
-) -> Result<Tunnel<'_>, HostError> {
+) -> Result<Tunnel, HostError> {
     let nonce = script_runner::nonce()?;
     let deadline = Instant::now() + timeout;
     let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
-    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.exec(&command))?;
+    channel.request(script_runner::REQUEST_TIMEOUT, |channel| channel.exec(&command))?;
 
     // Unread data on stderr would hide the EOF.
-    session.with_retry(timeout, |_| channel.handle_extended_data(ExtendedData::Merge))?;
-    let mut tunnel = Tunnel::new(session, channel, timeout);
+    channel.request(timeout, |channel| channel.handle_extended_data(ExtendedData::Merge))?;
+    let mut tunnel = Tunnel::new(channel, timeout);
     skip_banner(&mut tunnel, &nonce, to, deadline)?;
 
     // From here on, stderr must not mix with the tunneled data.
-    session.with_retry(timeout, |_| tunnel.channel.handle_extended_data(ExtendedData::Ignore))?;
+    tunnel
+        .channel
+        .request(timeout, |channel| channel.handle_extended_data(ExtendedData::Ignore))?;
     Ok(tunnel)
 }
 
 /// Reads up to the `nonce` that the relay prints once it has connected to `to`.
 fn skip_banner(
-    tunnel: &mut Tunnel<'_>,
+    tunnel: &mut Tunnel,
     nonce: &str,
     to: SocketAddr,
     deadline: Instant,
@@ -99,7 +93,9 @@ fn skip_banner(
                 }
                 return Err(unreachable(last_line));
             }
-            Err(_) if tunnel.session.cancel.is_cancelled() => return Err(HostError::Cancelled),
+            Err(_) if tunnel.channel.session.cancel.is_cancelled() => {
+                return Err(HostError::Cancelled);
+            }
             Err(e) if e.kind() == ErrorKind::TimedOut => {
                 let timeout_ms = tunnel.timeout.as_millis();
                 return Err(unreachable(format!("no answer within {timeout_ms} ms")));
@@ -111,8 +107,7 @@ fn skip_banner(
 }
 
 /// A tunnel as a blocking stream with a timeout.
-pub(super) struct Tunnel<'a> {
-    session: &'a SshSession,
+pub(super) struct Tunnel {
     channel: Channel,
     /// The time allowed for each response.
     timeout: Duration,
@@ -125,9 +120,9 @@ pub(super) struct Tunnel<'a> {
 /// Each byte received extends the deadline, which allows links as slow as 16 KiB/s.
 const TIME_PER_BYTE: Duration = Duration::from_micros(61);
 
-impl<'a> Tunnel<'a> {
-    pub(super) fn new(session: &'a SshSession, channel: Channel, timeout: Duration) -> Self {
-        Self { session, channel, timeout, deadline: Instant::now() + timeout, answered: true }
+impl Tunnel {
+    pub(super) fn new(channel: Channel, timeout: Duration) -> Self {
+        Self { channel, timeout, deadline: Instant::now() + timeout, answered: true }
     }
 
     fn with_retry(
@@ -143,7 +138,7 @@ impl<'a> Tunnel<'a> {
                     }
                     // Not `Interrupted`: callers retry on that error, and would never stop.
                     let cancelled = |_| io::Error::new(ErrorKind::TimedOut, "stopped on request");
-                    self.session.wait(deadline).map_err(cancelled)?;
+                    self.channel.session.wait(deadline).map_err(cancelled)?;
                 }
                 other => return other,
             }
@@ -151,30 +146,21 @@ impl<'a> Tunnel<'a> {
     }
 }
 
-impl Read for Tunnel<'_> {
+impl Read for Tunnel {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
-        self.with_retry(|channel| match channel.read(buf) {
-            // libssh2 returns 0 both at EOF and when no data is available yet.
-            Ok(0) if !buf.is_empty() && !channel.eof() => Err(ErrorKind::WouldBlock.into()),
-            other => other,
-        })
-        .inspect(|n| {
+        self.with_retry(|channel| channel.read(buf)).inspect(|n| {
             self.answered = true;
             self.deadline += TIME_PER_BYTE * u32::try_from(*n).unwrap_or(u32::MAX);
-            self.session.mark_consumed(*n);
         })
     }
 }
 
-impl Write for Tunnel<'_> {
+impl Write for Tunnel {
     fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
         if std::mem::take(&mut self.answered) {
             self.deadline = Instant::now() + self.timeout;
         }
-        self.with_retry(|channel| match channel.write(buf) {
-            Ok(0) if !buf.is_empty() => Err(ErrorKind::WouldBlock.into()),
-            other => other,
-        })
+        self.with_retry(|channel| channel.write(buf))
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -182,35 +168,30 @@ impl Write for Tunnel<'_> {
     }
 }
 
-impl Drop for Tunnel<'_> {
-    fn drop(&mut self) {
-        self.session.close(&mut self.channel);
-    }
-}
-
-/// Spawns a thread that owns a jump host's session, and relays another session through it. The
-/// thread exits when either side closes.
-pub(super) fn relay(session: SshSession, channel: Channel) -> io::Result<OwnedFd> {
+/// Spawns a thread that relays another session through a jump host's channel. The thread exits when
+/// either side closes.
+pub(super) fn relay(mut channel: Channel) -> io::Result<OwnedFd> {
+    // The relayed connection outlives the work for which it was opened.
+    channel.session.cancel = super::Cancel::default();
     let (ours, theirs) = platform::CURRENT.socket_pair()?;
     theirs.set_nonblocking(true)?;
     thread::Builder::new().name("jump".to_owned()).spawn(move || {
         // On success or failure, the inner session sees a closed connection.
-        drop(run_relay(&session, channel, &theirs));
+        drop(run_relay(channel, &theirs));
         drop(theirs.shutdown(Shutdown::Both));
     })?;
     Ok(ours.into())
 }
 
-fn run_relay(session: &SshSession, mut channel: Channel, mut local: &UnixStream) -> io::Result<()> {
+fn run_relay(mut channel: Channel, mut local: &UnixStream) -> io::Result<()> {
     let mut inbound = RelayBuffer::default();
     let mut outbound = RelayBuffer::default();
     loop {
         let moved =
             inbound.pump(&mut channel, &mut local)? | outbound.pump(&mut local, &mut channel)?;
-        session.mark_consumed(std::mem::take(&mut inbound.read));
 
         let is_inbound_drained = inbound.eof && inbound.pending.is_empty();
-        if outbound.eof || is_inbound_drained || (channel.eof() && !moved) {
+        if outbound.eof || is_inbound_drained {
             return Ok(());
         }
 
@@ -221,9 +202,9 @@ fn run_relay(session: &SshSession, mut channel: Channel, mut local: &UnixStream)
                 (true, false) => PollFlags::empty(),
                 (false, false) => PollFlags::OUT,
             };
-            drop(session.inner.keepalive_send());
             let deadline = Instant::now() + Duration::from_secs(1);
-            session
+            channel
+                .session
                 .wait_with_fd(deadline, Some((local.as_fd(), flags)))
                 .map_err(|_| ErrorKind::TimedOut)?;
         }
@@ -235,8 +216,6 @@ fn run_relay(session: &SshSession, mut channel: Channel, mut local: &UnixStream)
 struct RelayBuffer {
     pending: Vec<u8>,
     eof: bool,
-    /// Bytes read since the counter was last reset.
-    read: usize,
 }
 
 impl RelayBuffer {
@@ -249,7 +228,6 @@ impl RelayBuffer {
                 Ok(0) => self.eof = true,
                 Ok(n) => {
                     self.eof = false;
-                    self.read += n;
                     self.pending.extend_from_slice(buffer.get(..n).unwrap_or_default());
                     moved = true;
                 }

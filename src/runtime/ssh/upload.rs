@@ -11,11 +11,10 @@ use std::{
 };
 
 use openssl::sha::Sha256;
-use ssh2::Channel;
 
 use super::{
     Cancel, HostError, Stream, channel_io, script_runner,
-    session::{SshSession, WaitError},
+    session::{Channel, WaitError},
 };
 use crate::base::sanitize;
 
@@ -43,27 +42,22 @@ const TIME_PER_BYTE: Duration = Duration::from_micros(61);
 /// after a minute of silence.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The time a partially sent packet has to finish after cancellation.
-const CANCEL_GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// The limit on buffered output from the receiver, per stream.
 const MAX_OUTPUT_BYTES: usize = 64 * 1024;
 
 /// The remote shell that receives a file.
 struct Receiver<'a> {
-    session: &'a SshSession,
     channel: &'a mut Channel,
     stop: &'a Cancel,
     marker: String,
     stdout: Vec<u8>,
     stderr: Vec<u8>,
     eof: bool,
-    cancelled_at: Option<Instant>,
 }
 
 /// Sends the file over a channel that is running `sh -s`. `sink` receives the number of bytes sent,
 /// and `keep_lock` is called periodically.
 pub(super) fn send(
-    session: &SshSession,
     channel: &mut Channel,
     upload: &Upload<'_>,
     sink: &mut dyn FnMut(u64),
@@ -75,7 +69,7 @@ pub(super) fn send(
     let mut file = File::open(upload.from).map_err(read_error)?;
     let marker = script_runner::nonce()?;
     let script = RECEIVE_SCRIPT.replace("@MARK@", &marker);
-    let mut receiver = Receiver::new(session, channel, upload.stop, marker);
+    let mut receiver = Receiver::new(channel, upload.stop, marker);
 
     receiver.write(script.as_bytes())?;
     receiver.read_message(STALL_TIMEOUT)?;
@@ -132,45 +126,25 @@ fn resume_offset(file: &mut File, remote_partial: &str, bytes: u64) -> io::Resul
 }
 
 impl<'a> Receiver<'a> {
-    fn new(
-        session: &'a SshSession,
-        channel: &'a mut Channel,
-        stop: &'a Cancel,
-        marker: String,
-    ) -> Self {
-        Self {
-            session,
-            channel,
-            stop,
-            marker,
-            stdout: Vec::new(),
-            stderr: Vec::new(),
-            eof: false,
-            cancelled_at: None,
-        }
+    fn new(channel: &'a mut Channel, stop: &'a Cancel, marker: String) -> Self {
+        Self { channel, stop, marker, stdout: Vec::new(), stderr: Vec::new(), eof: false }
     }
 
     /// Exchanges available data, or waits briefly if there is none.
     fn pump(&mut self, input: &mut &[u8], deadline: Instant) -> Result<(), HostError> {
         if self.stop.is_cancelled() {
-            let cancelled_at = *self.cancelled_at.get_or_insert_with(Instant::now);
-            // Stopping between packets keeps the connection usable.
-            if !self.session.half_sent.get() || cancelled_at.elapsed() >= CANCEL_GRACE_PERIOD {
-                return Err(HostError::Cancelled);
-            }
+            return Err(HostError::Cancelled);
         }
         if Instant::now() >= deadline {
             return Err(HostError::TimedOut { after: STALL_TIMEOUT });
         }
 
-        self.eof =
-            channel_io::pump(self.session, self.channel, input, deadline, &mut |stream, bytes| {
-                let output =
-                    if stream == Stream::Out { &mut self.stdout } else { &mut self.stderr };
-                if output.len() < MAX_OUTPUT_BYTES {
-                    output.extend_from_slice(bytes);
-                }
-            })?;
+        self.eof = channel_io::pump(self.channel, input, deadline, &mut |stream, bytes| {
+            let output = if stream == Stream::Out { &mut self.stdout } else { &mut self.stderr };
+            if output.len() < MAX_OUTPUT_BYTES {
+                output.extend_from_slice(bytes);
+            }
+        })?;
         Ok(())
     }
 
@@ -191,12 +165,10 @@ impl<'a> Receiver<'a> {
         let deadline = Instant::now() + STALL_TIMEOUT;
         // Any other error means that the receiver has exited, and its output has the reason.
         while let Err(WaitError::TimedOut(_)) =
-            self.session.with_retry(CANCEL_POLL_INTERVAL, |_| self.channel.send_eof())
+            self.channel.request(CANCEL_POLL_INTERVAL, ssh2::Channel::send_eof)
         {
-            self.session.half_sent.set(true);
             self.pump(&mut &[][..], deadline)?;
         }
-        self.session.half_sent.set(false);
         Ok(())
     }
 

@@ -28,11 +28,7 @@ use crate::{
         survey::firewall_survey::{self, FirewallSurvey},
     },
     runtime::{
-        engine::{
-            RunCommand, Vault,
-            connector::ssh::{SilentConnector, SshConnector},
-            status::StatusReader,
-        },
+        engine::{RunCommand, Vault, connector::ssh::SshConnector, status::StatusReader},
         history::{connections, run_log_reader::RunLogReader},
         ssh::Cancel,
     },
@@ -74,7 +70,7 @@ impl RunServices {
         let shell_opener =
             ShellOpener { cluster: Arc::clone(&cluster), connector: Arc::clone(&connector) };
         // A status poll never prompts.
-        let ssh = Arc::new(SilentConnector(Arc::clone(&connector)));
+        let ssh = Arc::new(connector.non_interactive());
         let status = Arc::new(StatusReader::new(cluster, vault, network, Some(ssh)));
         Self {
             loaded: loaded.clone(),

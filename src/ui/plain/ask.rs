@@ -9,10 +9,11 @@ use std::{
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
 
 use crate::{
+    base::platform,
     cluster::Secret,
     runtime::ssh::{
         host_keys::fingerprint_command,
-        prompt::{Prompt, Prompter, Reply},
+        prompt::{Attendance, Prompt, Prompter, Reply},
     },
 };
 
@@ -21,6 +22,10 @@ use crate::{
 pub struct TerminalPrompter;
 
 impl Prompter for TerminalPrompter {
+    fn attendance(&self) -> Attendance {
+        if terminal().is_some() { Attendance::Present } else { Attendance::Absent }
+    }
+
     fn ask(&self, request: &Prompt) -> Option<Reply> {
         /// Serializes prompts from different threads.
         static PROMPT_LOCK: Mutex<()> = Mutex::new(());
@@ -31,7 +36,11 @@ impl Prompter for TerminalPrompter {
                 confirm_host_key(host, key_type, fingerprint, replaces.as_deref())
             }
             Prompt::Passphrase { file, is_retry } => {
-                read_secret(*is_retry, &format!("Passphrase for {}: ", file.display()))
+                let command = platform::CURRENT.keychain_command().filter(|_| !is_retry);
+                let hint = command.map_or_else(String::new, |command| {
+                    format!("To use a passphrase from your keychain, first run: {command}\n")
+                });
+                read_secret(*is_retry, &format!("{hint}Passphrase for {}: ", file.display()))
             }
             Prompt::Password { user, host, is_retry, .. } => {
                 read_secret(*is_retry, &format!("Password for {user} on {host}: "))

@@ -12,7 +12,7 @@ use std::{
 };
 
 use crate::{
-    runtime::ssh::prompt::{PresentedHostKey, Prompt, Prompter, Reply},
+    runtime::ssh::prompt::{Attendance, PresentedHostKey, Prompt, Prompter, Reply},
     ui::screen::Msg,
 };
 
@@ -67,6 +67,11 @@ impl Prompter for PrompterSlot {
         current?.ask(prompt)
     }
 
+    fn attendance(&self) -> Attendance {
+        let current = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        current.as_ref().map_or(Attendance::Absent, |current| current.attendance())
+    }
+
     fn report_host_key(&self, key: &PresentedHostKey) {
         let current = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(current) = current {
@@ -92,6 +97,10 @@ impl GatedPrompter {
 impl Prompter for GatedPrompter {
     fn ask(&self, prompt: &Prompt) -> Option<Reply> {
         if self.enabled.load(Ordering::SeqCst) { self.screen.ask(prompt) } else { None }
+    }
+
+    fn attendance(&self) -> Attendance {
+        if self.enabled.load(Ordering::SeqCst) { Attendance::Present } else { Attendance::Absent }
     }
 
     fn report_host_key(&self, key: &PresentedHostKey) {

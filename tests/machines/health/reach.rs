@@ -14,17 +14,17 @@ use crate::{
 };
 
 const RIGHT: &str = "\x1b[C";
-const PASSWORD: &str = "correct-horse";
+pub(super) const PASSWORD: &str = "correct-horse";
 
 /// Creates the user `ops`, whose sudo needs [`PASSWORD`].
-fn add_operator(lab: &Lab) {
+pub(super) fn add_operator(lab: &Lab) {
     lab.run_on_all(&format!(
         "set -e; useradd --create-home --groups sudo ops; echo ops:{PASSWORD} | chpasswd\n\
          cp -r /root/.ssh /home/ops; chown -R ops /home/ops/.ssh\n"
     ));
 }
 
-fn in_terminal(lab: &Lab, arguments: &[&str]) -> Session {
+pub(super) fn in_terminal(lab: &Lab, arguments: &[&str]) -> Session {
     Session::start_with_env(&program(), arguments, (120, 40), &[("QUORATE_STATE", lab.state())])
 }
 

@@ -68,6 +68,11 @@ pub(crate) fn with_both_firewalls(machines: usize) -> Fixture {
     Fixture::new(Stage::Custom(Content::DebianWithBothFirewalls), machines)
 }
 
+/// Three running machines with fail2ban, which is still off.
+pub(crate) fn with_fail2ban() -> Fixture {
+    Fixture::new(Stage::Custom(Content::DebianWithFail2ban), 3).on(Release::Trixie)
+}
+
 /// Running stand-ins for Rocky Linux, with firewalld on.
 pub(crate) fn rocky_stand_ins(machines: usize) -> Fixture {
     Fixture::new(Stage::Custom(Content::RockyStandIn), machines)

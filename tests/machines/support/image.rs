@@ -90,6 +90,7 @@ pub(crate) enum Content {
     DebianWithEtcd,
     DebianWithPuppet,
     DebianWithUfw,
+    DebianWithFail2ban,
     DebianWithBothFirewalls,
     DebianWithSelinux,
     RockyStandIn,
@@ -126,6 +127,10 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
         Content::Debian => base.clone(),
         Content::DebianWithEtcd => derive("etcd", INSTALL_ETCD),
         Content::DebianWithPuppet => derive("puppet", &install("puppet-agent", NO_CLOUD_FACTS)),
+        Content::DebianWithFail2ban => derive(
+            "fail2ban",
+            &install("fail2ban,python3-systemd,nftables,netbase", "systemctl disable fail2ban"),
+        ),
         Content::DebianWithUfw => derive("ufw", &install("ufw", "")),
         Content::DebianWithBothFirewalls => derive(
             "firewalls",

@@ -8,7 +8,10 @@ use crate::{
     },
     runtime::{
         engine::connector::ConnectFailure,
-        ssh::{connect::ConnectError, etcd_login::LoginError, host_keys::fingerprint_command},
+        ssh::{
+            HostError, connect::ConnectError, etcd_login::LoginError,
+            host_keys::fingerprint_command,
+        },
     },
 };
 
@@ -45,6 +48,17 @@ fn login_finding(
         ConnectError::Jump { error, .. } => return login_finding(node, error, reason, true),
         ConnectError::WithBanner { error, .. } => {
             return login_finding(node, error, reason, is_jump_host);
+        }
+        ConnectError::NeedsUser { .. } | ConnectError::CannotAsk { .. } => {
+            Key::LOGIN_REFUSED_UNATTENDED
+        }
+        ConnectError::Unsupported { .. } => Key::LOGIN_REFUSED_UNSUPPORTED,
+        ConnectError::NoShell(HostError::OtherUser { user }) => {
+            return found(
+                Key::LOGIN_REFUSED_OTHER_USER,
+                Some(node),
+                values!(reason = reason, user = user),
+            );
         }
         ConnectError::Waiting { .. } => Key::LOGIN_REFUSED_WAITING,
         ConnectError::Proxy { .. } => Key::NO_WAY_IN_PROXY,

@@ -99,16 +99,18 @@ impl ClientContext {
                         return;
                     }
                 }
-                // Once writing has begun, the pulse events reveal a disconnected client.
-                Err(failure)
-                    if self.writes_due.load(SeqCst) == 0 && !self.cancel.is_cancelled() =>
-                {
-                    let node = &member.name;
-                    let reason = &failure.reason;
-                    let message = format!("The {name} cannot connect to {node} yet: {reason}.");
-                    self.emit(Drilled::Failed { says: message });
+                Err(failure) => {
+                    // Once writing has begun, the pulse events reveal a disconnected client.
+                    if self.writes_due.load(SeqCst) == 0 && !self.cancel.is_cancelled() {
+                        let node = &member.name;
+                        let reason = &failure.reason;
+                        let message = format!("The {name} cannot connect to {node} yet: {reason}.");
+                        self.emit(Drilled::Failed { says: message });
+                    }
+                    if !failure.retryable {
+                        return;
+                    }
                 }
-                Err(_) => {}
             }
 
             if self.cancel.sleep(Duration::from_secs(1)) {

@@ -49,7 +49,12 @@ impl Authenticator<'_> {
 
 /// Adds the banner to the errors that it may explain.
 pub(super) fn add_to(error: ConnectError, session: &SshSession) -> ConnectError {
-    if !matches!(error, ConnectError::LoginRefused { .. } | ConnectError::Lost { .. }) {
+    if !matches!(
+        error,
+        ConnectError::LoginRefused { .. }
+            | ConnectError::CannotAsk { .. }
+            | ConnectError::Lost { .. }
+    ) {
         return error;
     }
     match read(session) {
@@ -60,7 +65,7 @@ pub(super) fn add_to(error: ConnectError, session: &SshSession) -> ConnectError 
 
 /// The banner as one sanitized line.
 fn read(session: &SshSession) -> Option<String> {
-    let banner = session.inner.userauth_banner().ok()??;
+    let banner = session.libssh2().userauth_banner().ok()??;
     let lines: Vec<_> = banner.lines().map(|line| sanitize::line(line.as_bytes())).collect();
     let words = lines.iter().flat_map(|line| line.split_whitespace());
     // This drops frames and comment marks.

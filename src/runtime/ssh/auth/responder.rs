@@ -45,7 +45,12 @@ pub(super) enum AbortReason {
 
 impl KeyboardInteractivePrompt for Responder<'_> {
     fn prompt(&mut self, _: &str, _: &str, prompts: &[ssh2::Prompt<'_>]) -> Vec<String> {
-        prompts.iter().map(|prompt| self.answer(prompt).unwrap_or_default()).collect()
+        let answers: Option<_> = prompts.iter().map(|prompt| self.answer(prompt)).collect();
+        answers.unwrap_or_else(|| {
+            // libssh2 cannot abort here. It would send empty answers, which PAM takes for wrong ones.
+            self.session.hang_up();
+            Vec::new()
+        })
     }
 }
 
@@ -71,6 +76,7 @@ impl Responder<'_> {
                 let text = String::from_utf8_lossy(secret.reveal()).into_owned();
                 if is_password {
                     self.password = Some(secret);
+                    self.password_reused = true;
                 }
                 self.aborted = self.session.is_closed().then_some(AbortReason::Disconnected);
                 return Some(text);
@@ -78,8 +84,6 @@ impl Responder<'_> {
             Some(_) => self.aborted = Some(AbortReason::Declined),
             None => self.aborted = Some(AbortReason::NoPrompter),
         }
-        // libssh2 always responds, and PAM would count an empty response as a wrong password.
-        self.session.disconnect();
         None
     }
 

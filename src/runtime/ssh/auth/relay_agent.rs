@@ -1,7 +1,7 @@
-//! Offers a certificate whose key is in the user's agent.
+//! Stands between libssh2 and the user's agent (draft-miller-ssh-agent).
 //!
-//! libssh2 offers only what an agent lists. So this agent lists the certificate, and has the
-//! user's agent sign with the key (draft-miller-ssh-agent).
+//! libssh2 offers only what an agent lists, and mishandles the signatures of security keys and RSA
+//! certificates. So this agent lists one key or certificate, and has the user's agent sign for it.
 
 use std::{
     io::{self, ErrorKind, Read, Write},
@@ -12,29 +12,30 @@ use std::{
 
 use tempfile::TempDir;
 
-use crate::runtime::ssh::keys::split_string;
+use crate::runtime::ssh::keys::{is_security_key, split_string};
 
 const FAILURE: u8 = 5;
 const REQUEST_IDENTITIES: u8 = 11;
 const IDENTITIES_ANSWER: u8 = 12;
 const SIGN_REQUEST: u8 = 13;
+const SIGN_RESPONSE: u8 = 14;
 /// OpenSSH's own limit.
 const MAX_MESSAGE_BYTES: u32 = 256 << 10;
 
 /// Serves one connection, on a socket in a folder that only the user can enter.
-pub(super) struct CertificateAgent(TempDir);
+pub(super) struct RelayAgent(TempDir);
 
-impl CertificateAgent {
-    /// `certificate` and `key` are in SSH's wire format.
-    pub(super) fn start(agent: &Path, certificate: Vec<u8>, key: Vec<u8>) -> io::Result<Self> {
+impl RelayAgent {
+    /// `listed` and `key` are in SSH's wire format. Without an `agent`, nothing is signed.
+    pub(super) fn start(agent: Option<&Path>, listed: Vec<u8>, key: Vec<u8>) -> io::Result<Self> {
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o700);
         let this = Self(tempfile::Builder::new().permissions(mode).tempdir()?);
         let listener = UnixListener::bind(this.socket())?;
-        let mut agent = UnixStream::connect(agent)?;
+        let mut agent = agent.map(UnixStream::connect).transpose()?;
         thread::Builder::new().name("agent".to_owned()).spawn(move || -> io::Result<()> {
             let (mut client, _) = listener.accept()?;
             loop {
-                let response = respond(&receive(&mut client)?, &mut agent, &certificate, &key)?;
+                let response = respond(&receive(&mut client)?, agent.as_mut(), &listed, &key)?;
                 client.write_all(&string(&response))?;
             }
         })?;
@@ -48,23 +49,43 @@ impl CertificateAgent {
 
 fn respond(
     request: &[u8],
-    agent: &mut UnixStream,
-    certificate: &[u8],
+    agent: Option<&mut UnixStream>,
+    listed: &[u8],
     key: &[u8],
 ) -> io::Result<Vec<u8>> {
     match request.split_first().map(|(kind, body)| (*kind, split_string(body))) {
         Some((REQUEST_IDENTITIES, _)) => {
-            Ok([&[IDENTITIES_ANSWER, 0, 0, 0, 1][..], &string(certificate), &string(b"")].concat())
+            Ok([&[IDENTITIES_ANSWER, 0, 0, 0, 1][..], &string(listed), &string(b"")].concat())
         }
         Some((SIGN_REQUEST, Some((_, rest)))) => {
+            let Some(agent) = agent else { return Ok(vec![FAILURE]) };
             let (data, _) = split_string(rest).ok_or(ErrorKind::InvalidData)?;
             let flags = signature_flags(data).to_be_bytes();
             let request = [&[SIGN_REQUEST][..], &string(key), &string(data), &flags].concat();
             agent.write_all(&string(&request))?;
-            receive(agent)
+            let response = receive(agent)?;
+            Ok(wrap_security_key_signature(&response).unwrap_or(response))
         }
         _ => Ok(vec![FAILURE]),
     }
+}
+
+/// A security key's signature is followed by flags and a counter (OpenSSH's `PROTOCOL.u2f`). libssh2
+/// passes on only the content of the first string, so all three go into one.
+fn wrap_security_key_signature(response: &[u8]) -> Option<Vec<u8>> {
+    let (signature, _) = split_string(response.strip_prefix(&[SIGN_RESPONSE])?)?;
+    let (algorithm, fields) = split_string(signature)?;
+    let wrapped = [string(algorithm), string(fields)].concat();
+    is_security_key(signature).then(|| [vec![SIGN_RESPONSE], string(&wrapped)].concat())
+}
+
+/// The agent's list of keys, unparsed. Unlike libssh2, this does not wait forever for a frozen agent.
+pub(super) fn request_identities(socket: &Path) -> io::Result<Vec<u8>> {
+    let mut agent = UnixStream::connect(socket)?;
+    agent.set_read_timeout(Some(super::AGENT_TIMEOUT))?;
+    agent.set_write_timeout(Some(super::AGENT_TIMEOUT))?;
+    agent.write_all(&string(&[REQUEST_IDENTITIES]))?;
+    receive(&mut agent)
 }
 
 /// Selects the hash of the algorithm that `data` names. With an RSA certificate, libssh2 announces

@@ -1,0 +1,160 @@
+//! All of a command's work on a node shares one login.
+
+use std::{
+    net::{TcpListener, TcpStream},
+    sync::Arc,
+    thread,
+    time::Duration,
+};
+
+use quorate::{
+    cluster::{Login, Member},
+    runtime::{
+        engine::{Connector, connector::ssh::SshConnector},
+        ssh::{Cancel, Host, HostError, prompt::Prompt},
+    },
+};
+use rustix::process::{Signal, kill_process};
+
+use super::{
+    client::{FakePrompter, run, secret},
+    server::{CODE, CONNECTION, LOGIN, PASSWORD, Server},
+};
+
+fn member(server: &Server, user: &str) -> Member {
+    let spec = server.spec(user);
+    let login = Login {
+        user: spec.user,
+        port: spec.port,
+        identity: spec.identity,
+        known_hosts: spec.known_hosts,
+    };
+    Member { name: spec.name, address: "127.0.0.1".parse().unwrap(), login, ssh_host: None }
+}
+
+fn connector(answers: &[&str]) -> (SshConnector, Arc<FakePrompter>) {
+    let prompter = Arc::new(FakePrompter::with_replies(answers.iter().map(|text| secret(text))));
+    // Logins to practice machines ignore the user's ssh configuration.
+    let connector = SshConnector::new(Login::default(), Arc::clone(&prompter) as _, false);
+    (connector.for_practice(true), prompter)
+}
+
+fn host(connector: &SshConnector, member: &Member) -> Box<dyn Host> {
+    connector.connect(member, &Cancel::default()).unwrap().host
+}
+
+fn cut_connections(server: &Server) {
+    for session in server.sessions() {
+        let _ = kill_process(session, Signal::KILL);
+    }
+    server.wait_until_idle();
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn threads_share_one_code_and_each_gets_its_own_data() {
+    let server = Server::with_config("PubkeyAuthentication no\nMaxSessions 50\nRekeyLimit 1M");
+    let (connector, _) = connector(&[PASSWORD, CODE]);
+    let member = member(&server, "erin");
+    let work = |thread: usize| {
+        for round in 0..6 {
+            let text = format!("{thread} {round}\n").repeat(40_000);
+            let output = run(&mut *host(&connector, &member), &format!("printf %s '{text}'"));
+            assert_eq!(output.unwrap().stdout, text);
+        }
+    };
+    thread::scope(|scope| {
+        for thread in 0..5 {
+            scope.spawn(move || work(thread));
+        }
+    });
+    assert_eq!(server.count(LOGIN), 1);
+
+    cut_connections(&server);
+    assert!(connector.non_interactive().connect(&member, &Cancel::default()).is_err());
+    assert_eq!(server.count(CONNECTION), 1, "a login with a code is not repeated unasked");
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_connection_outlives_its_first_user_and_is_replaced_with_the_known_password() {
+    let server = Server::with_config("PubkeyAuthentication no");
+    let (connector, _) = connector(&[PASSWORD, PASSWORD]);
+    let member = member(&server, "alice");
+    let cancel = Cancel::default();
+    let mut first = connector.connect(&member, &cancel).unwrap().host;
+    cancel.cancel();
+    assert_eq!(run(&mut *first, "sleep 1"), Err(HostError::Cancelled));
+
+    for logins in [1, 2] {
+        host(&connector.non_interactive(), &member);
+        assert_eq!(server.count(LOGIN), logins);
+        cut_connections(&server);
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn max_sessions_leads_to_a_second_login() {
+    let server = Server::with_config("MaxSessions 2");
+    let (connector, _) = connector(&[]);
+    let mut hosts = [(); 3].map(|()| host(&connector, &member(&server, "root")));
+    for host in &mut hosts {
+        assert_eq!(run(&mut **host, "echo here").unwrap().stdout, "here\n");
+    }
+    assert_eq!(server.count(LOGIN), 2);
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_tunnel_that_hangs_does_not_fail_another_users_tunnel() {
+    // With its queue full, a listener drops further attempts, as a firewall does.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    rustix::net::listen(&listener, 0).unwrap();
+    let silent = listener.local_addr().unwrap();
+    let _queued = TcpStream::connect(silent).unwrap();
+
+    let server = Server::start();
+    let (connector, _) = connector(&[]);
+    let [mut first, mut second] = [(); 2].map(|()| host(&connector, &member(&server, "root")));
+    assert!(first.dial(silent, Duration::from_millis(100)).is_err());
+    assert!(second.dial(server.address, super::client::TIMEOUT).is_ok());
+    assert_eq!(server.count(LOGIN), 2);
+    assert_eq!(run(&mut *first, "echo here").unwrap().stdout, "here\n");
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_wrong_password_goes_to_one_machine() {
+    let servers = [(); 3].map(|()| Server::with_config("AuthenticationMethods password"));
+    let (connector, prompter) = connector(&["wrong", PASSWORD, PASSWORD]);
+    thread::scope(|scope| {
+        for server in &servers {
+            scope.spawn(|| drop(host(&connector, &member(server, "alice"))));
+        }
+    });
+    assert_eq!(servers.iter().map(|server| server.count("Failed password")).sum::<usize>(), 1);
+    assert_eq!(prompter.prompts().len(), 3);
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_jump_host_has_its_own_password() {
+    let [jump, node] =
+        ["127.0.0.1", "127.0.8.1"].map(|ip| Server::start_at(ip, "AuthenticationMethods password"));
+    let (connector, prompter) = connector(&[PASSWORD; 3]);
+    let connector =
+        connector.with_login(member(&jump, "alice").login).with_jump(Some("127.0.0.1".to_owned()));
+    let mut member = member(&node, "alice");
+    member.address = node.address.ip().to_string().parse().unwrap();
+    host(&connector, &member);
+    let prompts = prompter.prompts();
+    assert!(matches!(
+        prompts[..],
+        [
+            Prompt::Password { is_jump_host: true, .. },
+            Prompt::Password { is_jump_host: false, .. },
+            _
+        ]
+    ));
+}
