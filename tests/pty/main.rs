@@ -172,10 +172,10 @@ fn the_wizard_makes_a_cluster_file() {
     let list = "a=https://198.18.30.32:2380,b=https://198.18.30.33:2380,c=https://198.18.30.342380";
     session.press(&format!("\x1b[200~{list}\x1b[201~"));
     session.wait_for("Enter correct");
-    session.wait_for("✗ no answer within 10 s");
     session.press("\r");
-    session.wait_for("c            198.18.30.34");
-    session.press("\x1b[B\r");
+    session.wait_for("✗ no answer within 10 s");
+    session.wait_for("c      198.18.30.34   ✓");
+    session.press("\r");
     session.wait_for("▸ Create a new CA");
     session.press("\r");
     session.wait_for("What is the cluster for?");

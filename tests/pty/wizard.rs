@@ -400,5 +400,11 @@ fn the_page_names_a_jump_host_that_a_pattern_of_addresses_sets() {
 
     let mut session = home.open_nodes((120, 40));
     session.press("\x1b[200~[etcd]\n7 ansible_host=127.0.9.1\x1b[201~");
-    session.wait_for(&format!("{} (ProxyJump", jump.port()));
+    let port = jump.port().to_string();
+    session.wait_until("the jump host", 1, |screen| {
+        screen
+            .lines()
+            .filter_map(|line| line.split_once("ProxyJump: "))
+            .any(|(_, host)| host.contains(&port))
+    });
 }

@@ -17,6 +17,9 @@ pub(super) fn parse(text: &str) -> Result<Option<MachineList>, String> {
     let (content, comments) = split_comments(text);
     let lines: Vec<_> = content.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     let is_alone = lines.len() == 1;
+    if let [line] = lines.as_slice() {
+        refuse_stray_numbers(line)?;
+    }
     if !lines.iter().all(|line| is_command(line) || is_host_list(line, is_alone)) {
         return Ok(None);
     }
@@ -47,6 +50,17 @@ pub(super) fn parse(text: &str) -> Result<Option<MachineList>, String> {
     }
     builder.skip_addresses(&comments, "in a comment");
     Ok(Some(builder.finish()))
+}
+
+/// In `192.0.2.1 2222` and `192.0.2.1,2,3`, the guess would take a number for the name.
+fn refuse_stray_numbers(line: &str) -> Result<(), String> {
+    let Some((first, rest)) = line.split_once([' ', ',']) else { return Ok(()) };
+    let has_only_numbers = rest.contains(|c: char| c.is_ascii_digit())
+        && rest.chars().all(|c| c.is_ascii_digit() || " ,".contains(c));
+    if has_only_numbers && is_address(Destination::split(first).host) {
+        return Err("Write a port as in 192.0.2.1:2222, and a range as in 192.0.2.1-3.".to_owned());
+    }
+    Ok(())
 }
 
 /// Whether the line has the word `ssh`, or one of its options, where a command would have it.

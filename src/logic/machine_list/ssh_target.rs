@@ -33,7 +33,7 @@ impl SshTarget {
         let arguments =
             if has_quotes { arguments.to_owned() } else { arguments.replace('\\', "\\\\") };
         let words = shlex::split(&arguments).ok_or("A quote is not closed.")?;
-        let mut words = words.iter().map(String::as_str);
+        let mut words = words.iter().map(String::as_str).filter(|word| !is_session_flag(word));
         let mut target = Self::default();
         while let Some(word) = words.next() {
             let (option, attached) = word.split_at_checked(2).unwrap_or((word, ""));
@@ -176,6 +176,12 @@ impl<'a> Destination<'a> {
         let host = if is_address(bare) { bare } else { host };
         Self { user, host, port: port.filter(|port| !port.parse().is_ok_and(is_etcd_port)) }
     }
+}
+
+/// Whether the word has only flags such as `-A` and `-t`, which do not affect the way to the host.
+fn is_session_flag(word: &str) -> bool {
+    word.strip_prefix('-')
+        .is_some_and(|flags| !flags.is_empty() && flags.chars().all(|c| "AaCqTtvXxY".contains(c)))
 }
 
 fn is_etcd_port(port: u16) -> bool {

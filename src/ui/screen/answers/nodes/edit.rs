@@ -27,7 +27,12 @@ impl State {
     /// Accepts the text in a field, where a line or an address can be a list. A mistake stays in
     /// its row, as the row's problem.
     pub(super) fn accept(&mut self, id: RowId, part: Part) {
-        let Some(typed) = self.row(id).map(Row::typed) else { return };
+        let Some(mut typed) = self.row(id).map(Row::typed) else { return };
+        // A name, Tab and an address mean the same as when they are pasted.
+        if typed.address.is_empty() && typed.name.parse::<Address>().is_ok() {
+            typed.address = std::mem::take(&mut typed.name);
+        }
+
         let result = if part == Part::Line && !typed.line.is_empty() {
             machine_list::parse(&typed.line)
                 .map_err(String::from)

@@ -57,5 +57,5 @@ fn about_machine(state: &State, row: &Row) -> Option<Vec<String>> {
 
 fn jump_hosts<'a>(via: impl Iterator<Item = &'a String>) -> Option<String> {
     let hosts = via.unique().join(", ");
-    (!hosts.is_empty()).then(|| format!("Through {hosts} (ProxyJump)."))
+    (!hosts.is_empty()).then(|| format!("ProxyJump: {hosts}"))
 }
