@@ -20,6 +20,7 @@ pub(crate) mod releases;
 pub mod secret;
 pub mod tls;
 pub(crate) mod url;
+pub(crate) mod url_login;
 pub mod version;
 
 use std::path::PathBuf;

@@ -165,6 +165,7 @@ fn snapshot() -> Snapshot {
 fn configurations() -> [Arc<Etcd>; 3] {
     let (mut full, mut uploaded) = (Etcd::default(), Etcd::default());
     full.version = Some(RELEASE);
+    full.source = Source::Mirror("https://jo:secret@mirror.example/etcd".to_owned());
     full.client_ca = Some("client-ca.pem".into());
     full.backup = Some(quorate::cluster::backup::BackupPolicy::default());
     full.settings.insert("snapshot-count".to_owned(), "10000".to_owned());
@@ -368,7 +369,8 @@ fn render_all() -> Scripts {
         .map(|etcd| operations.each_ref().map(|operation| (Arc::clone(&etcd), operation)));
     for (etcd, operation) in cases.into_iter().flatten() {
         let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
-        if etcd.source != Source::Upstream {
+        let is_uploaded = matches!(etcd.source, Source::Folder(_));
+        if is_uploaded {
             files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
         }
         if etcd.client_ca.is_some() {
@@ -383,7 +385,7 @@ fn render_all() -> Scripts {
                 scripts.add_tasks(manual::tasks(step, node, Assistance::Lab, ShellUser("jo")));
             }
         }
-        if etcd.source == Source::Upstream {
+        if !is_uploaded {
             add_changes(&mut scripts, &context(running));
             add_queries(&mut scripts, &context(running));
             add_exports(&mut scripts, &context(fresh), fresh);

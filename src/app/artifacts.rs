@@ -16,6 +16,7 @@ use crate::{
         platform,
         units::{TimeStyle, local_time},
     },
+    cluster::url_login,
     logic::record::Record,
     runtime::history::run_log_reader,
 };
@@ -100,6 +101,13 @@ pub(crate) fn save_plan(
     let plan = folder.join(plan_file_name(plan_id));
     create(&plan, text, ArtifactError::OtherPlan)?;
     Ok(plan)
+}
+
+/// A clause that warns if [`save_plan`] copies a password along with the cluster file.
+pub(crate) fn copy_warning(loaded: &LoadedCluster) -> Option<String> {
+    let copy = artifact_dir(loaded).ok()?.join(CLUSTER_FILE);
+    url_login::commit_warning(copy.display(), &loaded.spec.to_toml())
+        .filter(|_| !same_file(&copy, &loaded.file))
 }
 
 /// Writes the run log, its report and version information to a new directory. The bundle contains

@@ -4,13 +4,11 @@
 //! that move the cursor, write to the clipboard or hide text. This module is pure, and independent
 //! of terminals and hosts.
 
-mod credentials;
 mod encoding;
 
 use itertools::Itertools;
 use serde_json::Value;
 
-pub use self::credentials::without_url_credentials;
 pub(crate) use self::encoding::{decode, is_utf16};
 
 /// The limit for a string in a server response; etcd's strings are far shorter.

@@ -8,7 +8,7 @@ use clap::{
 };
 
 use super::{Cli, help, hint::Hint};
-use crate::app::cluster_file;
+use crate::{app::cluster_file, cluster::url_login};
 
 /// Parses this process's arguments. Exits after printing the help, the version or a mistake.
 pub fn parse() -> Cli {
@@ -43,6 +43,13 @@ fn parse_cluster(error: &clap::Error, mut arguments: Vec<OsString>) -> Option<Cl
 fn with_hint(mut error: clap::Error) -> clap::Error {
     if !error.use_stderr() {
         return error;
+    }
+
+    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand]
+    {
+        if let Some(ContextValue::String(typed)) = error.get(kind) {
+            error.insert(kind, ContextValue::String(url_login::hide_typed(typed)));
+        }
     }
 
     // clap goes by spelling alone: it offers `reset` for `renew`, and `-- -f` for `-f`.

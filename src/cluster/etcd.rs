@@ -1,8 +1,12 @@
 //! The etcd release and settings: the part of the cluster file outside [`Cluster`](super::Cluster).
 
-use std::{collections::BTreeMap, path::PathBuf, str::FromStr};
+use std::{collections::BTreeMap, fmt, path::PathBuf, str::FromStr};
 
-use super::{EtcdVersion, backup::BackupPolicy};
+use super::{
+    EtcdVersion,
+    backup::BackupPolicy,
+    url_login::{self, SplitUrl},
+};
 
 /// The path of a node's client certificate, used when clients have a separate CA.
 pub const CLIENT_CERT: &str = "/etc/etcd/client.pem";
@@ -30,15 +34,35 @@ pub struct Etcd {
 }
 
 /// Where an upstream release comes from.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub enum Source {
     /// etcd's own release page; the nodes download it.
     #[default]
     Upstream,
     /// A mirror; the nodes download from it. The address can contain `{version}` and `{arch}`.
+    /// It can also contain a password, which `Debug` leaves out.
     Mirror(String),
     /// A local folder; quorate uploads the archive to the nodes.
     Folder(PathBuf),
+}
+
+impl Source {
+    pub(crate) fn mirror(&self) -> Option<SplitUrl> {
+        match self {
+            Self::Mirror(url) => Some(SplitUrl::new(url)),
+            Self::Upstream | Self::Folder(_) => None,
+        }
+    }
+}
+
+impl fmt::Debug for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Upstream => f.write_str("Upstream"),
+            Self::Mirror(url) => f.debug_tuple("Mirror").field(&url_login::hide(url)).finish(),
+            Self::Folder(folder) => f.debug_tuple("Folder").field(folder).finish(),
+        }
+    }
 }
 
 impl Etcd {
@@ -67,7 +91,7 @@ pub fn release(text: &str) -> Result<EtcdVersion, ReleaseError> {
     let plain = text.strip_prefix('v').unwrap_or(text);
     match plain.parse::<EtcdVersion>() {
         Ok(version) if version.to_string() == plain => Ok(version),
-        _ => Err(ReleaseError(text.to_owned())),
+        _ => Err(ReleaseError(url_login::hide_typed(text))),
     }
 }
 
@@ -75,7 +99,8 @@ pub fn release(text: &str) -> Result<EtcdVersion, ReleaseError> {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the source {0:?} is not a folder or a web address; use one such as \"releases/\" or \
-     \"https://mirror.example.com/etcd/{{version}}\""
+     \"https://mirror.example.com/etcd/{{version}}\"{hint}",
+    hint = if url_login::is_hidden(.0) { ", and percent-encode the password, such as %23 for #" } else { "" }
 )]
 pub struct SourceError(String);
 
@@ -92,7 +117,7 @@ impl FromStr for Source {
         let without_placeholders = text.replace("{version}", "").replace("{arch}", "");
         let http = text.starts_with("https://") || text.starts_with("http://");
         if !http || !text.chars().all(is_allowed) || without_placeholders.contains(['{', '}']) {
-            return Err(SourceError(text.to_owned()));
+            return Err(SourceError(url_login::hide_unchecked(text)));
         }
         Ok(Self::Mirror(text.to_owned()))
     }

@@ -13,7 +13,7 @@ pub mod shell;
 pub mod syllabus;
 pub mod wizard;
 
-use std::collections::BTreeMap;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -29,7 +29,7 @@ use self::{
     wizard::WizardAnswers,
 };
 use crate::{
-    cluster::{EtcdVersion, MemberId, MemberName},
+    cluster::{EtcdVersion, MemberId, MemberName, url_login},
     event::{RunEvent, Step, TaskId, TaskPlan},
     logic::{findings::Diagnosis, status::Status, steps::OperationKind},
 };
@@ -191,6 +191,21 @@ fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<Det
 }
 
 impl Record {
+    /// The record's line in a log and in `--json`.
+    pub(crate) fn to_json(&self) -> serde_json::Result<String> {
+        serde_json::to_string(self).map(|json| url_login::hide(&json).into_owned())
+    }
+
+    /// Hides the logins in free text, such as a node's output or a setting's value.
+    pub(crate) fn hide_url_logins(&mut self) {
+        if let Ok(json) = serde_json::to_string(self)
+            && let Cow::Owned(hidden) = url_login::hide(&json)
+            && let Ok(record) = serde_json::from_str(&hidden)
+        {
+            *self = record;
+        }
+    }
+
     pub fn new(ms: u64, entry: impl Into<Entry>) -> Self {
         let Entry { event, detail } = entry.into();
         Self { ms, event, detail }

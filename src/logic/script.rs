@@ -2,8 +2,8 @@
 //!
 //! A script consists of `.sh` files and a prelude of quoted variables: see [`ScriptBuilder`].
 //!
-//! A script is shown, logged, exported and run byte for byte. The exception is the content of a
-//! secret file: a placeholder line represents it until the script is sent.
+//! A script is shown, logged, exported and run byte for byte. Secrets are added only when it is
+//! sent: a placeholder line represents a file's content, and a variable represents a mirror's login.
 
 mod builder;
 pub mod excerpt;
@@ -15,7 +15,10 @@ pub mod task_name;
 use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 
 pub use self::{builder::ScriptBuilder, task::Task};
-use crate::cluster::Digest;
+use crate::cluster::{
+    Digest, Secret,
+    url_login::{SplitUrl, UrlLogin},
+};
 
 /// Defines the shell function `logged_in`.
 pub const LOGGED_IN: &str = include_str!("script/logged_in.sh");
@@ -30,6 +33,8 @@ pub struct Script {
     pub text: String,
     /// The file whose content replaces the placeholder.
     pub inline_file: Option<LocalFile>,
+    /// The value of `$mirror_login`.
+    pub mirror_login: Option<UrlLogin>,
     /// A file to upload before the script runs.
     pub upload: Option<Upload>,
     pub relay: Option<Relay>,
@@ -85,6 +90,7 @@ impl Script {
         Self {
             text: text.into(),
             inline_file: None,
+            mirror_login: None,
             upload: None,
             relay: None,
             timeout_secs: DEFAULT_TIMEOUT_SECS,
@@ -115,6 +121,20 @@ impl Script {
     pub fn with_relay(mut self, relay: Relay) -> Self {
         self.relay = Some(relay);
         self
+    }
+
+    #[must_use]
+    pub(crate) fn with_login_of(mut self, url: &SplitUrl) -> Self {
+        self.mirror_login.clone_from(&url.login);
+        self
+    }
+
+    /// The source to send, which begins by assigning `$mirror_login` if it needs that.
+    pub(crate) fn text_with_login(&self) -> Secret {
+        Secret::from(match &self.mirror_login {
+            Some(login) => format!("mirror_login={}\n{}", quote(login.reveal()), self.text),
+            None => self.text.clone(),
+        })
     }
 
     /// Returns the source before and after the placeholder line.

@@ -21,7 +21,7 @@ pub(crate) use self::next_run::NextAction;
 use self::{keys::KeyOffer, next_run::NextRun, reload::reload, services::RunServices};
 use crate::{
     app::{
-        Exit, FailedTo, Result,
+        Exit, FailedTo, Result, artifacts,
         certificates::{ca_key, client_expiry, expiry_warning, new_ca},
         cluster_file::LoadedCluster,
         connector::{for_cluster, network, new_connector},
@@ -270,6 +270,9 @@ fn run_once(
         services: Some(Arc::new(services)),
     };
     let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal")?;
+    if outcome.exit == screen::Exit::Saved {
+        terminal.print_on_exit(artifacts::copy_warning(loaded).map(|clause| clause + "."));
+    }
     if outcome.ended.is_none() {
         stop_run(terminal, &run, outcome.exit)?;
     }

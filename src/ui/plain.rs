@@ -12,7 +12,7 @@ pub(crate) mod wrap;
 use std::io::{self, Write};
 
 use crate::{
-    base::sanitize::without_url_credentials,
+    cluster::url_login,
     event::{Ended, RunEvent, Severity},
     logic::{record::Record, run_view::RunView, status::Status},
 };
@@ -88,13 +88,12 @@ impl<W: Write> Reporter<W> {
         let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
 
         if self.options.json {
-            let json = serde_json::to_string(event)?;
-            writeln!(self.out, "{}", without_url_credentials(&json))?;
+            writeln!(self.out, "{}", event.to_json()?)?;
             return self.out.flush();
         }
 
         for line in self.format(event, begins_change) {
-            writeln!(self.out, "{}", wrap::wrap(&without_url_credentials(&line), self.width))?;
+            writeln!(self.out, "{}", wrap::wrap(&url_login::hide(&line), self.width))?;
         }
         self.out.flush()
     }

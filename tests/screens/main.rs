@@ -39,6 +39,7 @@ mod setup;
 mod sizes;
 mod stops;
 mod terms;
+mod url_logins;
 mod warnings;
 mod welcome;
 mod wizard;

@@ -2,6 +2,7 @@
 
 use std::{
     io::{self, Write},
+    path,
     sync::Arc,
 };
 
@@ -10,7 +11,7 @@ use color_eyre::eyre::Result;
 
 use crate::{
     app::{
-        Exit,
+        Exit, artifacts,
         cluster_file::LoadedCluster,
         connector::ssh_connector,
         keys::{fetch_advice, missing_with},
@@ -23,7 +24,7 @@ use crate::{
         plain_run::load_cluster,
         stream,
     },
-    cluster::{Cluster, Identity, Release},
+    cluster::{Cluster, Identity, Release, url_login},
     logic::{
         findings::{Diagnosis, Key, found, values},
         render::{
@@ -89,7 +90,12 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let cluster = &loaded.cluster;
     let node_files = &files.node_files;
     let text = if args.form == Some(PlanFormat::Sh) {
-        shell_script::as_sh_through(loaded.jump.as_deref(), cluster, node_files, &surveys, basis)
+        let file = path::absolute(&loaded.file)?;
+        let jump = loaded.jump.as_deref();
+        let script =
+            shell_script::as_sh_for_file(&file, jump, cluster, node_files, &surveys, basis);
+        warn(url_login::commit_warning("the script", &script))?;
+        script
     } else {
         let argument = loaded.argument();
         let surveys = assessed.as_ref().map_or(&surveys, |nodes| &nodes.surveys);
@@ -112,6 +118,10 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         writeln!(stream::stderr(), "quorate: {note}")?;
     }
     if args.live { report_preflight(&files.preflight(&loaded, surveys)) } else { Ok(Exit::Success) }
+}
+
+fn warn(warning: Option<String>) -> io::Result<()> {
+    warning.map_or(Ok(()), |warning| writeln!(stream::stderr(), "quorate: {warning}"))
 }
 
 /// Names the first key or certificate whose content the plan cannot show.
@@ -141,6 +151,7 @@ fn save(
     argument: &str,
 ) -> Result<()> {
     let file = files.save(loaded, plan)?;
+    warn(artifacts::copy_warning(loaded))?;
     let message = format!(
         "quorate: saved as {}; to run it: quorate up {argument} --plan {}\n",
         file.display(),
@@ -153,7 +164,9 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
     if args.live {
         return Err(usage_error("a Puppet manifest is for new machines; leave out --live"));
     }
-    stream::stdout().write_all(puppet_manifest(loaded, args.release)?.as_bytes())?;
+    let manifest = puppet_manifest(loaded, args.release)?;
+    warn(url_login::commit_warning("the manifest", &manifest))?;
+    stream::stdout().write_all(manifest.as_bytes())?;
     Ok(Exit::Success)
 }
 
@@ -176,5 +189,5 @@ fn json(cluster: &Cluster, plan: &PlanText<'_>) -> Result<String> {
         "files": plan.files(),
         "steps": plan.steps(),
     });
-    Ok(format!("{}\n", serde_json::to_string_pretty(&value)?))
+    Ok(format!("{}\n", url_login::hide(&serde_json::to_string_pretty(&value)?)))
 }

@@ -131,6 +131,12 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
     if starts {
         options.course = global.chosen_course()?.as_ref().and_then(ChosenCourse::for_new_machines);
     }
+    let mirror = args.options.etcd_source.as_ref().and_then(etcd::Source::mirror);
+    if mirror.is_some_and(|url| url.login.is_some()) {
+        let warning = "quorate: other users can read the password in --etcd-source, in the process \
+                       list and in the machines' cluster.toml; a folder with the release needs none";
+        print_note(global, warning)?;
+    }
     let Some(command) = &args.verb else { return up_with_cluster(global, &options) };
 
     let file = options.dir.join(CLUSTER_FILE);

@@ -6,6 +6,7 @@ use crate::cluster::{
     address::AddressError,
     etcd::{ReleaseError, SourceError},
     name::NameError,
+    url_login,
 };
 
 /// A problem in a cluster file, with its location.
@@ -18,10 +19,10 @@ pub struct FileError {
 
 impl fmt::Display for FileError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.line {
-            Some(line) => write!(f, "line {line}: {}", self.problem),
-            None => write!(f, "{}", self.problem),
+        if let Some(line) = self.line {
+            write!(f, "line {line}: ")?;
         }
+        f.write_str(&url_login::hide(&self.problem.to_string()))
     }
 }
 

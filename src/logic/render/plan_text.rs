@@ -14,7 +14,7 @@ use std::{
 use crate::{
     cluster::{
         Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release,
-        application::Application, kubeadm,
+        application::Application, kubeadm, url_login,
     },
     event::{
         FileChange, Step, TaskPlan,
@@ -279,7 +279,7 @@ impl<'a> PlanText<'a> {
 
     /// Renders the plan for a change ticket, with file diffs and the command that runs it.
     pub fn ticket(&self) -> String {
-        format!(
+        let ticket = format!(
             "{text}\n\
              Changes to files, line by line (+ added, - removed)\n\n\
              {files}\n\
@@ -291,7 +291,8 @@ impl<'a> PlanText<'a> {
             files = files::render(&self.files),
             argument = self.argument,
             number = self.number(),
-        )
+        );
+        url_login::hide(&ticket).into_owned()
     }
 
     /// The steps, each with the tasks of every node, as they are logged.
@@ -329,7 +330,8 @@ impl<'a> PlanText<'a> {
 
     /// Renders the plan. It ends with the member `table` if the cluster is new, or if `is_verbose`.
     pub fn text(&self, table: &str, is_verbose: bool) -> String {
-        self.render(table, if is_verbose { Form::Verbose } else { Form::Brief })
+        let form = if is_verbose { Form::Verbose } else { Form::Brief };
+        url_login::hide(&self.render(table, form)).into_owned()
     }
 
     fn render(&self, table: &str, form: Form) -> String {

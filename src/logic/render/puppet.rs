@@ -48,6 +48,7 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
             ("CLUSTER_ID", &Identity::predict(cluster).cluster),
             ("BASIS", &basis),
             ("COPIES", &nodes.iter().map(files_to_copy).collect::<String>()),
+            ("MIRROR_LOGIN", &nodes.first().and_then(login_to_write).unwrap_or_default()),
             ("MEMBERS", &names.join(", ")),
             // The ordering arrows (`->`) make Puppet skip all resources after one that fails.
             ("RESOURCES", &format!("  {}", declarations.join("  -> "))),
@@ -70,6 +71,17 @@ fn split_shared(mut per_node: Vec<Texts<'_>>) -> (Texts<'_>, Vec<Texts<'_>>) {
 
 fn hash_entries(indent: &str, texts: &Texts<'_>) -> String {
     texts.iter().map(|(key, text)| hash_entry(indent, key, text)).collect()
+}
+
+/// Comment lines that ask for the mirror's login, if it has one.
+fn login_to_write(node: &NodeContext<'_>) -> Option<String> {
+    node.files.etcd.source.mirror()?.login.map(|_| {
+        format!(
+            "#\n# On every machine, write the mirror's USER:PASSWORD, as it is in the URL, to\n\
+             # {}, with mode 0600.\n",
+            resources::MIRROR_LOGIN_FILE
+        )
+    })
 }
 
 /// Comment lines that list the node's keys, and its release archive if that is not downloaded.

@@ -1,14 +1,14 @@
 //! `plan --as sh`: exports the setup as one shell script that needs only `ssh`.
 //!
 //! The script runs the same tasks as the engine. It contains no keys: each is read from its file at
-//! run time and inserted at its placeholder.
+//! run time and inserted at its placeholder. A mirror's login is read from the cluster file.
 
 mod preflight;
 #[cfg(test)]
 mod tests;
 mod verify;
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 use itertools::Itertools;
 
@@ -18,7 +18,7 @@ use crate::{
     event::Step,
     logic::{
         reconcile::tasks,
-        script::{Script, Task, Upload, fill, here_doc, quote, task_name},
+        script::{Script, ScriptBuilder, Task, Upload, fill, here_doc, quote, task_name},
         steps::{NodeContext, NodeFiles, SurveyedNode},
     },
 };
@@ -38,11 +38,12 @@ pub fn as_sh(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     basis: Basis,
 ) -> String {
-    as_sh_through(None, cluster, node_files, surveys, basis)
+    as_sh_for_file(Path::new("cluster.toml"), None, cluster, node_files, surveys, basis)
 }
 
-/// Like [`as_sh`], for a cluster file that may have a `jump` host.
-pub fn as_sh_through(
+/// Like [`as_sh`], for the cluster file at `file`, which may have a `jump` host.
+pub fn as_sh_for_file(
+    file: &Path,
     jump: Option<&str>,
     cluster: &Cluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
@@ -63,12 +64,22 @@ pub fn as_sh_through(
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
     let (first, others): (Vec<_>, Vec<_>) = names.iter().copied().partition(starts_first);
     Script::builder()
-        .include(preamble(cluster, jump, basis, &names) + &step_functions(cluster, &nodes))
+        .include(preamble(cluster, jump, basis, &names))
+        .include(login_function(file, &nodes).unwrap_or_default())
+        .include(step_functions(cluster, &nodes))
         .var("first", first.join(" "))
         .var("others", others.join(" "))
         .var("verifier", names.first().copied().unwrap_or_default())
         .include(RUN_STEPS)
         .into()
+}
+
+/// Defines the shell function `mirror_login`, if the mirror has a login.
+fn login_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
+    let mirror = nodes.first()?.files.etcd.source.mirror().filter(|url| url.login.is_some())?;
+    let (_, address) = mirror.public.split_once("://")?;
+    let variables = Script::builder().var("cluster_file", file.display()).var("mirror", address);
+    Some(variables.include(include_str!("shell_script/mirror_login.sh")))
 }
 
 /// Defines one shell function for each step, which prints that step's script for a node.
@@ -159,6 +170,10 @@ fn print_task(task: &Task) -> String {
     let mut commands = String::new();
     // The part of the task's text that no command prints yet.
     let mut pending = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
+
+    if change.mirror_login.is_some() {
+        commands += "mirror_login || return 1\n";
+    }
 
     if let Some(Upload { file, to }) = &change.upload {
         let folder = to.rsplit_once('/').map_or("/", |(folder, _)| folder);

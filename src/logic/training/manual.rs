@@ -85,8 +85,10 @@ pub fn tasks(
 fn split(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) -> Vec<Task> {
     let record = node.inputs.assignment.as_ref().and_then(|assignment| assignment.restore.as_ref());
     let snapshot = node.inputs.request.operation.snapshot();
-    let is_plain_script =
-        task.command.is_none() && task.change.upload.is_none() && task.change.inline_file.is_none();
+    let is_plain_script = task.command.is_none()
+        && task.change.upload.is_none()
+        && task.change.inline_file.is_none()
+        && task.change.mirror_login.is_none();
 
     match (task.id.step, task.id.name.as_str(), record.zip(snapshot)) {
         (Step::Configure, task_name::SETTINGS, _) => starter::settings(task, node, user),

@@ -621,9 +621,10 @@ impl Coordinator {
         self.update_lock(&entry.event);
 
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let record = Record::new(ms, entry);
-        debug_log::log_event(&record.event);
+        let mut record = Record::new(ms, entry);
         self.state.apply(&record);
+        record.hide_url_logins();
+        debug_log::log_event(&record.event);
         // Without a listener, the run still comes to a safe end.
         let _ = self.events.send(record);
     }

@@ -4,7 +4,7 @@
 
 use std::{
     fs::{self, File},
-    io::{self, Read},
+    io::{self, Read, Write},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::{Mutex, PoisonError},
@@ -15,16 +15,30 @@ use directories::ProjectDirs;
 
 use crate::{
     base::{atomic_file, sanitize},
-    cluster::Digest,
+    cluster::{
+        Digest, Secret,
+        url_login::{self, SplitUrl},
+    },
     logic::{script::LocalFile, steps::install::tarball},
     runtime::ssh::Cancel,
 };
 
-/// Each program with its options, before the URL. It writes to its standard output, because a
-/// confined one, such as the curl snap, has a temporary folder of its own.
-const DOWNLOADERS: [(&str, &[&str]); 2] = [
-    ("curl", &["-fsSLg", "--connect-timeout", "10", "-y", "30", "--max-filesize", "1000000000"]),
-    ("wget", &["-nv", "-t", "1", "-T", "30", "-O", "-"]),
+/// A program that reads the URL from its standard input, where no other user sees the login. It
+/// writes to its standard output, because a confined one, such as the curl snap, has a temporary
+/// folder of its own.
+struct Downloader {
+    program: &'static str,
+    options: &'static str,
+    before_url: &'static str,
+}
+
+const DOWNLOADERS: [Downloader; 2] = [
+    Downloader {
+        program: "curl",
+        options: "-fsSLg --connect-timeout 10 -y 30 --max-filesize 1000000000 -K -",
+        before_url: "url = ",
+    },
+    Downloader { program: "wget", options: "-nv -t 1 -T 30 -O - -i -", before_url: "" },
 ];
 /// The downloaders give up only on silence, so a trickle would never end.
 const TIMEOUT: Duration = Duration::from_mins(30);
@@ -37,15 +51,15 @@ static TURN: Mutex<()> = Mutex::new(());
 ///
 /// # Errors
 /// The reason, as a clause.
-pub(super) fn archive(url: &str, cancel: &Cancel) -> Result<LocalFile, String> {
+pub(super) fn archive(url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile, String> {
     let dirs = ProjectDirs::from("", "", "quorate").ok_or("no home directory found")?;
     archive_in(&dirs.cache_dir().join("releases"), url, cancel)
 }
 
-fn archive_in(cache: &Path, url: &str, cancel: &Cancel) -> Result<LocalFile, String> {
-    let (folder, name) = url.rsplit_once('/').ok_or("the address names no file")?;
+fn archive_in(cache: &Path, url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile, String> {
+    let (folder, name) = url.public.rsplit_once('/').ok_or("the address names no file")?;
     // A source that is down costs all nodes one timeout, side by side.
-    let sums = sanitize::decode(&fetch(&format!("{folder}/SHA256SUMS"), cancel)?);
+    let sums = sanitize::decode(&fetch(&url.with_public(format!("{folder}/SHA256SUMS")), cancel)?);
     let expected = tarball::checksum(&sums, name).and_then(Digest::read);
     let expected = expected.ok_or_else(|| format!("SHA256SUMS does not have {name}"))?;
 
@@ -67,11 +81,11 @@ fn archive_in(cache: &Path, url: &str, cancel: &Cancel) -> Result<LocalFile, Str
     Ok(LocalFile { path, name: name.to_owned(), bytes, digest: expected })
 }
 
-fn fetch(url: &str, cancel: &Cancel) -> Result<Vec<u8>, String> {
+fn fetch(url: &SplitUrl, cancel: &Cancel) -> Result<Vec<u8>, String> {
     fetch_within(TIMEOUT, url, cancel)
 }
 
-fn fetch_within(timeout: Duration, url: &str, cancel: &Cancel) -> Result<Vec<u8>, String> {
+fn fetch_within(timeout: Duration, url: &SplitUrl, cancel: &Cancel) -> Result<Vec<u8>, String> {
     let started_at = Instant::now();
     let describe = |error: io::Error| error.to_string();
     let folder = tempfile::tempdir().map_err(describe)?;
@@ -108,14 +122,22 @@ fn read_error(child: &mut Child) -> io::Result<Option<String>> {
 
     let mut lines = errors.split(|byte| *byte == b'\n').map(sanitize::line);
     // wget first prints the URL, with a colon.
-    Ok(lines.find(|line| !line.is_empty() && !line.ends_with(':')))
+    let error = lines.find(|line| !line.is_empty() && !line.ends_with(':'));
+    Ok(error.map(|line| url_login::hide(&line).into_owned()))
 }
 
-fn start_downloader(url: &str, output: &File) -> Option<Child> {
-    DOWNLOADERS.iter().find_map(|(program, options)| {
+fn start_downloader(url: &SplitUrl, output: &File) -> Option<Child> {
+    DOWNLOADERS.iter().find_map(|Downloader { program, options, before_url }| {
         let mut command = Command::new(program);
-        command.args(*options).arg(url).stdout(output.try_clone().ok()?);
-        command.stdin(Stdio::null()).stderr(Stdio::piped()).spawn().ok()
+        command.args(options.split(' ')).stdout(output.try_clone().ok()?);
+        let mut child = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
+
+        let line = Secret::new([before_url.as_bytes(), url.to_secret().reveal(), b"\n"].concat());
+        if let Some(mut input) = child.stdin.take() {
+            // A downloader that has ended already reports its own error.
+            let _ = input.write_all(line.reveal());
+        }
+        Some(child)
     })
 }
 
@@ -128,7 +150,7 @@ mod tests {
         let source = tempfile::tempdir().unwrap();
         let cache = tempfile::tempdir().unwrap();
         let archive = source.path().join("etcd.tar.gz");
-        let url = format!("file://{}", archive.display());
+        let url = SplitUrl::new(&format!("file://{}", archive.display()));
         let get = || archive_in(cache.path(), &url, &Cancel::default());
 
         assert!(get().unwrap_err().contains("SHA256SUMS"));
@@ -152,7 +174,8 @@ mod tests {
     fn a_download_that_does_not_finish_times_out() {
         let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}/etcd.tar.gz", silent.local_addr().unwrap());
-        let error = fetch_within(Duration::ZERO, &url, &Cancel::default()).unwrap_err();
+        let error =
+            fetch_within(Duration::ZERO, &SplitUrl::new(&url), &Cancel::default()).unwrap_err();
         assert_eq!(error, "the download was not finished after 0 s");
     }
 }

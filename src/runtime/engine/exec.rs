@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use crate::{
+    cluster::url_login,
     logic::{script::Script, steps},
     runtime::ssh::{Call, Host, HostError, ScriptOutput},
 };
@@ -36,7 +37,7 @@ pub(super) fn run_all(
 pub(super) fn output_lines(output: &ScriptOutput) -> Vec<String> {
     let is_output = |line: &&str| steps::install::parse_progress(line).is_none();
     let all = output.stdout.lines().filter(is_output).chain(output.stderr.lines());
-    all.map(str::to_owned).collect()
+    all.map(|line| url_login::hide(line).into_owned()).collect()
 }
 
 pub(super) fn elapsed_micros(since: Instant) -> u64 {

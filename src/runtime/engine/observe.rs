@@ -37,7 +37,7 @@ use crate::{
         },
         training::manual::{self, Assistance, ShellUser},
     },
-    runtime::ssh::{Cancel, Host, HostError, ScriptOutput},
+    runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput},
 };
 
 /// Surveys a node and queries its etcd. Returns `Ok(Err(_))` if the survey's output is malformed.
@@ -132,7 +132,9 @@ pub(super) fn check_release_download(
     let Some(script) = tarball::trial_download(cluster, member, facts, inputs) else {
         return Ok(());
     };
-    let answers = host.run(&[root_call(&script)], &mut |_, _, _| {})?;
+    let text = script.text_with_login();
+    let call = Call { script: text.reveal(), ..root_call(&script) };
+    let answers = host.run(&[call], &mut |_, _, _| {})?;
     let Some(answer) = answers.first() else { return Ok(()) };
 
     let needs_upload = matches!(answer.status, CANNOT_DOWNLOAD | CAN_INSTALL_CA_BUNDLE);

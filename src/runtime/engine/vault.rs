@@ -420,7 +420,7 @@ impl Vault {
                 }
                 Secret::new(bytes)
             }
-            _ => Secret::new(script.text.clone().into_bytes()),
+            _ => script.text_with_login(),
         }
     }
 }

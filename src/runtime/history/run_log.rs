@@ -13,7 +13,6 @@ use std::{
 
 use super::paths::state_dir;
 use crate::{
-    base::sanitize::without_url_credentials,
     cluster::ClusterName,
     event::RunEvent,
     logic::record::{Entry, Record},
@@ -137,8 +136,7 @@ impl RunLog {
     }
 
     fn append(&mut self, record: &Record) -> io::Result<()> {
-        let json = serde_json::to_string(record)?;
-        let line = without_url_credentials(&json);
+        let line = record.to_json()?;
         self.out.write_all(line.as_bytes())?;
         self.out.write_all(b"\n")?;
         self.bytes += u64::try_from(line.len()).unwrap_or(u64::MAX).saturating_add(1);

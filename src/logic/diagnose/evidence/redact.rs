@@ -2,6 +2,8 @@
 
 use itertools::Itertools;
 
+use crate::cluster::url_login;
+
 pub(super) const HIDDEN: &str = "…";
 const GO_SETTINGS: [&str; 4] = ["GOMAXPROCS", "GOMEMLIMIT", "GOGC", "GODEBUG"];
 
@@ -21,10 +23,7 @@ pub(super) fn variable(name: &str, value: &str) -> String {
         return HIDDEN.to_owned();
     }
 
-    match value.rsplit_once('@') {
-        Some((_, host)) => format!("{HIDDEN}@{host}"),
-        None => value.to_owned(),
-    }
+    url_login::hide_unchecked(value)
 }
 
 /// Hides credentials, and the arguments of commands.

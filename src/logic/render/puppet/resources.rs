@@ -23,6 +23,9 @@ use crate::{
     },
 };
 
+/// Where the user puts a mirror's login. Puppet passes each script on a command line.
+pub(super) const MIRROR_LOGIN_FILE: &str = "/root/etcd-mirror-login";
+
 pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     let mut resources = vec![
         preflight(node),
@@ -156,8 +159,12 @@ fn open_firewall(open: &Task, node: &NodeContext<'_>) -> Resource {
 }
 
 fn task(task: &Task) -> Resource {
+    let read_login = format!("mirror_login=$(cat {MIRROR_LOGIN_FILE}) || exit 1\n");
+    let command = Script::builder()
+        .include_if(task.change.mirror_login.is_some(), read_login)
+        .include(&task.change.text);
     Resource::new("exec", &task.title)
-        .with_text("command", &task.id.to_string(), &task.change.text)
+        .with_text("command", &task.id.to_string(), &String::from(command))
         .with_text("unless", &format!("{} probe", task.id), &task.probe.text)
 }
 

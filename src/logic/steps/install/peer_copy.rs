@@ -10,7 +10,7 @@ use std::path::PathBuf;
 
 pub use self::tasks::{copy_file, receive_packages, send_packages};
 use crate::{
-    cluster::{Digest, MemberName},
+    cluster::{Digest, MemberName, url_login},
     event::Remedy,
     logic::script::{LocalFile, Script},
 };
@@ -179,27 +179,10 @@ impl PeerCopy {
     }
 }
 
-/// Ends the user name and password in a URL (RFC 3986), and in a proxy's address without a scheme.
-const LOGIN_END: char = '@';
-
-/// Whether a line of apt's configuration has a proxy's login, redacted or not.
-pub fn has_credentials(line: &str) -> bool {
-    line.contains(LOGIN_END)
-}
-
 /// Hides the user name and password in each proxy URL of a line.
-pub fn redact_credentials(line: &str) -> String {
+fn redact_credentials(line: &str) -> String {
     let is_delimiter = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ';');
-    line.split_inclusive(is_delimiter)
-        .map(|word| match word.rsplit_once(LOGIN_END) {
-            None => word.to_owned(),
-            Some((before, after)) => {
-                let scheme = before.split_once("://").map_or("", |(scheme, _)| scheme);
-                let slashes = if scheme.is_empty() { "" } else { "://" };
-                format!("{scheme}{slashes}…{LOGIN_END}{after}")
-            }
-        })
-        .collect()
+    line.split_inclusive(is_delimiter).map(url_login::hide_unchecked).collect()
 }
 
 #[cfg(test)]

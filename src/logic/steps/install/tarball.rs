@@ -10,7 +10,7 @@ use std::time::Duration;
 pub use self::findings::findings;
 use super::{apt, drop_in};
 use crate::{
-    cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
+    cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source, url_login::SplitUrl},
     event::Step,
     logic::{
         script::{
@@ -79,7 +79,7 @@ pub fn executable(node: &NodeContext<'_>) -> String {
 }
 
 /// The archive's download URL, or `None` if quorate uploads the archive.
-fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
+fn url(etcd: &Etcd, version: EtcdVersion) -> Option<SplitUrl> {
     match &etcd.source {
         Source::Folder(_) => None,
         Source::Upstream => Some(scripts::url(scripts::UPSTREAM_URL, version)),
@@ -110,9 +110,10 @@ pub fn missing_archive(
     cluster: &Cluster,
     facts: &Facts,
     inputs: &NodeInputs,
-) -> Option<(EtcdVersion, String)> {
+) -> Option<(EtcdVersion, SplitUrl)> {
     let version = missing_release(cluster, facts, inputs)?;
-    Some((version, url(&inputs.etcd, version)?.replace("{arch}", architecture(facts)?)))
+    let url = url(&inputs.etcd, version)?;
+    Some((version, url.with_public(url.public.replace("{arch}", architecture(facts)?))))
 }
 
 /// Upstream's name for the node's architecture. A node that was not surveyed counts as x86-64.
@@ -134,10 +135,11 @@ pub fn trial_download(
     let version = missing_release(cluster, facts, inputs).filter(|v| copied != Some(*v))?;
 
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
-    let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
+    let url = url(&inputs.etcd, version)?;
+    let text = scripts::trial(&url, version, check_archive);
     let variables =
         Script::builder().flag("keeps_ca_bundle", !facts.obstacles.can_install_packages());
-    Some(variables.include(text).build().with_timeout(Duration::from_mins(2)))
+    Some(variables.include(text).build().with_login_of(&url).with_timeout(Duration::from_mins(2)))
 }
 
 /// Installs the release and everything that the package would provide: user, binaries and unit.
@@ -172,11 +174,11 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     let has_archive = local_archive(node, version).is_some();
     let url = if has_archive { None } else { url(&node.files.etcd, version) };
     let mut tasks = Vec::new();
-    let is_https = url.as_ref().is_some_and(|url| url.starts_with("https:"));
+    let is_https = url.as_ref().is_some_and(|url| url.public.starts_with("https:"));
     if is_https && node.facts.obstacles.can_install_packages() {
         tasks.push(install_ca_bundle(version));
     }
-    tasks.push(unpack(node, version, url.as_deref()));
+    tasks.push(unpack(node, version, url.as_ref()));
     tasks
 }
 
@@ -234,14 +236,14 @@ pub(crate) fn create_user() -> Task {
         .with_caption("useradd --system etcd")
 }
 
-fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
+fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&SplitUrl>) -> Task {
     let dir = format!("{RELEASES_DIR}/{version}");
     let probe = format!(
         "{{ [ -x {dir}/etcd ] && [ -x {dir}/etcdctl ]; }} || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
     );
 
     let change = if let Some(url) = url {
-        Script::new(scripts::install_from_url(url, version))
+        Script::new(scripts::install_from_url(url, version)).with_login_of(url)
     } else if let Some(file) = local_archive(node, version) {
         let to = format!("{STAGING_DIR}/{}", file.name);
         Script::new(scripts::install_from_upload(&to, &file.digest, version))

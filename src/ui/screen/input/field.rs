@@ -5,7 +5,7 @@ use std::{fmt, mem::take};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use tui_input::{Input, InputRequest};
 
-use crate::cluster::Secret;
+use crate::cluster::{Secret, url_login};
 
 #[derive(Clone, Default)]
 pub struct Field {
@@ -84,7 +84,7 @@ impl Field {
     pub fn display(&self) -> String {
         match self.content {
             Content::Secret => "•".repeat(self.input.value().chars().count()),
-            Content::Text | Content::Path => self.input.value().to_owned(),
+            Content::Text | Content::Path => url_login::mask_typed(self.input.value()),
         }
     }
 
@@ -142,7 +142,7 @@ impl Field {
 
 impl fmt::Debug for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = if self.content == Content::Secret { "…" } else { self.input.value() };
+        let text = if self.content == Content::Secret { "…" } else { &self.display() };
         write!(f, "Field({text:?})")
     }
 }

@@ -3,7 +3,7 @@
 use strum::VariantArray;
 
 use crate::{
-    base::sanitize::without_url_credentials,
+    cluster::url_login::SplitUrl,
     event::RunEvent,
     logic::{
         machine_list,
@@ -27,9 +27,9 @@ use crate::{
 pub fn entries(cx: &Context) -> Vec<Entry> {
     let nodes = logged_nodes(cx);
     let mut etcd = Draft::capture(cx, 0).etcd;
-    // A mirror's URL can have a password.
+    // A draft marks where a mirror's login was, and a replay must not ask for it.
     for answer in etcd.values_mut() {
-        *answer = without_url_credentials(answer).into_owned();
+        *answer = SplitUrl::new(answer).public;
     }
 
     let answers = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };

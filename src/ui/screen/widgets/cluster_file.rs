@@ -6,6 +6,7 @@ use ratatui::{
 };
 
 use super::{header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use crate::cluster::url_login;
 
 const COLUMN_GAP: usize = 3;
 const NUMBER_WIDTH: usize = 4;
@@ -84,7 +85,8 @@ fn numbered_rows(file: &str, width: usize) -> Vec<NumberedRow> {
     let mut rows = Vec::new();
     for (line_number, line) in (1..).zip(file.lines()) {
         let is_comment = line.starts_with('#');
-        for (index, text) in text::wrap_code(line, width).into_iter().enumerate() {
+        let line = url_login::hide_typed(line);
+        for (index, text) in text::wrap_code(&line, width).into_iter().enumerate() {
             rows.push(NumberedRow { line_number, starts_line: index == 0, is_comment, text });
         }
     }

@@ -10,9 +10,8 @@ use ratatui::{
 use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     app::confirmation::{Confirmation, Question, instruction, reset_warning_for},
-    cluster::MemberName,
+    cluster::{MemberName, url_login},
     event::{Remedy, Step, words::list},
-    logic::steps::install::peer_copy,
     runtime::ssh::{
         host_keys::fingerprint_command,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
@@ -264,7 +263,7 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
         paragraphs.push(format!("… and {} more lines", content.len() - MAX_FILE_LINES));
     }
 
-    if lines.iter().any(|line| peer_copy::has_credentials(line)) {
+    if lines.iter().any(|line| url_login::is_hidden(line)) {
         paragraphs.push("It also contains a login, which is copied but never shown.".to_owned());
     }
     paragraphs.push(format!("Nothing else changes on {node}."));

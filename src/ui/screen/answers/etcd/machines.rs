@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use super::{cluster, purpose, version};
 pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
-    cluster::{Address, Cluster, EtcdVersion, Identity, MemberName, kubeadm},
+    cluster::{
+        Address, Cluster, Etcd, EtcdVersion, Identity, MemberName, etcd::Source, kubeadm, url_login,
+    },
     event::{Severity, observation::room, words::count},
     logic::{
         findings::Diagnosis,
@@ -146,6 +148,9 @@ pub fn warnings(cx: &Context) -> Vec<String> {
     let state = &cx.answers.etcd;
 
     let mut warnings = Vec::new();
+    if let Ok(Etcd { source: Source::Mirror(url), .. }) = state.etcd() {
+        warnings.extend(url_login::commit_warning("cluster.toml", &url).map(|clause| clause + "."));
+    }
     if let Ok(release) = version::release(state)
         && let Some(version) = release.or_else(|| package_version(cx))
         && purpose::is_for_kubeadm(state)

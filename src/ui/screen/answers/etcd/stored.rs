@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Purpose, Setting, State, version};
 use crate::{
-    cluster::{backup::BackupPolicy, releases},
+    cluster::{backup::BackupPolicy, releases, url_login},
     logic::spec::Application,
 };
 
@@ -53,7 +53,7 @@ impl State {
                 _ => self.text(setting),
             };
             if setting.implied().as_deref() != Some(text) {
-                stored.insert(setting.keys().0.to_owned(), text.to_owned());
+                stored.insert(setting.keys().0.to_owned(), url_login::hide_typed(text));
             }
         }
         if self.purpose != implied_purpose(&stored) {
@@ -95,6 +95,14 @@ fn implied_purpose(stored: &BTreeMap<String, String>) -> Purpose {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_older_draft_opens_with_its_mirrors_login() {
+        let url = "https://jo:secret@m.example";
+        let mut state = State::default();
+        state.restore(&[("source".to_owned(), url.to_owned())].into());
+        assert_eq!(version::source(&state), Ok(url.parse().unwrap()));
+    }
 
     #[test]
     fn every_purpose_is_restored_with_every_version_and_schedule() {

@@ -2,7 +2,7 @@
 
 use super::{Setting, State, machines};
 use crate::{
-    cluster::{self, Etcd, EtcdVersion, etcd::Source, kubeadm},
+    cluster::{self, Etcd, EtcdVersion, etcd::Source, kubeadm, url_login},
     ui::screen::{Context, PageId},
 };
 
@@ -22,6 +22,9 @@ pub(crate) fn release(state: &State) -> Result<Option<EtcdVersion>, String> {
 pub(crate) fn source(state: &State) -> Result<Source, String> {
     match state.text(Setting::Source) {
         "" => Ok(Source::Upstream),
+        text if url_login::is_hidden(text) => {
+            Err("The mirror's login was not saved. Type it again in place of the dots.".to_owned())
+        }
         text => text.parse().map_err(|error| format!("{error}.")),
     }
 }

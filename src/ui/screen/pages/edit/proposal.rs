@@ -13,7 +13,7 @@ use super::{
 use crate::{
     app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
-    cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit},
+    cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit, url_login},
     event::words::capitalize,
     logic::{machine_list::Machine, spec::Spec, steps::Request},
     ui::screen::{
@@ -77,7 +77,7 @@ fn setting_help(file: &ClusterFile) -> String {
     }
 
     let list = settings.iter().map(|(flag, value)| format!("{flag} = {value}")).join(", ");
-    format!("{help} The file has {list}.")
+    format!("{help} The file has {}.", url_login::hide(&list))
 }
 
 /// Turns the answers into an edit of the cluster file.
@@ -169,7 +169,9 @@ pub(super) fn outcome(jobs: &[EditJob], cx: &Context) -> Option<String> {
 
 pub(super) fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
     let old = warnings(before)?;
-    let new = warnings(after)?;
+    let mut new = warnings(after)?;
+    let mut added = after.lines().filter(|line| !before.contains(line));
+    new.extend(added.find_map(|line| url_login::commit_warning("the cluster file", line)));
     Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
 }
 

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     app::edits::EditJob,
+    cluster::url_login,
     ui::screen::{
         Context,
         edits::EditKind,
@@ -128,7 +129,8 @@ fn diff_lines(
             ChangeTag::Delete => ('-', theme.bad),
             ChangeTag::Equal => (' ', theme.dim),
         };
-        let content = change.value().trim_end().replace(char::is_control, " ");
+        let content =
+            url_login::hide_typed(change.value()).trim_end().replace(char::is_control, " ");
         if margin == 0 && content.is_empty() {
             continue;
         }

@@ -3,8 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
-    base::sanitize::without_url_credentials,
-    cluster::{etcd::Source, kubeadm},
+    cluster::{etcd::Source, kubeadm, url_login},
     logic::{connect::profile::Profile, training::lesson::Block},
     ui::screen::{
         Context, Overlay,
@@ -94,7 +93,7 @@ fn describe_version(cx: &Context) -> (String, String) {
 
     let origin = match version::source(state) {
         Ok(Source::Upstream) => "its release page".into(),
-        _ => without_url_credentials(state.text(Setting::Source)),
+        _ => url_login::hide_typed(state.text(Setting::Source)),
     };
     (state.text(Setting::Version).to_owned(), format!(", from {origin}"))
 }

@@ -15,6 +15,13 @@ const VERSION: EtcdVersion = EtcdVersion::new(3, 6, 17);
 
 /// Serves the files over HTTP until the test ends, and returns the base URL.
 fn serve(files: BTreeMap<String, Vec<u8>>) -> String {
+    serve_to(None, files)
+}
+
+/// Like [`serve`], but only to a client that sends `login`.
+fn serve_to(login: Option<&str>, files: BTreeMap<String, Vec<u8>>) -> String {
+    let encoded = login.map(|login| openssl::base64::encode_block(login.as_bytes()));
+    let required = encoded.map(|login| format!("Authorization: Basic {login}"));
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {
@@ -22,9 +29,13 @@ fn serve(files: BTreeMap<String, Vec<u8>>) -> String {
             let mut stream = stream.unwrap();
             let mut lines = BufReader::new(stream.try_clone().unwrap()).lines();
             let request = lines.next().unwrap().unwrap();
-            while lines.next().is_some_and(|line| line.is_ok_and(|line| !line.is_empty())) {}
+            let headers: Vec<_> =
+                lines.map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
             let name = request.split(' ').nth(1).unwrap().trim_start_matches('/');
             let (status, body) = match files.get(name) {
+                _ if required.as_ref().is_some_and(|header| !headers.contains(header)) => {
+                    ("401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"etcd\"", &[][..])
+                }
                 Some(body) => ("200 OK", body.as_slice()),
                 None if name.starts_with("signed/") => ("403 Forbidden", &[][..]),
                 None => ("404 Not Found", &[][..]),
@@ -134,7 +145,7 @@ fn only_an_old_apt_falls_back_to_curl_after_a_denial() {
     for (apt, succeeds) in [("2.6.1", false), ("2.0.10", true)] {
         let mocks = format!(
             "cd {}; printf '#!/bin/sh\\necho {apt}\\n' >dpkg-query; chmod 755 dpkg-query; PATH=$PWD:$PATH\n\
-             curl() {{ cat \"${{6##*/}}\"; }}\n",
+             curl() {{ read -r line; cat \"${{line##*/}}\"; }}\n",
             dir.path().display()
         );
         for script in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {
@@ -169,12 +180,45 @@ fn without_apt_curl_or_wget_downloads_and_a_node_with_neither_says_so() {
 }
 
 #[test]
+fn every_downloader_sends_the_login_that_the_script_does_not_show() {
+    let archive = fake_archive("etcd Version: 3.6.17");
+    let sums = format!("{}  {}\n", Digest::of(&archive), name()).into_bytes();
+    let files = BTreeMap::from([("SHA256SUMS".to_owned(), sums), (name(), archive)]);
+    let logins = [
+        ("jo%40lab:sesame%2f%23%C3%BC:!&%5B", "jo@lab:sesame/#ü:![", false),
+        ("jo%40lab:sesame%2f%23%C3%BC:!&%5B", "jo@lab:sesame/#ü:!&[", true),
+        ("jo:sesame%2541", "jo:sesame%41", true),
+        ("jo:open%20sesame", "jo:open sesame", true),
+        ("jo:open/?@sesame", "jo:open/?@sesame", true),
+        ("sesame:", "sesame:", true),
+    ];
+    let downloaders = [("/usr/lib/apt/", "wget"), ("/none/", "wget"), ("/none/", "curl")];
+
+    for ((typed, required, succeeds), (apt, missing)) in itertools::iproduct!(logins, downloaders) {
+        let source = serve_to(Some(required), files.clone());
+        let url = url(&source.replace("://", &format!("://{typed}@")), VERSION);
+        let mocks = format!("command() {{ case $2 in {missing}|restorecon) false ;; esac; }}\n");
+        for text in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {
+            let script = Script::new(mocks.clone() + &text.replace("/usr/lib/apt/", apt));
+            let sent = script.with_login_of(&url).text_with_login();
+            let dir = tempfile::tempdir().unwrap();
+            let root = dir.path().join("etcd");
+            let (passed, output) = run(str::from_utf8(sent.reveal()).unwrap(), &root);
+
+            let case = format!("{typed} with {apt}, without {missing}: {output}");
+            assert_eq!((passed, output.contains(": 401")), (succeeds, !succeeds), "{case}");
+            assert!(!(text + &output).contains("sesame") && !root.join(".new").exists(), "{case}");
+        }
+    }
+}
+
+#[test]
 fn a_source_is_a_folder_or_names_the_archive() {
     for (source, expected) in [
         ("https://m/etcd/v{version}/", "https://m/etcd/v3.6.17/etcd-v3.6.17-linux-{arch}.tar.gz"),
         ("https://m", "https://m/etcd-v3.6.17-linux-{arch}.tar.gz"),
         ("http://m/{arch}/{version}.tar.gz", "http://m/{arch}/3.6.17.tar.gz"),
     ] {
-        assert_eq!(url(source, VERSION), expected);
+        assert_eq!(url(source, VERSION).public, expected);
     }
 }

@@ -10,7 +10,8 @@ fetch_with_apt() {
   said=$(
     ulimit -f 2097152
     exec timeout 20 "$apt_helper" -o APT::Sandbox::User=root -o Acquire::Retries=0 \
-      -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10 download-file "$1" "$2" 2>&1 >/dev/null
+      -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10 \
+      ${apt_logins:+-o "Dir::Etc::netrc=$apt_logins"} download-file "$1" "$2" 2>&1 >/dev/null
   ) && return
   [ $? != 124 ] || { said="cannot download $1: no answer"; return 124; }
   retry_without_apt "$1" "$2"
@@ -29,4 +30,5 @@ if [ "${url%%:*}" = https ] && [ -z "${keeps_ca_bundle:-}" ] && [ ! -s /etc/ssl/
   fi
   exit "$cannot_download"
 fi
+[ -z "$apt_logins" ] || write_apt_logins
 fetch_checksum
