@@ -14,6 +14,7 @@ use super::{
     launch::open_vault,
 };
 use crate::{
+    cluster::{Cluster, Member, url_login},
     event::words::{count, number},
     runtime::{
         engine::{connector::ssh::SshConnector, status::StatusReader},
@@ -83,6 +84,9 @@ impl PendingImport {
             keys => Some(format!("{} private keys from the members", number(keys.len()))),
         };
 
+        let file = self.found.text();
+        let warning = url_login::commit_warning(CLUSTER_FILE, &file).map(|clause| clause + ".");
+
         FoundCluster {
             headline: format!(
                 "Found etcd{version} with {}, cluster ID {}: {}.",
@@ -90,8 +94,8 @@ impl PendingImport {
                 running.cluster,
                 members.join(", ")
             ),
-            notes: notes.clone(),
-            file: self.found.text(),
+            notes: notes.iter().cloned().chain(warning).collect(),
+            file: url_login::hide(&file).into_owned(),
             key_question: keys.map(|keys| {
                 format!(
                     "`status` and the cluster page need {keys}. Anyone with a key can read and write \
@@ -108,7 +112,8 @@ impl PendingImport {
         known::remember(&loaded.cluster.name, &self.file)?;
 
         let status_problem = if keys::can_connect(&loaded, &keys::missing(&loaded)) {
-            status_problem(&loaded, ssh)?.map(|why| format!("`status` gets no answer ({why})"))
+            status_problem(&loaded, &self.found.cluster.members, ssh)?
+                .map(|why| format!("`status` gets no answer ({why})"))
         } else {
             Some(format!(
                 "`quorate status {} --copy-keys` copies the keys later",
@@ -120,9 +125,10 @@ impl PendingImport {
             Some(problem) => format!("`backup` works; {problem}."),
         };
 
+        let sentences = [self.describe_changes(&loaded.argument()), works];
         Ok(SavedCluster {
             file: self.file.clone(),
-            verdict: format!("{} {works}", self.describe_changes(&loaded.argument())),
+            verdict: sentences.into_iter().chain(self.found.user_advice()).join(" "),
             can_open: status_problem.is_none(),
         })
     }
@@ -141,12 +147,17 @@ impl PendingImport {
     }
 }
 
-/// Asks the members as `status` does. Returns the first error if none answers.
-fn status_problem(loaded: &LoadedCluster, ssh: &SshConnector) -> Result<Option<String>> {
+/// Asks the `members` as `status` does, with the logins that have found them. Returns the first
+/// error if none answers.
+fn status_problem(
+    loaded: &LoadedCluster,
+    members: &[Member],
+    ssh: &SshConnector,
+) -> Result<Option<String>> {
     let ssh = ssh.with_login(loaded.cluster.login.clone()).non_interactive();
     let network = ssh.network().clone();
     let reader = StatusReader::new(
-        Arc::clone(&loaded.cluster),
+        Arc::new(Cluster { members: members.to_vec(), ..Cluster::clone(&loaded.cluster) }),
         open_vault(loaded)?,
         network,
         Some(Arc::new(ssh)),

@@ -11,7 +11,8 @@ use super::{
 };
 use crate::{
     cluster::{
-        Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, MemberName, TlsPaths, Token,
+        Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, Member, MemberName, TlsPaths,
+        Token,
         file::{self, flag_name},
     },
     event::observation::KnownMember,
@@ -201,9 +202,27 @@ impl Discovery {
     pub(crate) fn text(&self) -> String {
         let jump = self.jump.clone();
         let extra_names = self.extra_names.clone();
-        let spec = Spec::new(self.cluster.clone(), self.etcd.clone());
+        // The file is for the whole team, and nobody has typed these users.
+        let mut cluster = self.cluster.clone();
+        for member in &mut cluster.members {
+            member.login.user = None;
+        }
+
+        let spec = Spec::new(cluster, self.etcd.clone());
         Spec { extra_names, jump, client_addresses: self.client_addresses.clone(), ..spec }
             .to_toml()
+    }
+
+    /// A sentence on the members that were reached as the first machine's user, which ssh would not
+    /// choose for them.
+    pub(crate) fn user_advice(&self) -> Option<String> {
+        let members = self.cluster.members.iter().filter(|member| member.login.user.is_some());
+        let user = members.clone().next()?.login.user.as_ref()?;
+        let hosts = members.map(Member::host).collect::<Vec<_>>().join(" ");
+        Some(format!(
+            "Before the next login, add `Host {hosts}` with `User {user}` to your SSH config, or \
+             `user = \"{user}\"` under [ssh] if everyone uses it."
+        ))
     }
 
     /// The values come from the nodes, so the file's own parser has to accept them.

@@ -34,7 +34,7 @@ use crate::{
         },
         ssh::{
             Cancel, Host,
-            ssh_config::{Settings, expand_tilde},
+            ssh_config::{Settings, UserSource, expand_tilde},
         },
     },
 };
@@ -156,7 +156,10 @@ fn to_member(
     };
 
     // The first host's entry in ssh's configuration does not apply to the others' addresses.
-    let needs_user = ssh_host.is_none() && entry.login.user.is_none();
+    let needs_user = ssh_host.is_none()
+        && entry.login.user.is_none()
+        && Settings::for_host(&address.to_string(), None, entry.login.port)
+            .is_ok_and(|own| own.user_source == UserSource::LocalUser && own.user != user);
     let login = if needs_user { Login::of(user).unwrap_or_default() } else { Login::default() };
     Ok(Member { name, address, login, ssh_host })
 }
