@@ -81,6 +81,7 @@ mod safety {
     pub(crate) mod foreign;
     pub(crate) mod hostile;
     pub(crate) mod locking;
+    pub(crate) mod markers;
     pub(crate) mod node;
     pub(crate) mod power_cut;
     pub(crate) mod refusal;

@@ -347,6 +347,7 @@ fn setup() -> Vec<Test> {
         kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(3).gate(),
         kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
         puppet::the_manifest_sets_up_the_package_and_never_resets_a_member => with_puppet(3),
+        puppet::the_manifest_reads_a_mirrors_login_from_the_node => with_puppet(3),
         puppet::the_manifest_sets_up_a_release => with_puppet(3),
         release::a_release_replaces_a_freshly_installed_package_in_one_run => bare(3),
         release::a_release_replaces_a_freshly_installed_package_in_one_run => bare(3).on(Trixie),
@@ -423,6 +424,7 @@ fn safety() -> Vec<Test> {
         refusal::a_port_that_is_taken_is_refused => installed(3),
         refusal::a_machine_without_etcd_in_apt_is_refused => bare(3),
         refusal::a_machine_that_is_off_is_refused => installed(3),
+        markers::promise_6_no_secret_reaches_an_output_a_file_or_a_command_line => bare(3),
         secret::promise_6_no_key_is_seen_by_others_at_any_moment => bare(3).gate(),
     }
 }

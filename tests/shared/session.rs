@@ -282,6 +282,13 @@ impl Session {
         assert!(modes.contains("ICANON") && modes.contains("ECHO"), "still raw: {modes}");
     }
 
+    /// Whether the terminal itself would show what is typed.
+    pub(crate) fn echoes(&self) -> bool {
+        let termios = self.master.as_ref().expect("open").get_termios().expect("termios");
+        let modes = format!("{:?}", termios.local_flags);
+        modes.split(|ch: char| !ch.is_ascii_uppercase()).any(|mode| mode == "ECHO")
+    }
+
     /// Closes the terminal as a window manager does. Returns how long the program took to exit.
     pub(crate) fn close(&mut self) -> Duration {
         self.closing.store(true, Ordering::SeqCst);

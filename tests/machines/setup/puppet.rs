@@ -5,6 +5,7 @@ use std::{fs::File, thread};
 use crate::support::{
     lab::{Lab, wait_until},
     members::Members,
+    mirror::private_mirror,
     releases::{VERSION, releases},
 };
 
@@ -91,4 +92,20 @@ pub(crate) fn the_manifest_sets_up_a_release(lab: &Lab) {
     copy_files(lab, &export(lab, &file));
     assert_sets_up_the_planned_cluster(lab, &file);
     assert!(lab.run_on(NODE, "etcd --version\n").contains(VERSION));
+}
+
+pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
+    const LOGIN_FILE: &str = "/root/etcd-mirror-login";
+    let mirror = private_mirror(lab.own_address(), releases(), "jo:sesame");
+    let file = Members::first(lab, 3);
+    file.set_etcd_options(&format!(
+        "version = \"{VERSION}\"\nsource = \"http://jo:sesame@{mirror}/v{VERSION}\"\n"
+    ));
+    let manifest = export(lab, &file);
+    assert!(manifest.contains(&format!("# {LOGIN_FILE}")) && !manifest.contains("sesame"));
+
+    copy_files(lab, &manifest);
+    assert!(apply(lab, NODE, FAILED).contains(&format!("{LOGIN_FILE}: No such file")));
+    lab.run_on_all(&format!("echo jo:sesame >{LOGIN_FILE}\n"));
+    assert_sets_up_the_planned_cluster(lab, &file);
 }

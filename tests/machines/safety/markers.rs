@@ -1,0 +1,180 @@
+//! Gives each kind of secret a marker, uses them all, and searches for them everywhere.
+
+mod audit;
+
+use std::fs;
+
+use self::audit::{Audit, TRACED_NODE};
+use crate::{
+    shared::session::Session,
+    support::{
+        access::shell,
+        lab::Lab,
+        members::Members,
+        mirror::{CUT, private_mirror},
+        releases::{VERSION, releases},
+        wizard::{self, CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, continue_to},
+    },
+};
+
+/// Every password begins with it. It is short, so that a wrapped line rarely splits it.
+const MARKER: &str = "Zq~";
+const LOGIN_PASSWORD: &str = "Zq~login";
+const PASSPHRASE: &str = "Zq~passphrase";
+const ETCD_PASSWORD: &str = "Zq~etcd";
+const MIRROR_PASSWORD: &str = "Zq~mirror";
+const PROXY_PASSWORD: &str = "Zq~proxy";
+const WRONG_PASSWORD: &str = "Zq~wrong";
+
+const COMMIT_WARNING: &str = "do not commit";
+const DOWN: &str = "\x1b[B";
+
+pub(crate) fn promise_6_no_secret_reaches_an_output_a_file_or_a_command_line(lab: &Lab) {
+    lab.run_on_all(&format!(
+        "set -e; rm -f /root/*.pem\n\
+         useradd --create-home --groups sudo ops; echo 'ops:{LOGIN_PASSWORD}' | chpasswd\n\
+         echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-ops.conf\n\
+         systemctl try-restart ssh\n"
+    ));
+    let mirror = private_mirror(lab.own_address(), releases(), &format!("jo:{MIRROR_PASSWORD}"));
+    let source = format!("http://jo:{MIRROR_PASSWORD}@{mirror}/v{{version}}");
+    let mut audit = Audit::start(lab);
+
+    fail_to_download(&mut audit, &source);
+    plan_and_export(&mut audit, &source);
+    import_with_passwords(&mut audit);
+    audit.run("reset lab.toml --plain --packages --confirm practice", 0);
+
+    leave_a_draft(&mut audit, &source);
+    set_up_in_the_wizard(&mut audit, &source);
+    diagnose_and_share(&mut audit);
+    audit.finish();
+}
+
+/// Writes `lab.toml`, whose logins ask nothing.
+fn write_file(audit: &Audit<'_>, source: &str) {
+    let file = Members::first(audit.lab, 3);
+    file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"{source}\""));
+    fs::copy(file.file(), audit.home().join("lab.toml")).expect("a copy");
+}
+
+fn fail_to_download(audit: &mut Audit<'_>, source: &str) {
+    for (old, new, code, error) in [
+        (MIRROR_PASSWORD, WRONG_PASSWORD, 3, "401"),
+        ("/v{", &format!("/{CUT}v{{"), 3, "checksum"),
+        ("@", " #@", 2, "percent-encode"),
+        ("@", "\"@", 2, "TOML"),
+    ] {
+        write_file(audit, &source.replace(old, new));
+        for command in ["up lab.toml --plain -v --yes", "up lab.toml --json --yes"] {
+            let output = audit.run(command, code);
+            assert!(output.contains(error), "{output}");
+        }
+    }
+}
+
+fn plan_and_export(audit: &mut Audit<'_>, source: &str) {
+    write_file(audit, source);
+    for form in ["-v", "--json", "--as puppet"] {
+        assert!(audit.run(&format!("plan lab.toml {form}"), 0).contains("$mirror_login"));
+    }
+    assert!(audit.run("plan lab.toml --live --save", 0).contains(COMMIT_WARNING));
+
+    let script = audit.run("plan lab.toml --as sh", 0).replace('\r', "");
+    fs::write(audit.home().join("setup.sh"), script).expect("a file");
+    let session = audit.spawn(&["sh", "setup.sh"]);
+    audit.wait(session, 0);
+}
+
+fn import_with_passwords(audit: &mut Audit<'_>) {
+    let lab = audit.lab;
+    lab.run_on(
+        TRACED_NODE,
+        &format!(
+            "set -e; echo '{ETCD_PASSWORD}' | etcdctl user add root --interactive=false\n\
+             etcdctl user grant-role root root; etcdctl auth enable\n"
+        ),
+    );
+    fs::copy(lab.dir().join("id_ed25519"), audit.home().join("ssh-key.pem")).expect("a copy");
+    shell(audit.home(), &format!("ssh-keygen -q -p -P '' -N '{PASSPHRASE}' -f ssh-key.pem"));
+
+    let host = lab.address(TRACED_NODE);
+    let import = format!("import root@{host} --identity ssh-key.pem --into imported --copy-keys");
+    audit.etcd_password = Some(ETCD_PASSWORD);
+    audit.answer(&import, &[("Passphrase", WRONG_PASSWORD), ("Passphrase", PASSPHRASE)], 0);
+    audit.answer("backup imported/", &[("Passphrase", PASSPHRASE)], 0);
+
+    audit.etcd_password = Some(WRONG_PASSWORD);
+    assert!(audit.run("backup lab.toml --json", 3).contains("password"));
+    audit.etcd_password = None;
+    lab.run_on(TRACED_NODE, &format!("ETCDCTL_USER='root:{ETCD_PASSWORD}' etcdctl auth disable\n"));
+}
+
+fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
+    let lab = audit.lab;
+    let mut session = audit.quorate("");
+    session.wait_for("Set up your own servers");
+    session.choose(DOWN, "▸ Set up your own servers");
+    continue_to(&mut session, NODES_PAGE);
+    let rows = lab.nodes().into_iter().map(|node| format!("{node} ops@{}\r", lab.address(node)));
+    wizard::paste(&mut session, &rows.collect::<String>());
+
+    continue_to(&mut session, LOGIN_PAGE);
+    continue_to(&mut session, "▸ Password");
+    session.press(WRONG_PASSWORD);
+    continue_to(&mut session, "refused");
+    session.press(LOGIN_PASSWORD);
+    continue_to(&mut session, CERTIFICATES_PAGE);
+
+    continue_to(&mut session, ETCD_PAGE);
+    wizard::change_settings(&mut session, &[("Release from", source)]);
+    session.wait_for(COMMIT_WARNING);
+    session
+}
+
+fn leave_a_draft(audit: &mut Audit<'_>, source: &str) {
+    let mut session = walk_to_etcd_page(audit, source);
+    session.press("q");
+    audit.wait(session, 0);
+
+    // Elsewhere, it is still searched, but the next wizard does not offer it.
+    let draft = audit.home().join("draft.json");
+    fs::rename(audit.home().join("state/wizard.json"), &draft).expect("a draft");
+    assert!(fs::read_to_string(draft).expect("a text").contains("/v{version}"));
+}
+
+fn set_up_in_the_wizard(audit: &mut Audit<'_>, source: &str) {
+    let mut session = walk_to_etcd_page(audit, source);
+    continue_to(&mut session, "▸ Run all steps");
+    continue_to(&mut session, "Change them");
+    session.choose(DOWN, "▸ Change them");
+    session.press("\r");
+    session.wait_longer("Your cluster is up.", 12);
+    session.press("q");
+    audit.wait(session, 0);
+}
+
+fn diagnose_and_share(audit: &mut Audit<'_>) {
+    for command in ["export last run.md", "export last run.cast", "report last"] {
+        audit.run(command, 0);
+    }
+
+    let drop_in = "/etc/systemd/system/etcd.service.d/proxy.conf";
+    audit.lab.run_on(
+        TRACED_NODE,
+        &format!(
+            "set -e; mkdir -p $(dirname {drop_in}); cat >{drop_in} <<END\n[Service]\n\
+             Environment=https_proxy=http://jo:{PROXY_PASSWORD}@127.0.0.1:9\n\
+             ExecStartPre=/bin/false\nEND\n\
+             systemctl daemon-reload; ! systemctl restart etcd\n"
+        ),
+    );
+    let answers = [
+        ("Password for ops", LOGIN_PASSWORD),
+        ("sudo password", WRONG_PASSWORD),
+        ("sudo password", LOGIN_PASSWORD),
+    ];
+    let output = audit.answer("check icc-etcd/ --plain -v", &answers, 1);
+    assert!(output.contains("proxy.conf"), "{output}");
+    audit.lab.run_on(TRACED_NODE, &format!("rm {drop_in}\n"));
+}
