@@ -136,7 +136,7 @@ pub(crate) fn a_held_or_removed_package_and_that_of_a_new_member_are_replaced(la
 
 /// Stands in for curl on this computer: etcd's release page is the folder `$RELEASE_PAGE`.
 const CURL: &str = r#"#!/bin/sh
-for url; do :; done
+read -r _ _ url
 exec cat "$RELEASE_PAGE/${url#https://*/releases/download/}"
 "#;
 
