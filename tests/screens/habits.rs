@@ -132,7 +132,7 @@ fn late_results(model: &Model) -> Vec<Msg> {
     let completion = Completion { suffix: "late".to_owned(), message: None };
     let mut results = vec![
         JobResult::PathCompleted { prefix: "/earlier".to_owned(), completion },
-        JobResult::ApplicationsChecked(Vec::new()),
+        JobResult::ApplicationsChecked(Some(Vec::new())),
         JobResult::ConnectionsListed(Ok(Vec::new())),
     ];
     // The last login would end the page that asks for it.
