@@ -361,9 +361,10 @@ impl Facts {
 
         let version =
             |wanted: &str| packages.iter().find(|(name, _)| *name == wanted).map(|(_, v)| *v);
-        facts.has_server_package = version("etcd-server").is_some();
+        let server: Option<EtcdVersion> = version("etcd-server").and_then(|v| v.parse().ok());
+        facts.has_server_package = server.is_some();
         if version("etcd-client").is_some() {
-            facts.package = version("etcd-server").and_then(|v| v.parse().ok());
+            facts.package = server;
         }
         facts.installed = facts.upstream.or(facts.package);
         facts.backup_schedule = prunable
