@@ -344,8 +344,9 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
     let opened = Detail::ChecklistOpened { node, step: Step::Install, hides_commands: false };
     earlier.run.apply(&Record::new(500, Entry::new(RunEvent::Unknown, opened)));
 
+    let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
     for (mode, page) in [(RunMode::Practice, PageId::Guided), (RunMode::Live, PageId::Review)] {
-        let mut model = super::model_at(HEALTHY, 500);
+        let mut model = super::model_at(&begun, 500);
         (model.mode, model.page) = (mode, PageId::Run);
         model.capabilities.back = Some(OpenedFrom::Welcome);
         model.run.course = Some(model.course.syllabus.clone().into());

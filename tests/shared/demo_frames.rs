@@ -5,7 +5,7 @@ use quorate::runtime::history::narration::Narration;
 /// Each chapter's title, and texts of which each of its frames has at least one.
 const EVIDENCE: &[(&str, &[&str])] = &[
     ("quorate", &["╭ Install"]),
-    ("Which machines?", &["HOST KEY"]),
+    ("Which machines?", &["✓ Debian 12"]),
     ("What is it for?", &["Used for"]),
     ("The plan", &["in six steps"]),
     ("A step by hand", &["root@icc-etcd-1:~#"]),
