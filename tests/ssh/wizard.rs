@@ -75,7 +75,9 @@ fn continue_to_review(session: &mut Session) {
     session.wait_for("What is the cluster for?");
     // The proposed name comes from the servers' host name, which is this computer's.
     session.press("\t\t\retcd\r");
-    session.wait_for("▸ Saved in");
+    // Preflight would contact etcd's release page.
+    session.press("\r\r\r\r./bin\r");
+    session.wait_for("▸ Backups");
     session.press("\x1b");
     session.wait_for("saved in ./etcd ");
     session.press("\r");
