@@ -54,6 +54,7 @@ pub(super) fn read_file(model: &mut Model, text: &str) {
 pub(super) fn menu() -> Model {
     let mut model = changes();
     (model.capabilities.edit, model.capabilities.backups) = (true, true);
+    key(&mut model, KeyCode::Home);
     model
 }
 
