@@ -236,6 +236,7 @@ fn the_first_machine_is_one_line_as_for_ssh() {
         ("192.0.2.1:2222", "192.0.2.1", None, Some(2222)),
         ("ssh -p 2222 jo@n1", "n1", Some("jo"), Some(2222)),
         ("n1 192.0.2.1", "192.0.2.1", None, None),
+        ("db jo@n1", "n1", Some("jo"), None),
         ("2001:db8::1", "2001:db8::1", None, None),
         ("127.0.0.1", "127.0.0.1", None, None),
         ("localhost", "localhost", None, None),
@@ -245,7 +246,7 @@ fn the_first_machine_is_one_line_as_for_ssh() {
         let Entry { host: parsed, login } = Entry::parse(text).expect(text);
         assert_eq!((parsed.as_str(), login.user.as_deref(), login.port), (host, user, port));
     }
-    for text in ["", "-oProxyCommand=x", "n1:0", "n1;n2", "j o@n1"] {
+    for text in ["", "-oProxyCommand=x", "n1:0", "n1;n2"] {
         assert!(matches!(Entry::parse(text), Err(ImportError::Login(_))), "{text}");
     }
 }
