@@ -11,7 +11,7 @@ use quorate::{
     cluster::{Login, Member},
     runtime::{
         engine::{Connector, connector::ssh::SshConnector},
-        ssh::{Cancel, Host, HostError, prompt::Prompt},
+        ssh::{Call, Cancel, Host, HostError, prompt::Prompt},
     },
 };
 use rustix::process::{Signal, kill_process};
@@ -85,6 +85,10 @@ fn a_connection_outlives_its_first_user_and_is_replaced_with_the_known_password(
     let mut first = connector.connect(&member, &cancel).unwrap().host;
     cancel.cancel();
     assert_eq!(run(&mut *first, "sleep 1"), Err(HostError::Cancelled));
+
+    let slow = Call { script: b"sleep 1", as_root: true, timeout: Duration::ZERO };
+    let result = host(&connector, &member).run(&[slow], &mut |_, _, _| {});
+    assert_eq!(result, Err(HostError::TimedOut { after: Duration::ZERO }));
 
     for logins in [1, 2] {
         host(&connector.non_interactive(), &member);

@@ -235,7 +235,8 @@ impl SshHost {
                 Ok(answers)
             }
             Err(error) => {
-                if error != HostError::Cancelled {
+                // A slow script is not worth a new login. The pool tests a connection before reuse.
+                if !matches!(error, HostError::Cancelled | HostError::TimedOut { .. }) {
                     runner.into_channel().session.retire();
                 }
                 Err(error)
