@@ -75,9 +75,9 @@ fn continue_to_review(session: &mut Session) {
     session.wait_for("What is the cluster for?");
     // The proposed name comes from the servers' host name, which is this computer's.
     session.press("\t\t\retcd\r");
-    // Preflight would contact etcd's release page.
-    session.press("\r\r\r\r./bin\r");
-    session.wait_for("▸ Backups");
+    // For a release, Preflight would contact etcd's release page.
+    session.press("\r\r\rpackage\r");
+    session.wait_for("▸ Release from");
     session.press("\x1b");
     session.wait_for("saved in ./etcd ");
     session.press("\r");
