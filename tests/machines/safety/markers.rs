@@ -105,7 +105,8 @@ fn import_with_passwords(audit: &mut Audit<'_>) {
     audit.answer("backup imported/", &[("Passphrase", PASSPHRASE)], 0);
 
     audit.etcd_password = Some(WRONG_PASSWORD);
-    assert!(audit.run("backup lab.toml --json", 3).contains("password"));
+    let output = audit.run("backup lab.toml --json", 3);
+    assert!(output.contains("ETCDCTL_USER"), "{output}");
     audit.etcd_password = None;
     lab.run_on(TRACED_NODE, &format!("ETCDCTL_USER='root:{ETCD_PASSWORD}' etcdctl auth disable\n"));
 }
