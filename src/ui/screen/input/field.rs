@@ -7,6 +7,10 @@ use tui_input::{Input, InputRequest};
 
 use crate::cluster::{Secret, url_login};
 
+/// Ctrl-W, which deletes a whole path or address. `tui_input` lacks that edit, so it borrows the
+/// name of one that no key has.
+const DELETE_TO_SPACE: InputRequest = InputRequest::DeleteLine;
+
 #[derive(Clone, Default)]
 pub struct Field {
     input: Input,
@@ -103,7 +107,18 @@ impl Field {
             self.input.reset();
         }
 
-        let has_changed = self.input.handle(request).is_some_and(|change| change.value);
+        let (request, count) = match request {
+            DELETE_TO_SPACE => (InputRequest::DeletePrevChar, self.chars_back_to_space()),
+            InputRequest::DeleteNextWord => {
+                (InputRequest::DeleteNextChar, self.chars_to_word_end())
+            }
+            other => (other, 1),
+        };
+        let mut has_changed = false;
+        for _ in 0..count {
+            has_changed |= self.input.handle(request).is_some_and(|change| change.value);
+        }
+
         if has_changed {
             self.error = None;
             self.has_new_input = true;
@@ -133,6 +148,18 @@ impl Field {
     pub(crate) fn finish(&mut self, error: Option<String>) {
         self.has_new_input = false;
         self.error = error;
+    }
+
+    fn chars_back_to_space(&self) -> usize {
+        let before = self.before_cursor();
+        self.cursor() - before.trim_end().trim_end_matches(|ch| ch != ' ').chars().count()
+    }
+
+    /// Unlike `tui_input`, readline stops in front of the punctuation after a word.
+    fn chars_to_word_end(&self) -> usize {
+        let after = self.input.value().chars().skip(self.cursor());
+        let rest = after.clone().skip_while(|ch| !ch.is_alphanumeric());
+        after.count() - rest.skip_while(|ch| ch.is_alphanumeric()).count()
     }
 
     fn before_cursor(&self) -> String {
@@ -168,7 +195,8 @@ pub(crate) fn edit_for(key: &KeyEvent) -> Option<InputRequest> {
     }
     Some(match (key.code, key.modifiers.difference(KeyModifiers::SHIFT)) {
         (Backspace, NONE) | (Char('h'), CTRL) => Edit::DeletePrevChar,
-        (Backspace, _) | (Char('w'), CTRL) => Edit::DeletePrevWord,
+        (Backspace, _) => Edit::DeletePrevWord,
+        (Char('w'), CTRL) => DELETE_TO_SPACE,
         (Delete, NONE) | (Char('d'), CTRL) => Edit::DeleteNextChar,
         (Delete, _) | (Char('d'), ALT) => Edit::DeleteNextWord,
         (Left, NONE) | (Char('b'), CTRL) => Edit::GoToPrevChar,
@@ -206,6 +234,7 @@ mod tests {
             ("Aeu-", "eu-prod"),
             ("ADE1", "rod1"),
             ("BBFK", "pro"),
+            ("E /var/lib Wx", "prod x"),
             ("UxY", "xprod"),
         ] {
             let mut field = Field::suggested("prod");

@@ -156,7 +156,9 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
     }
     key_hints.push(KeyHint::new(&[Command::Search], "search"));
     key_hints.push(KeyHint::new(&[Command::Back], "back"));
-    key_hints.push(KeyHint::new(&[Command::Help], "help"));
+    // In a log, `?` searches, as in less.
+    key_hints
+        .push(KeyHint::new(&[Command::Help], if overlay == Overlay::Log { "" } else { "help" }));
     key_hints.push(KeyHint::new(&[Command::Quit], "close"));
 
     key_hints.push(KeyHint::new(&[Command::Up, Command::Down, Command::First, Command::Last], ""));

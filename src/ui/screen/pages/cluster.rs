@@ -86,6 +86,10 @@ impl Cluster {
         }
     }
 
+    fn is_behind_more(&self, cx: &Context) -> bool {
+        menu::is_behind_more(cx, &self.located(cx).outline)
+    }
+
     /// Whether the control with the focus has left the page.
     fn has_lost_focus(&self, cx: &Context) -> bool {
         self.located(cx).outline.focus.is_none()
@@ -346,7 +350,7 @@ impl Page for Cluster {
             key_hints.push(KeyHint::new(&[Command::Retry], "").with_help(&["check again"]));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        if cx.capabilities.back.is_some_and(OpenedFrom::has_wizard) {
+        if cx.capabilities.back.is_some_and(OpenedFrom::has_wizard) || self.is_behind_more(cx) {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
@@ -358,7 +362,7 @@ impl Page for Cluster {
             return failure::handle_command(command);
         }
         match command {
-            Command::Back if self.is_on_member(cx) => self.focus.reset(),
+            Command::Back if self.is_on_member(cx) || self.is_behind_more(cx) => self.focus.reset(),
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Hint => return self.give_help(cx),

@@ -8,7 +8,7 @@ use super::PageId;
 use crate::{
     event::{Step, state::Link},
     ui::screen::{
-        Context, Destination, Dialog, Effect, Page, RunCommand,
+        Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
         input::{
             controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
         },
@@ -87,7 +87,9 @@ impl Page for Run {
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Quit], "quit"),
         ];
-        if cx.is_node_picked && !cx.run.changes.is_empty() {
+        if can_go_back(cx) {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        } else if cx.is_node_picked && !cx.run.changes.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Back], "follow"));
         }
 
@@ -106,6 +108,12 @@ impl Page for Run {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
+            Command::Back if can_go_back(cx) => {
+                return vec![
+                    Effect::Send(RunCommand::Stop { at_once: false }),
+                    Effect::Exit(Exit::Back),
+                ];
+            }
             Command::Back => {
                 cx.is_node_picked = false;
                 cx.select_busy_node();
@@ -146,6 +154,11 @@ impl Page for Run {
     fn lesson(&self, cx: &Context) -> Option<Step> {
         Some(shown_step(cx).unwrap_or(Step::Verify))
     }
+}
+
+/// Whether the run is still preparing a plan that another page has asked for.
+fn can_go_back(cx: &Context) -> bool {
+    cx.capabilities.back.is_some() && cx.needs_review()
 }
 
 /// The status line during a change to an existing cluster: the running task, and its node.

@@ -39,6 +39,7 @@ pub(super) fn on_char(model: &mut Model, ch: char) -> bool {
         'g' | '<' => scroll(model, Direction::Up, usize::MAX),
         'G' | '>' => scroll(model, Direction::Down, usize::MAX),
         '/' => model.scroll.prompt = Some(Field::default()),
+        '?' if model.overlay == Some(Overlay::Log) => model.scroll.prompt = Some(Field::default()),
         'n' if !model.scroll.pattern().is_empty() => find(model, Direction::Down),
         'N' if !model.scroll.pattern().is_empty() => find(model, Direction::Up),
         'q' | 'Q' => model.overlay = None,
@@ -91,6 +92,12 @@ fn scroll(model: &mut Model, direction: Direction, rows: usize) {
 }
 
 fn find(model: &mut Model, direction: Direction) {
+    // A log is searched from its newest line backward.
+    let direction = match (model.overlay, direction) {
+        (Some(Overlay::Log), Direction::Down) => Direction::Up,
+        (Some(Overlay::Log), Direction::Up) => Direction::Down,
+        _ => direction,
+    };
     let pattern = model.scroll.pattern().to_owned();
     if pattern.is_empty() {
         return;

@@ -36,8 +36,10 @@ pub(super) fn on_char(model: &mut Model, ch: char) -> Vec<Effect> {
     model.word.typed_at = model.now;
     model.word.is_text |= was_pending || outline.has_fields();
 
-    let is_help = ch == '?' && !outline.has_fields();
-    if (!model.word.is_text || is_help)
+    // `?` always works, and so does the number of an answer after a mistyped one.
+    let is_number = model.word.text.chars().all(|ch| ch.is_ascii_digit());
+    let is_exempt = (ch == '?' || is_number) && !outline.has_fields();
+    if (!model.word.is_text || is_exempt)
         && let Some(effects) = run_as_command(model, &outline, ch)
     {
         return effects;
@@ -66,7 +68,7 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
             return None;
         }
         let position = usize::try_from(ch.to_digit(10)?).ok()?.checked_sub(1)?;
-        let (index, _) = outline.entries().nth(position)?;
+        let (index, _) = outline.entries().nth(position).filter(|(_, title)| !title.is_empty())?;
         return Some(keys::focus_at(model, index));
     };
 

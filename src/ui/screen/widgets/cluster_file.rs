@@ -1,49 +1,11 @@
 //! The text of a cluster file.
 
-use ratatui::{
-    layout::Rect,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
-use super::{header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::cluster::url_login;
 
-const COLUMN_GAP: usize = 3;
 const NUMBER_WIDTH: usize = 4;
-
-/// Draws the file without its comments, in as many columns as it needs.
-pub(crate) fn draw(
-    file: &str,
-    origin: &str,
-    state: &str,
-    theme: &Theme,
-    mut writer: RowWriter<'_>,
-) {
-    let lines = file.lines().filter_map(|line| line.split(" #").next()).map(str::trim_end);
-    let lines: Vec<_> = lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
-
-    let (area, buf) = writer.take(writer.rows_left());
-    let mut rest = Panel::inner(area);
-    let columns: Vec<_> = lines.chunks(usize::from(rest.height).max(1)).collect();
-    let width = |column: &[&str]| column.iter().map(|line| text::width(line)).max().unwrap_or(0);
-
-    let needed: usize = columns.iter().map(|column| width(column) + COLUMN_GAP).sum();
-    let is_whole = needed <= usize::from(rest.width) + COLUMN_GAP;
-    let summary = if is_whole { state.to_owned() } else { format!("its beginning; {state}") };
-    Panel::new("cluster.toml").subtitle(origin).summary(summary).draw(theme, area, buf);
-
-    for column in columns {
-        if cells(width(column)) > rest.width {
-            break;
-        }
-        let mut writer = RowWriter::new(rest, buf);
-        for line in column {
-            writer.line(highlight(line, theme));
-        }
-        let used = cells(width(column) + COLUMN_GAP).min(rest.width);
-        rest = Rect { x: rest.x + used, width: rest.width - used, ..rest };
-    }
-}
 
 /// Draws the numbered lines around `marked`, or else the first ones.
 pub(crate) fn draw_numbered(

@@ -66,6 +66,11 @@ pub(crate) fn is_before_more(cx: &Context, outline: &Outline) -> bool {
         && end < outline.button_labels().len()
 }
 
+/// Whether the row shows the buttons behind *More*.
+pub(crate) fn is_behind_more(cx: &Context, outline: &Outline) -> bool {
+    shown_buttons(outline, cx.columns()).start > 0
+}
+
 /// The position of the focus among the buttons.
 fn focused_button(outline: &Outline) -> Option<usize> {
     outline.focus?.checked_sub(outline.first_button()?)

@@ -118,11 +118,6 @@ impl<'a> RowWriter<'a> {
         rows
     }
 
-    /// Skips ahead so that at most `rows` rows remain.
-    pub(crate) fn skip_to_last(&mut self, rows: u16) {
-        self.row = self.row.max(self.area.height.saturating_sub(rows));
-    }
-
     /// Writes a line, cut at the edge of the area.
     pub(crate) fn line<'l>(&mut self, line: impl Into<Line<'l>>) {
         let line = line.into();

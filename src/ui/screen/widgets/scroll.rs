@@ -115,7 +115,10 @@ impl Scroll {
             .map(|(index, _)| index)
             .collect();
 
-        let from = self.match_row.unwrap_or_else(|| self.top_row());
+        let from = self.match_row.unwrap_or_else(|| match direction {
+            Direction::Down => self.top_row(),
+            Direction::Up => self.top_row() + usize::from(content.area.height),
+        });
         let found = match direction {
             Direction::Down => {
                 let is_next = |row: &&usize| **row >= from && Some(**row) != self.match_row;
