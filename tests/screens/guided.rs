@@ -39,8 +39,12 @@ fn at_first_change() -> Model {
         update(&mut model, Msg::Run(Box::new(record)));
     }
     pause(&mut model, None);
-    (0..3).for_each(|_| key(&mut model, KeyCode::Right));
+    super::select_entry(&mut model, "Guided, step by step");
     key(&mut model, KeyCode::Enter);
+    if !model.practice() {
+        key(&mut model, KeyCode::Char('y'));
+        key(&mut model, KeyCode::Enter);
+    }
     assert_eq!(model.page, PageId::Guided);
     model
 }

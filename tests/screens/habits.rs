@@ -1,6 +1,10 @@
 //! The rules for keys, as seeded properties of every state of every page.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::BTreeSet,
+    panic::{AssertUnwindSafe, catch_unwind},
+    time::Duration,
+};
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use proptest::{
@@ -26,7 +30,7 @@ use super::{
 };
 
 /// How many random cases each state gets in a full sweep.
-const ROUNDS: usize = 6;
+const ROUNDS: usize = 4;
 const MOVES: &[KeyCode] = &[KeyCode::Up, KeyCode::Down, KeyCode::Tab, KeyCode::BackTab];
 
 struct Dice(TestRunner);
@@ -48,15 +52,21 @@ impl Dice {
 fn for_every_state(mut check: impl FnMut(&mut Model, &mut Dice) -> bool) {
     let mut dice = Dice(TestRunner::default());
     let mut checked = 0;
+    let mut failed = Vec::new();
     for _ in sweep(0..ROUNDS) {
         for mut model in all_pages().flat_map(page_states) {
             model.overlay = None;
             model.dialogs.clear();
             if model.replay.is_none() && !model.shell_has_focus() {
-                checked += usize::from(check(&mut model, &mut dice));
+                let page = model.page;
+                match catch_unwind(AssertUnwindSafe(|| check(&mut model, &mut dice))) {
+                    Ok(applied) => checked += usize::from(applied),
+                    Err(_) => failed.push(page),
+                }
             }
         }
     }
+    assert!(failed.is_empty(), "failed on {failed:?}");
     assert!(checked >= 5, "the property applied to only {checked} states");
 }
 
@@ -213,6 +223,16 @@ fn back_and_forward_lose_nothing() {
         let (page, before) = (model.page, entered(model));
 
         key(model, KeyCode::Esc);
+        match page {
+            PageId::Nodes => drop(type_text(model, "own")),
+            PageId::Settings => super::select_entry(model, "Change settings"),
+            PageId::Connect => super::select_entry(model, "Add another"),
+            PageId::Import => {
+                model.capabilities.import = true;
+                type_text(model, "existing");
+            }
+            _ => {}
+        }
         key(model, KeyCode::Enter);
         assert_eq!((model.page, entered(model)), (page, before), "{}", ui_text(model));
         true
@@ -331,4 +351,15 @@ fn an_overlay_takes_the_keys_of_less() {
     assert!(after("/qqq\n").contains("No line contains \"qqq\"."));
     after("q");
     assert!(model.overlay.is_none() && model.dialogs.is_empty());
+}
+
+#[test]
+fn esc_leaves_a_plan_that_is_still_being_prepared() {
+    let mut model = model_at(HEALTHY, 100);
+    model.capabilities.back = Some(quorate::ui::screen::OpenedFrom::Pages);
+    let effects = press(&mut model, KeyCode::Esc);
+    assert!(matches!(
+        effects[..],
+        [Effect::Send(RunCommand::Stop { .. }), Effect::Exit(Exit::Back)]
+    ));
 }

@@ -120,7 +120,7 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
             assert!(filmed.get(row) == Some(cells), "film, {ms} ms, row {row}: {page:?}");
             // A replay has its own header, sidebar and footer, and an empty row for the menu.
             let is_menu = row == usize::from(window.1) - 3
-                && (cells.contains('▸') || cells.contains("  Leave "));
+                && (cells.contains('▸') || page == PageId::Cluster);
             let body = (1..usize::from(window.1) - 2).contains(&row) && window.0 < 108 && !is_menu;
             assert!(!body || again.get(row) == Some(cells), "replay, {ms} ms, row {row}: {page:?}");
         }

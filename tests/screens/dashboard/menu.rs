@@ -132,6 +132,8 @@ fn each_user_gets_six_entries_and_reaches_the_others_under_more() {
             assert!(entries(&scene).len() <= 6);
             press(&mut scene, KeyCode::Right);
         }
+        assert!(press(&mut scene, KeyCode::Esc).is_empty());
+        assert_eq!(entries(&scene), first_row);
     }
 }
 
