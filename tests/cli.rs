@@ -72,7 +72,7 @@ fn an_import_without_a_valid_login_writes_nothing() {
     let output =
         command.args(["import", "jo@", "--into"]).arg(dir.path().join("prod")).assert().code(2);
     let message = String::from_utf8_lossy(&output.get_output().stderr).into_owned();
-    assert!(message.contains("the host is missing; use HOST or USER@HOST"), "{message}");
+    assert!(message.contains("as [USER@]HOST[:PORT]. No machine found."), "{message}");
     assert!(!dir.path().join("prod").exists());
 }
 

@@ -11,7 +11,7 @@ use super::{
     members,
 };
 use crate::{
-    base::parallel::in_parallel,
+    base::{numeric_name::is_numeric_name, parallel::in_parallel},
     cluster::{Address, ClusterName, Login, Member, file::flag_name, url::host_of},
     event::observation::KnownMember,
     logic::{
@@ -59,6 +59,14 @@ impl Entry {
     /// # Errors
     /// If the text does not describe exactly one machine.
     pub fn parse(text: &str) -> Result<Self, ImportError> {
+        // A number can be an alias in ssh's configuration, so only the login can refuse it.
+        let (user, host) = text.rsplit_once('@').unwrap_or(("", text));
+        if is_numeric_name(host)
+            && let Ok(login) = Login::of(user)
+        {
+            return Ok(Self { host: host.to_owned(), login });
+        }
+
         let Machine { host, login, .. } = parse_machine(text).map_err(ImportError::Login)?;
         let identity = login.identity.map(|file| expand_tilde(&file.to_string_lossy()));
         let identity = identity.map(|file| path::absolute(&file).unwrap_or(file));

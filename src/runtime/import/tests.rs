@@ -239,6 +239,7 @@ fn the_first_machine_is_one_line_as_for_ssh() {
         ("db jo@n1", "n1", Some("jo"), None),
         ("2001:db8::1", "2001:db8::1", None, None),
         ("127.0.0.1", "127.0.0.1", None, None),
+        ("jo@101", "101", Some("jo"), None),
         ("localhost", "localhost", None, None),
         ("My_Alias", "My_Alias", None, None),
         ("jo@corp.example@n1", "n1", Some("jo@corp.example"), None),
