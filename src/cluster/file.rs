@@ -8,7 +8,7 @@ mod client_address;
 mod clients;
 pub(crate) mod edit;
 mod error;
-mod etcd;
+pub(crate) mod etcd;
 mod firewall;
 pub(crate) mod spec;
 pub(crate) mod syntax;

@@ -185,8 +185,9 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
         "kubelet",
     ];
     // Two files on every node have these names, two menus list all applications, and the samples have
-    // their own paths, CAs and comments.
-    const ALLOWED: [&str; 9] = [
+    // their own names, paths, CAs and comments.
+    const ALLOWED: [&str; 10] = [
+        "to the cluster practice",
         "/home/student",
         "the CA \"Kubernetes\"",
         "/practice",

@@ -97,6 +97,12 @@ fn entered(model: &mut Model) -> Vec<String> {
     (0..100).filter_map(text).collect()
 }
 
+/// The text of every field that has some.
+fn texts(model: &mut Model) -> Vec<String> {
+    let all = (0..100).filter_map(|index| Some(model.field_at(index)?.text().to_owned()));
+    all.filter(|text| !text.is_empty()).collect()
+}
+
 fn is_in_field(model: &Model) -> bool {
     model.dialogs.is_empty() && model.outline().focused().is_some_and(Control::is_field)
 }
@@ -220,7 +226,7 @@ fn back_and_forward_lose_nothing() {
         }
         dice.wander(model);
         type_text(model, &dice.roll("[a-z]{1,6}"));
-        let (page, before) = (model.page, entered(model));
+        let (page, before) = (model.page, texts(model));
 
         key(model, KeyCode::Esc);
         match page {
@@ -233,8 +239,14 @@ fn back_and_forward_lose_nothing() {
             }
             _ => {}
         }
-        key(model, KeyCode::Enter);
-        assert_eq!((model.page, entered(model)), (page, before), "{}", ui_text(model));
+        let is_offered_edit = page == PageId::Edit && model.page == PageId::Connect;
+        key(model, if is_offered_edit { KeyCode::Char('a') } else { KeyCode::Enter });
+        // Once the logins work, Access is skipped, and only Back reaches it.
+        if (page, model.page) == (PageId::Access, PageId::Certificates) {
+            key(model, KeyCode::Esc);
+        }
+
+        assert_eq!((model.page, texts(model)), (page, before), "{}", ui_text(model));
         true
     });
 }
@@ -270,8 +282,14 @@ fn until_a_plan_is_confirmed_repeated_enter_changes_no_real_machine() {
 
 #[test]
 fn a_password_on_a_question_without_fields_does_nothing() {
-    let questions =
-        [PageId::HostKeys, PageId::Etcd, PageId::Changes, PageId::Backups, PageId::Connect];
+    let questions = [
+        PageId::HostKeys,
+        PageId::Certificates,
+        PageId::Etcd,
+        PageId::Changes,
+        PageId::Backups,
+        PageId::Connect,
+    ];
     for_every_state(|model, dice| {
         let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
         if !(questions.contains(&model.page) || is_connecting) || model.typing() {

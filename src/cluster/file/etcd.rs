@@ -73,11 +73,11 @@ pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
     Ok(value.trim_end_matches('/').to_owned())
 }
 
-pub(super) fn unsafe_path_char(path: &str) -> Option<char> {
+pub(crate) fn unsafe_path_char(path: &str) -> Option<char> {
     path.chars().find(|c| !c.is_ascii_alphanumeric() && !"/._-+@".contains(*c))
 }
 
-pub(super) fn is_absolute_path(path: &str) -> bool {
+pub(crate) fn is_absolute_path(path: &str) -> bool {
     path.strip_prefix('/').is_some_and(|rest| {
         rest.trim_end_matches('/').split('/').all(|part| !matches!(part, "" | "." | ".."))
     })

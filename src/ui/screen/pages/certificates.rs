@@ -202,6 +202,10 @@ impl Page for Certificates {
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         let has_field = cx.answers.certificates.view == View::Folder;
-        (!has_field).then(|| self.follow_view(cx, |cx| actions::take_as_folder(cx, text)))
+        // Any other word can be a password, which must reach neither the screen nor the draft.
+        let is_folder =
+            ["/", "cert", "keys", "pki", "ssl", "tls"].iter().any(|part| text.contains(part));
+        (!has_field && is_folder)
+            .then(|| self.follow_view(cx, |cx| actions::take_as_folder(cx, text)))
     }
 }

@@ -7,6 +7,7 @@ use crate::{
     cluster::{
         ClusterName, Token,
         backup::{BackupPolicy, check_schedule},
+        file::etcd::{is_absolute_path, unsafe_path_char},
     },
     ui::screen::Context,
 };
@@ -77,6 +78,14 @@ pub(super) fn parse_data_dir(text: &str) -> Result<PathBuf, String> {
     if !dir.is_absolute() || dir.parent().is_none() {
         return Err("The data directory must start with /, and cannot be / itself.".to_owned());
     }
+    if let Some(ch) = unsafe_path_char(text) {
+        return Err(format!(
+            "The data directory cannot contain {ch:?}. Use letters, digits and /._-"
+        ));
+    }
+    if !is_absolute_path(text) {
+        return Err("The data directory cannot contain //, /./ or /../".to_owned());
+    }
     Ok(dir)
 }
 
@@ -86,4 +95,12 @@ pub(super) fn parse_backups(schedule: &str) -> Result<Option<BackupPolicy>, Stri
     }
     check_schedule(schedule).map_err(|why| format!("The schedule {why}."))?;
     Ok(Some(BackupPolicy { schedule: schedule.to_owned(), ..BackupPolicy::default() }))
+}
+
+#[test]
+fn the_form_refuses_a_data_directory_that_the_cluster_file_would_refuse() {
+    for dir in ["/", "srv", "/var/lib//srv", "/my data", "/srv/../etcd"] {
+        assert!(parse_data_dir(dir).is_err(), "{dir}");
+    }
+    assert!(parse_data_dir("/srv/etcd/").is_ok());
 }
