@@ -27,7 +27,6 @@ pub mod operations;
 pub mod other_ca;
 mod page;
 pub mod pages;
-mod plan_origin;
 pub mod predictions;
 pub mod problems;
 pub mod replay;
@@ -44,11 +43,10 @@ pub use self::{
     input::key_hints::{KeyHint, key_hints},
     job::{Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, LoginRequest},
     menu_item::MenuItem,
-    model::Model,
+    model::{Model, PlanOrigin},
     msg::{Effect, Exit, Msg, ReplaySource},
     navigation::{Destination, breadcrumbs::StepStatus},
     pages::{PageId, Pages},
-    plan_origin::PlanOrigin,
     status_line::status_line,
     update::{follow_replay, update},
     view::view,

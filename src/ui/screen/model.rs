@@ -1,12 +1,15 @@
 //! The screen's complete state.
 
+mod plan_origin;
+
 use std::{
     ops::{Deref, DerefMut},
     time::Duration,
 };
 
+pub use self::plan_origin::PlanOrigin;
 use super::{
-    Context, PageId, Pages, PlanOrigin, StepStatus,
+    Context, PageId, Pages, StepStatus,
     input::{field::Field, keymap::Command, outline::Outline},
     key_hints, live,
     page::Page,

@@ -227,8 +227,8 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
 
     // Nothing listens on that port, so the offer comes before any login.
     let mut session = wizard(home.path());
-    session.wait_for("Enter open");
-    session.choose(DOWN, "▸ Open an existing cluster");
+    session.wait_for("3 of 3 up");
+    session.choose(UP, "▸ Open an existing cluster");
     session.press(&format!("\r{N1}:9\rlab\r"));
     session.wait_for("This folder already has the cluster lab.");
     session.press("\r");

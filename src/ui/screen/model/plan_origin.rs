@@ -4,7 +4,7 @@
 
 use std::mem::take;
 
-use super::{
+use crate::ui::screen::{
     Exit, Model, PageId,
     pages::{changes::Changes, edit::Edit},
 };
@@ -24,7 +24,7 @@ pub struct PlanOrigin {
 impl PageId {
     /// Whether Esc leads from this page toward the Cluster page. Such a page can be open while the
     /// cluster is checked.
-    pub(super) fn is_below_cluster(self) -> bool {
+    pub(crate) fn is_below_cluster(self) -> bool {
         matches!(self, Self::Changes | Self::Edit | Self::Backups | Self::Connect)
     }
 }
@@ -62,13 +62,13 @@ impl Model {
     }
 
     /// Puts the reason for a refusal under the field that has caused it. Returns whether one has.
-    pub(super) fn blame_field(&mut self) -> bool {
+    pub(crate) fn blame_field(&mut self) -> bool {
         let origin = self.origin.as_mut().filter(|origin| origin.page == PageId::Edit);
         !self.cx.run.went && origin.is_some_and(|origin| origin.edit.on_refused(&self.cx))
     }
 
     /// Tells the form why its plan has ended.
-    pub(super) fn note_declined_key(&mut self, host: &str) {
+    pub(crate) fn note_declined_key(&mut self, host: &str) {
         if let Some(origin) = self.origin.as_mut().filter(|origin| origin.page == PageId::Edit) {
             origin.edit.on_declined_key(host);
         }
