@@ -121,7 +121,7 @@ fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
     wizard::paste(&mut session, &rows.collect::<String>());
 
     continue_to(&mut session, LOGIN_PAGE);
-    continue_to(&mut session, "▸ Password");
+    session.wait_for("▸ Password");
     session.press(WRONG_PASSWORD);
     continue_to(&mut session, "refused");
     session.press(LOGIN_PASSWORD);

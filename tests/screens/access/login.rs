@@ -3,7 +3,7 @@
 use quorate::{
     runtime::ssh::prompt::Prompt,
     ui::screen::{
-        Effect, Model, Msg, PageId,
+        Context, Effect, Model, Msg, PageId,
         answers::{
             draft::Draft,
             etcd,
@@ -329,4 +329,16 @@ fn a_login_that_may_have_waited_for_the_user_has_no_time() {
     let_in(&mut model);
     let login = &model.answers.nodes.logins[&address(2)];
     assert!(matches!(login, LoginResult::LoggedIn { took_ms: None, .. }));
+}
+
+#[test]
+fn the_password_comes_first_if_every_machine_was_typed_with_its_user() {
+    for (second, focus) in [("ops@", "▸ Password"), ("jo@", "▸ Password"), ("", "▸ User")] {
+        let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
+        let lines = format!("ops@{}\n{second}{}\nops@{}\n", host(1), host(2), host(3));
+        update(&mut model, Msg::Paste(lines));
+        type_keys(&mut model, "\nquince");
+        assert_shows(&model, focus);
+        assert_eq!(ui_text(&model).contains("quince"), second.is_empty());
+    }
 }

@@ -183,6 +183,11 @@ impl State {
         self.machines().filter_map(|machine| machine.login.user.clone()).collect()
     }
 
+    /// Whether every row names its SSH user.
+    pub(crate) fn has_all_users(&self) -> bool {
+        self.machines().all(|machine| machine.login.user.is_some())
+    }
+
     /// The SSH user, if every row names the same one.
     fn shared_user(&self) -> Option<String> {
         self.machines().map(|machine| machine.login.user.clone()).all_equal_value().ok()?

@@ -80,6 +80,20 @@ impl Access {
     }
 }
 
+/// The control that has the focus when the page opens.
+fn first_item(cx: &Context) -> Item {
+    if cx.answers.access.account.has_new_user() {
+        Item::User
+    } else if !access::is_unfinished(cx) {
+        Item::Continue
+    } else if cx.answers.nodes.has_all_users() {
+        // After `user@host`, people type the password next, as they do for ssh.
+        Item::Password
+    } else {
+        Item::User
+    }
+}
+
 impl Form for Access {
     type Id = Item;
 
@@ -203,9 +217,8 @@ impl Page for Access {
         login::suggest_user(cx);
         // Host keys from behind a jump host can interrupt a login, which then continues where it was.
         if cx.answers.access.phase != Phase::Submitted {
-            let is_done = !access::is_unfinished(cx) && !cx.answers.access.account.has_new_user();
             self.focus.reset();
-            self.focus.set(if is_done { Item::Continue } else { Item::User });
+            self.focus.set(first_item(cx));
         }
         self.follow_logins(cx)
     }
