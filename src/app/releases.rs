@@ -30,3 +30,10 @@ pub(crate) fn missing_archive(etcd: &Etcd) -> Option<String> {
     }
     names.into_iter().next()
 }
+
+/// The release folder's subfolder `vX.Y.Z`, if the archive is only there.
+pub(crate) fn version_subfolder(etcd: &Etcd) -> Option<Source> {
+    let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else { return None };
+    let below = Etcd { source: Source::Folder(folder.join(format!("v{version}"))), ..etcd.clone() };
+    (missing_archive(etcd).is_some() && missing_archive(&below).is_none()).then_some(below.source)
+}
