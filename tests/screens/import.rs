@@ -135,3 +135,20 @@ fn a_folder_that_has_a_cluster_is_opened_or_exchanged() {
     assert!(matches!(effects[..], [Effect::Job(Job::CompletePath { .. })]));
     assert_eq!(job(&mut model), ImportJob::Discover { machine: "n1".into(), folder: "qa".into() });
 }
+
+#[test]
+fn text_that_is_typed_during_the_search_is_dropped() {
+    let mut model = asking();
+    type_text(&mut model, "n1\n");
+    let search = job(&mut model);
+    for ch in "q?yes".chars() {
+        assert!(update(&mut model, Msg::Key(KeyCode::Char(ch).into())).is_empty(), "{ch}");
+    }
+    assert!(update(&mut model, Msg::Paste("yes".to_owned())).is_empty());
+    assert!(enter(&mut model).is_empty());
+
+    report(&mut model, ImportReport::Failed(JobError::new("no route")));
+    assert!(ui_text(&model).contains("▸ Machine"), "{}", ui_text(&model));
+    enter(&mut model);
+    assert_eq!(job(&mut model), search);
+}

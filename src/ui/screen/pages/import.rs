@@ -73,8 +73,7 @@ impl Import {
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: ImportReport) -> Vec<Effect> {
         let mut effects = vec![Effect::AcceptPrompts(false)];
         let is_asking = matches!(self.stage, Stage::Asking);
-        // The user may have changed the answers meanwhile.
-        if self.running.take().is_none_or(|job| is_asking && job != self.discovery()) {
+        if self.running.take().is_none() {
             return effects;
         }
 
@@ -160,10 +159,16 @@ impl Form for Import {
 
     fn field<'a>(&'a mut self, _: &'a mut Context, id: &Control) -> Option<&'a mut Field> {
         match id {
+            // Text typed during the search is meant for a prompt that has not appeared yet.
+            _ if self.running.is_some() => None,
             Control::Machine => Some(&mut self.machine),
             Control::Folder => Some(&mut self.folder),
             _ => None,
         }
+    }
+
+    fn on_enter(&mut self, _: &mut Context, _: &Control) -> Option<Vec<Effect>> {
+        self.running.is_some().then(Vec::new)
     }
 
     fn commit(&mut self, _: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
