@@ -31,7 +31,7 @@ use crate::{
     runtime::{
         history::{
             cluster_lock,
-            last::{last_run, open_exercise},
+            last::{last_run, latest_runs, open_exercise},
         },
         practice::{Options, is_practice_dir},
     },
@@ -122,7 +122,8 @@ fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
         return (ClusterSummary::placeholder(listed), None);
     }
 
-    let run = last_run(&listed.name);
+    let mut runs = latest_runs(&listed.name);
+    let run = if has_lock(&listed.file) { skip_abandoned_changes(runs) } else { runs.next() };
     let was_up = match &run {
         Some(run) => !is_unfinished(run) && !was_reset(run),
         None => has_lock(&listed.file),
@@ -140,6 +141,19 @@ fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
 
     let loaded = loaded.filter(|_| was_up || may_be_up);
     (recorded.clone(), loaded.map(|loaded| LiveQuery { recorded, loaded, was_up }))
+}
+
+/// The newest of `runs`, apart from plans for a finished cluster that the user has never started.
+fn skip_abandoned_changes(mut runs: impl Iterator<Item = RunView>) -> Option<RunView> {
+    let is_abandoned = |run: &RunView| {
+        is_unfinished(run) && !run.may_have_changed_nodes() && run.ended != Some(Ended::Refused)
+    };
+    let last = runs.next()?;
+    if !is_abandoned(&last) {
+        return Some(last);
+    }
+    let earlier = runs.find(|run| !is_abandoned(run));
+    earlier.filter(|run| !is_unfinished(run) && !was_reset(run)).or(Some(last))
 }
 
 /// Queries all clusters at once.
@@ -331,5 +345,39 @@ fn describe_outcome(run: &RunView) -> String {
         }
         (Intent::Check, _) if run.has_recovered() => format!("{total} of {total} up"),
         (Intent::Check | Intent::Members, _) => "needs attention".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run(intent: Intent, went: bool, ended: Option<Ended>) -> RunView {
+        let log = include_str!("../../tests/fixtures/screens/healthy.ndjson");
+        let mut run = RunView::default();
+        for line in log.lines() {
+            run.apply(&serde_json::from_str(line).unwrap());
+        }
+        run.state.started.as_mut().unwrap().intent = intent;
+        (run.state.went, run.state.ended) = (went, ended);
+        run
+    }
+
+    #[test]
+    fn an_abandoned_plan_is_continued_only_if_the_cluster_is_unfinished() {
+        let abandoned = || run(Intent::Up, false, None);
+        let interrupted = || run(Intent::Up, true, None);
+        let finished = |intent| run(intent, true, Some(Ended::Well));
+        for (runs, is_continued) in [
+            (vec![abandoned(), finished(Intent::Check)], false),
+            (vec![abandoned(), abandoned(), finished(Intent::Up)], false),
+            (vec![abandoned()], true),
+            (vec![abandoned(), finished(Intent::Reset)], true),
+            (vec![abandoned(), interrupted(), finished(Intent::Up)], true),
+            (vec![interrupted(), finished(Intent::Up)], true),
+        ] {
+            let newest = skip_abandoned_changes(runs.into_iter()).unwrap();
+            assert_eq!(is_unfinished(&newest), is_continued);
+        }
     }
 }

@@ -11,7 +11,12 @@ use crate::{cluster::ClusterName, logic::run_view::RunView};
 
 /// Returns the final state of the cluster's most recent run, if any.
 pub fn last_run(cluster: &ClusterName) -> Option<RunView> {
-    logs(cluster)?.iter().rev().find_map(|log| replay(log))
+    latest_runs(cluster).next()
+}
+
+/// The final states of the cluster's runs, newest first. Each log is read on demand.
+pub(crate) fn latest_runs(cluster: &ClusterName) -> impl Iterator<Item = RunView> {
+    logs(cluster).unwrap_or_default().into_iter().rev().filter_map(|log| replay(&log))
 }
 
 /// The name of the exercise that the cluster's last visit has left unfinished.
