@@ -226,6 +226,7 @@ fn an_edit_shuts_out_only_the_clients_that_it_names() {
 fn a_wrong_list_or_unknown_rules_get_one_sentence() {
     for (answers, firewall, message) in [
         ("\n", Ok(UFW), "Type an address to add or to remove."),
+        ("10.0.5.7", Ok(""), "✗ There is no firewall on the nodes"),
         ("db1", Ok(UFW), "db1 is not an IP address or a subnet"),
         ("\n10.0.5.7", Ok(UFW), "10.0.5.7 is not in the list"),
         ("10.0.5.7", Err("timed out"), "✗ Cannot read the firewalls: timed out."),

@@ -235,6 +235,12 @@ impl Form for Edit {
 
     fn commit(&mut self, cx: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
         self.fields.split_setting();
+        if let Some(file) = &self.file
+            && let Some(field) = self.fields.get_mut(Control::Member)
+            && let Ok(name) = proposal::full_name(field.text(), cx, file)
+        {
+            field.set(&name);
+        }
 
         // An empty field is a mistake only once the user asks for the plan.
         if !self.fields.text(*id).is_empty()

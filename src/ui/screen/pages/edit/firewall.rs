@@ -34,6 +34,12 @@ pub(super) fn edit(
     cx: &Context,
     file: &ClusterFile,
 ) -> Result<String, Mistake> {
+    if port == Port::Client && file.spec.firewall.is_none() && cx.firewalls.has_no_firewalls() {
+        let message =
+            "There is no firewall on the nodes for quorate to open. Press Esc to go back.";
+        return Err(Control::Add.mistake(message));
+    }
+
     let networks =
         |id: Control| addresses::networks(fields.text(id)).map_err(|why| id.mistake(why));
     let add = networks(Control::Add)?;

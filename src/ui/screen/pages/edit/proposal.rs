@@ -91,9 +91,9 @@ pub(super) fn propose(
         EditKind::AddMember => return members::propose(fields, found, file),
         EditKind::Renew => return renew(fields.text(Control::Days)),
         EditKind::RemoveMember => {
-            let name = fields.text(Control::Member);
+            let name = &full_name(fields.text(Control::Member), cx, file)?;
             check_removal(name, cx, file).map_err(|why| Control::Member.mistake(why))?;
-            request.consents.remove.push(name.to_owned());
+            request.consents.remove.push(name.clone());
             apply(Edit::RemoveMember(name), &file.text, Control::Member)?
         }
         EditKind::Upgrade => {
@@ -185,6 +185,19 @@ fn warnings(text: &str) -> Result<Vec<String>, String> {
 pub(super) fn sentence(clause: &dyn ToString) -> String {
     let text = capitalize(&clause.to_string());
     if text.ends_with('?') { text } else { text + "." }
+}
+
+/// Completes the beginning of a member's name. Any other text is returned as it is.
+pub(super) fn full_name(typed: &str, cx: &Context, file: &ClusterFile) -> Result<String, Mistake> {
+    let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
+    let names = unlisted_names(cx, file).chain(listed).unique();
+    let matches: Vec<String> = names.filter(|name| name.starts_with(typed)).collect();
+    if typed.is_empty() || matches.is_empty() || matches.iter().any(|name| name == typed) {
+        return Ok(typed.to_owned());
+    }
+    matches.into_iter().exactly_one().map_err(|_| {
+        Control::Member.mistake(format!("Several names begin with {typed}. Type more of the name."))
+    })
 }
 
 fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
