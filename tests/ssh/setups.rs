@@ -190,7 +190,7 @@ fn wizard(site: &Site, typed: &[Typed]) {
         match typed {
             Passphrase => enter_below_password(&mut session, "Passphrase", PASSPHRASE),
             Password if has_jump_host => {
-                enter_below_password(&mut session, "Jump host password", PASSWORD)
+                enter_below_password(&mut session, "Jump host password", PASSWORD);
             }
             Password => {
                 session.wait_for(LOGIN_PAGE);

@@ -86,7 +86,7 @@ impl SshHost {
         match &sudo {
             None => channel.request(REQUEST_TIMEOUT, ssh2::Channel::shell)?,
             Some(sudo) => {
-                channel.request(REQUEST_TIMEOUT, |channel| channel.exec(&sudo.command()))?
+                channel.request(REQUEST_TIMEOUT, |channel| channel.exec(&sudo.command()))?;
             }
         }
         Ok(Shell { channel, sudo_password: self.sudo_password, unsent: Vec::new(), sudo })

@@ -313,7 +313,7 @@ fn parse(original_host: &str, output: &str) -> Settings {
             "pubkeyauthentication" => settings.switch_method(Method::PublicKey, value),
             "passwordauthentication" => settings.switch_method(Method::Password, value),
             "kbdinteractiveauthentication" => {
-                settings.switch_method(Method::KeyboardInteractive, value)
+                settings.switch_method(Method::KeyboardInteractive, value);
             }
             "identityagent" => settings.agent = agent_socket(value, &tokens),
             "userknownhostsfile" => settings.known_hosts = tokens.path_list(value),

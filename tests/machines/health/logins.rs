@@ -111,7 +111,7 @@ pub(crate) fn status_keeps_up_with_etcdctl_over_ssh(lab: &Lab) {
             for node in lab.nodes() {
                 scope.spawn(move || health(node));
             }
-        })
+        });
     };
     let seconds = |work: &dyn Fn()| {
         let started_at = Instant::now();

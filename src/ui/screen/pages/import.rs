@@ -82,12 +82,12 @@ impl Import {
             ImportReport::Exists { name, file } => self.show(Stage::Exists { name, file }),
             ImportReport::Found(cluster) => self.show(Stage::Found(cluster)),
             ImportReport::Saved(saved) if saved.can_open => {
-                effects.extend(self.open(cx, saved.file))
+                effects.extend(self.open(cx, saved.file));
             }
             ImportReport::Saved(saved) => self.show(Stage::Saved(saved)),
             ImportReport::BadFolder(error) => self.folder.error = Some(error.to_sentence()),
             ImportReport::Failed(error) if is_asking => {
-                self.machine.error = Some(error.to_sentence())
+                self.machine.error = Some(error.to_sentence());
             }
             ImportReport::Failed(error) => self.error = Some(error.to_sentence()),
         }

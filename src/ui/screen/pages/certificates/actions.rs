@@ -86,7 +86,7 @@ fn use_folder(cx: &mut Context) -> Vec<Effect> {
     match &state.folder {
         Folder::Unset => {
             state.folder_field.error =
-                Some("Name the folder with the files from your CA.".to_owned())
+                Some("Name the folder with the files from your CA.".to_owned());
         }
         Folder::Reading(_) => {}
         Folder::Failed(_, error) => state.folder_field.error = Some(error.to_string()),

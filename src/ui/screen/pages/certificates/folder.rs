@@ -83,7 +83,7 @@ fn draw_content(
 
     match &state.folder {
         _ if state.on_nodes.is_searching() => {
-            writer.message(theme.running(), "looking on the machines")
+            writer.message(theme.running(), "looking on the machines");
         }
         Folder::Unset => {}
         Folder::Reading(_) => writer.message(theme.running(), "reading every file"),
