@@ -16,7 +16,7 @@ fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     session.wait_for("REPLAY of");
     session.wait_for("╭ Install");
     // Playing on from the poster goes back to the run's beginning.
-    session.wait_for("HOST KEY");
+    session.wait_for("Which machines will run etcd?");
     session.press(" ");
     session.wait_for("paused");
     session.press("\x1b[F");

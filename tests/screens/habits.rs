@@ -315,6 +315,8 @@ fn a_dialog_takes_yes_and_no_but_no_other_word() {
         ("y", Choice::StartRun),
         ("YES", Choice::StartRun),
         ("j", Choice::StartRun),
+        ("j ", Choice::StartRun),
+        ("yes ", Choice::StartRun),
         ("no", Choice::Cancel),
         ("yn", Choice::Cancel),
         ("ny", Choice::Cancel),
@@ -380,4 +382,18 @@ fn esc_leaves_a_plan_that_is_still_being_prepared() {
         effects[..],
         [Effect::Send(RunCommand::Stop { .. }), Effect::Exit(Exit::Back)]
     ));
+}
+
+#[test]
+fn a_removed_machine_can_be_restored() {
+    let ctrl = |ch| Msg::Key(KeyEvent::new(KeyCode::Char(ch), KeyModifiers::CONTROL));
+    let mut model = Model::default();
+    model.page = PageId::Nodes;
+    type_text(&mut model, "192.0.2.1\n192.0.2.2\n");
+    key(&mut model, KeyCode::Up);
+    update(&mut model, ctrl('u'));
+    key(&mut model, KeyCode::Down);
+    assert_eq!(entered(&mut model), ["192.0.2.1"]);
+    update(&mut model, ctrl('y'));
+    assert_eq!(entered(&mut model), ["192.0.2.1", "192.0.2.2"]);
 }

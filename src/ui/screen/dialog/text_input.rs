@@ -10,6 +10,10 @@ use crate::{runtime::ssh::prompt::Prompt, ui::screen::Model};
 pub(crate) fn compare_fingerprint(model: &mut Model, text: &str) -> Option<String> {
     let Some(Dialog::Prompt(pending)) = model.dialogs.front_mut() else { return None };
     let Prompt::HostKey { fingerprint, .. } = &pending.prompt else { return None };
+    // A password or a word that was typed ahead is not a reason to suspect an impostor.
+    if !text.contains("SHA256:") {
+        return None;
+    }
     let is_match = text.split_whitespace().any(|word| word == fingerprint);
     pending.selected = usize::from(is_match);
     Some(if is_match {

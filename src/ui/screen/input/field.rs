@@ -17,6 +17,8 @@ pub struct Field {
     content: Content,
     /// The text is a default that the user has not touched, so typing replaces it.
     is_suggestion: bool,
+    /// The text is from an earlier visit to the form. Typing replaces it, but no new default does.
+    is_leftover: bool,
     /// The user has typed since the last Tab, or since the field got the focus.
     has_new_input: bool,
     /// A sentence below the field, until its text changes or is accepted.
@@ -84,6 +86,22 @@ impl Field {
         }
     }
 
+    /// Lets typing replace the text, because the user may have forgotten it.
+    pub(crate) fn mark_as_leftover(&mut self) {
+        self.is_leftover = true;
+        self.input.handle(InputRequest::GoToEnd);
+    }
+
+    /// Whether the next character replaces the text.
+    pub(crate) fn is_replaceable(&self) -> bool {
+        self.is_suggestion || self.is_leftover
+    }
+
+    /// Whether Ctrl-Y would bring back deleted text.
+    pub(crate) fn can_yank(&self) -> bool {
+        self.input.clone().handle(InputRequest::Yank).is_some_and(|change| change.value)
+    }
+
     /// The text as the screen shows it.
     pub fn display(&self) -> String {
         match self.content {
@@ -100,12 +118,14 @@ impl Field {
     /// Returns whether the text has changed.
     pub(crate) fn edit(&mut self, request: InputRequest) -> bool {
         // People press Space to select a field. That must not wipe its default.
-        if self.is_suggestion && request == InputRequest::InsertChar(' ') {
+        if self.is_replaceable() && request == InputRequest::InsertChar(' ') {
             return false;
         }
-        if take(&mut self.is_suggestion) && matches!(request, InputRequest::InsertChar(_)) {
+        if self.is_replaceable() && matches!(request, InputRequest::InsertChar(_)) {
             self.input.reset();
         }
+        self.is_suggestion = false;
+        self.is_leftover = false;
 
         let (request, count) = match request {
             DELETE_TO_SPACE => (InputRequest::DeletePrevChar, self.chars_back_to_space()),
@@ -241,6 +261,16 @@ mod tests {
             type_into(&mut field, keys);
             assert_eq!(field.text(), text, "{keys}");
         }
+    }
+
+    #[test]
+    fn a_leftover_outlasts_a_new_default_but_not_typing() {
+        let mut field = Field::new("04:30");
+        field.mark_as_leftover();
+        field.suggest("daily");
+        assert_eq!(field.text(), "04:30");
+        type_into(&mut field, "weekly");
+        assert_eq!(field.text(), "weekly");
     }
 
     #[test]

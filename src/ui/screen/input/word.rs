@@ -37,7 +37,7 @@ impl Word {
         &self,
         labels: impl Iterator<Item = (usize, &'a str)>,
     ) -> Option<usize> {
-        let wanted = format!(" {}", self.text.to_lowercase());
+        let wanted = format!(" {}", self.text.trim_start_matches('/').to_lowercase());
         let matches = labels.filter_map(|(index, label)| {
             let position = format!(" {}", label.to_lowercase()).find(&wanted)?;
             Some((position > 0, index))

@@ -72,7 +72,14 @@ impl Edit {
         let Self { fields, mut earlier, .. } = take(self);
         earlier.push(fields);
         let fields = earlier.extract_if(.., |fields| fields.kind == kind).next();
-        let fields = fields.unwrap_or_else(|| Fields::new(kind));
+        let mut fields = fields.unwrap_or_else(|| Fields::new(kind));
+        let ids: Vec<_> = fields.iter().map(|(id, _)| *id).collect();
+        for id in ids {
+            if let Some(field) = fields.get_mut(id) {
+                field.mark_as_leftover();
+            }
+        }
+
         let origin = Some(origin).filter(|page| matches!(page, PageId::Connect | PageId::Backups));
         *self = Self { fields, earlier, origin, ..Self::default() };
     }

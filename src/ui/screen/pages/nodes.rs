@@ -72,6 +72,29 @@ fn open_field(cx: &Context) -> Id {
     }
 }
 
+/// A cleared row disappears when the focus leaves it. Its field moves to the empty last row, where
+/// Ctrl-Y can still restore the text.
+fn keep_removed_line(cx: &mut Context, focus: Id) {
+    let state = &mut cx.answers.nodes;
+    let mut blank = Vec::new();
+    for row in state.rows() {
+        if row.is_blank() {
+            blank.push(row.id);
+        }
+    }
+    let [removed, .., last] = blank[..] else { return };
+
+    if focus != Id::Field(removed, Part::Line)
+        && let Some(line) = state.row_mut(removed).map(|row| row.field_mut(Part::Line).clone())
+        && line.can_yank()
+        && let Some(row) = state.row_mut(last)
+    {
+        *row.field_mut(Part::Line) = line;
+        cx.notice =
+            Some("The machine is removed. Ctrl-Y on the empty line restores it.".to_owned());
+    }
+}
+
 impl Form for Nodes {
     type Id = Id;
 
@@ -129,6 +152,7 @@ impl Form for Nodes {
 
     /// A field takes its default when it gets the focus, so that no later result can change it.
     fn on_select(&mut self, cx: &mut Context, field: &Id) -> Vec<Effect> {
+        keep_removed_line(cx, *field);
         let state = &mut cx.answers.nodes;
         state.is_waiting = false;
         let Id::Field(id, part) = *field else {

@@ -81,6 +81,10 @@ fn is_for_field(model: &Model, edit: InputRequest) -> bool {
 
 /// In a replay or an overlay, each key stands alone, unless the word began on the page.
 fn is_part_of_word(model: &Model, ch: char) -> bool {
+    // Users press Space to select an entry, also after `j` or `y`.
+    if ch == ' ' && (!model.word.is_text || model.word.answer().is_some()) {
+        return false;
+    }
     let may_begin = !model.is_overlay_on_top() && ch != ' ';
     model.replay.is_none() && (may_begin || model.word.continues_with(ch, model.now))
 }

@@ -28,6 +28,15 @@ fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
     update(model, Msg::Key(code.into()))
 }
 
+/// Presses a letter between two pauses, so that it is not part of a word.
+fn press_alone(model: &mut Model, ch: char) -> Vec<Effect> {
+    let pause = |model: &mut Model| update(model, Msg::Tick(model.now + Duration::from_secs(2)));
+    pause(model);
+    let mut effects = press(model, KeyCode::Char(ch));
+    effects.extend(pause(model));
+    effects
+}
+
 fn ctrl_c(model: &mut Model) -> Vec<Effect> {
     update(model, Msg::Key(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL)))
 }
@@ -291,7 +300,7 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "no shell without the capability");
     model.capabilities.shell = true;
     send_event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
-    let effects = press(&mut model, KeyCode::Char('s'));
+    let effects = press_alone(&mut model, 's');
     assert!(matches!(effects.as_slice(), [Effect::OpenShell { .. }]));
     let typed = ctrl_c(&mut model);
     assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"\x03"));
@@ -337,7 +346,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     }
     assert_eq!(model.page, PageId::Cluster);
 
-    let effects = press(&mut model, KeyCode::Char('s'));
+    let effects = press_alone(&mut model, 's');
     let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { nodes, step: Step::Install })] =
         effects.as_slice()
     else {
@@ -366,7 +375,7 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     assert!(!model.accepts(Command::Pause));
     assert!(press(&mut model, KeyCode::Char('p')).is_empty());
     assert!(status_line::status_line(&model).contains("pauses after each step anyway"));
-    let effects = press(&mut model, KeyCode::Char('s'));
+    let effects = press_alone(&mut model, 's');
     let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { step, .. }), ..] =
         effects.as_slice()
     else {

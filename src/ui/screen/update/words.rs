@@ -106,6 +106,8 @@ fn select_by_name(model: &mut Model, last: char) -> Vec<Effect> {
         } else {
             NO_FIELD.to_owned()
         });
+    } else if outline.yes_no.is_some() {
+        model.notice = Some("Press Enter to confirm your answer.".to_owned());
     }
 
     let Some(index) = named.or(model.word.selection_before) else { return Vec::new() };

@@ -12,7 +12,7 @@ pub(crate) fn render(
     cells: usize,
     theme: &Theme,
 ) -> Vec<Span<'static>> {
-    let style = if field.is_suggestion() { theme.dim } else { theme.plain };
+    let style = if field.is_replaceable() { theme.dim } else { theme.plain };
     if has_focus {
         let [before, under, after] =
             split_at_cursor(&field.display(), field.cursor(), cells.saturating_sub(1));
