@@ -28,7 +28,7 @@ fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     session.press("\x1b[6~\x1b[6~");
     session.wait_for("Used for");
     session.press("\x1b[5~");
-    session.wait_for("HOST KEY");
+    session.wait_for("Which machines will run etcd?");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();

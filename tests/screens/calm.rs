@@ -186,7 +186,8 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
     ];
     // Two files on every node have these names, two menus list all applications, and the samples have
     // their own names, paths, CAs and comments.
-    const ALLOWED: [&str; 10] = [
+    const ALLOWED: [&str; 11] = [
+        ".lab.example",
         "to the cluster practice",
         "/home/student",
         "the CA \"Kubernetes\"",

@@ -240,7 +240,11 @@ fn back_and_forward_lose_nothing() {
             _ => {}
         }
         let is_offered_edit = page == PageId::Edit && model.page == PageId::Connect;
-        key(model, if is_offered_edit { KeyCode::Char('a') } else { KeyCode::Enter });
+        if is_offered_edit {
+            super::letter(model, 'a');
+        } else {
+            key(model, KeyCode::Enter);
+        }
         // Once the logins work, Access is skipped, and only Back reaches it.
         if (page, model.page) == (PageId::Access, PageId::Certificates) {
             key(model, KeyCode::Esc);

@@ -270,10 +270,8 @@ impl Form for Edit {
 }
 
 impl Page for Edit {
-    fn question(&self, cx: &Context) -> Option<Question> {
-        let kind = self.fields.kind;
-        let help = self.file.as_ref().map(|file| proposal::help(kind, cx, file));
-        Some(Question::new(fields::question(kind)).detail(help.unwrap_or_default()))
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(Question::new(fields::question(self.fields.kind)))
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {

@@ -48,7 +48,8 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
             format!("The members are {}.", unlisted.chain(listed).join(", "))
         }
         EditKind::Upgrade => format!(
-            "{}A folder or a mirror's URL is optional.",
+            "{}The release comes from a folder on this computer or a mirror's URL; without either, \
+             from etcd's release page.",
             cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
         ),
         EditKind::Setting => setting_help(file),

@@ -60,6 +60,9 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     let rows = Panel::measure(&mut writer, write);
     let panel = Panel::new(fields.kind.title()).active(form.is_active());
     write(&mut panel.around(theme, &mut writer, rows));
+    if let Some(file) = file {
+        writer.wrapped("", "", &proposal::help(fields.kind, cx, file), theme.dim);
+    }
 
     if fields.iter().all(|(_, field)| field.error.is_none()) {
         let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
