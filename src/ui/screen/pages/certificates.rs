@@ -204,7 +204,7 @@ impl Page for Certificates {
         let has_field = cx.answers.certificates.view == View::Folder;
         // Any other word can be a password, which must reach neither the screen nor the draft.
         let is_folder =
-            ["/", "cert", "keys", "pki", "ssl", "tls"].iter().any(|part| text.contains(part));
+            ["/", ":~", "cert", "keys", "pki", "ssl", "tls"].iter().any(|part| text.contains(part));
         (!has_field && is_folder)
             .then(|| self.follow_view(cx, |cx| actions::take_as_folder(cx, text)))
     }

@@ -101,8 +101,14 @@ impl Connect {
             let title = client.to_string();
             controls = controls.entry(Control::Client(client), title, "");
         }
-        match cx.used_for {
-            Some(application) => controls.initial(Control::Client(application.into())),
+
+        // A repair can open the page before the check has named its application.
+        if self.is_repair && !applications::are_checked(cx) && self.focus.get().is_none() {
+            controls = controls.stepwise();
+        }
+        let urgent = if self.is_repair { most_urgent(cx) } else { None };
+        match urgent.or(cx.used_for.map(Client::from)) {
+            Some(client) => controls.initial(Control::Client(client)),
             None => controls,
         }
     }
@@ -279,8 +285,9 @@ impl Page for Connect {
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.is_repair = fixes::find(cx, FixKind::Connect).is_some();
-        let urgent = if self.is_repair { most_urgent(cx) } else { None };
-        if let Some(client) = urgent.or_else(|| self.selected(cx)) {
+        if self.is_repair {
+            self.focus.reset();
+        } else if let Some(client) = self.selected(cx) {
             self.focus.set(Control::Client(client));
         }
 
