@@ -143,6 +143,18 @@ impl Server {
         [first, second].concat()
     }
 
+    /// Kills the sessions, and waits until their sockets are closed. A process that has lost its
+    /// parent is no longer listed, but can still be running.
+    pub(crate) fn cut_connections(&self) {
+        for session in self.sessions() {
+            let _ = rustix::process::kill_process(session, rustix::process::Signal::KILL);
+            let stat = format!("/proc/{}/stat", session.as_raw_nonzero());
+            let is_running = || fs::read_to_string(&stat).is_ok_and(|stat| !stat.contains(") Z "));
+            wait_until("the session has ended", || !is_running());
+        }
+        self.wait_until_idle();
+    }
+
     pub(crate) fn wait_until_idle(&self) {
         wait_until("sshd has no sessions", || self.sessions().is_empty());
     }

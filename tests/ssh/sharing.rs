@@ -14,7 +14,6 @@ use quorate::{
         ssh::{Call, Cancel, Host, HostError, prompt::Prompt},
     },
 };
-use rustix::process::{Signal, kill_process};
 
 use super::{
     client::{FakePrompter, run, secret},
@@ -43,13 +42,6 @@ fn host(connector: &SshConnector, member: &Member) -> Box<dyn Host> {
     connector.connect(member, &Cancel::default()).unwrap().host
 }
 
-fn cut_connections(server: &Server) {
-    for session in server.sessions() {
-        let _ = kill_process(session, Signal::KILL);
-    }
-    server.wait_until_idle();
-}
-
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn threads_share_one_code_and_each_gets_its_own_data() {
@@ -70,7 +62,7 @@ fn threads_share_one_code_and_each_gets_its_own_data() {
     });
     assert_eq!(server.count(LOGIN), 1);
 
-    cut_connections(&server);
+    server.cut_connections();
     assert!(connector.non_interactive().connect(&member, &Cancel::default()).is_err());
     assert_eq!(server.count(CONNECTION), 1, "a login with a code is not repeated unasked");
 }
@@ -93,7 +85,7 @@ fn a_connection_outlives_its_first_user_and_is_replaced_with_the_known_password(
     for logins in [1, 2] {
         host(&connector.non_interactive(), &member);
         assert_eq!(server.count(LOGIN), logins);
-        cut_connections(&server);
+        server.cut_connections();
     }
 }
 

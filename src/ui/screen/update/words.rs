@@ -3,8 +3,6 @@
 
 use std::{mem::take, time::Duration};
 
-use tui_input::InputRequest;
-
 use super::{keys, on_command, pager, paste};
 use crate::ui::screen::{
     Effect, Model, PageId,
@@ -102,11 +100,8 @@ fn is_delayed(model: &Model, command: Command) -> bool {
 fn select_by_name(model: &mut Model, last: char) -> Vec<Effect> {
     let outline = model.outline();
     let named = named_choice(&model.word, &outline);
-    if let Some(Control::Options { .. }) = outline.focused() {
-        return choose_option(model, named);
-    }
     if named.is_none() {
-        model.notice = Some(if is_single_key(&model.word) {
+        model.notice = Some(if is_single_key(&model.word) && !outline.has_fields() {
             status_line::unbound_key_message(model, command_for_char(last))
         } else {
             NO_FIELD.to_owned()
@@ -116,22 +111,11 @@ fn select_by_name(model: &mut Model, last: char) -> Vec<Effect> {
     }
 
     let Some(index) = named.or(model.word.selection_before) else { return Vec::new() };
-    keys::focus_at(model, index)
-}
-
-/// Chooses the `named` value in a row of options. Any other word is text for the form's field.
-fn choose_option(model: &mut Model, named: Option<usize>) -> Vec<Effect> {
-    let (page, cx) = model.current_page_mut();
-    if let Some(index) = named {
+    if let Some(Control::Options { .. }) = outline.focused() {
+        let (page, cx) = model.current_page_mut();
         return page.choose_option(cx, index);
     }
-
-    let word = take(&mut cx.word);
-    let mut effects =
-        word.selection_before.map_or_else(Vec::new, |index| page.choose_option(cx, index));
-    let edits: Vec<_> = word.text.chars().map(InputRequest::InsertChar).collect();
-    effects.extend(page.apply_edits(cx, &edits));
-    effects
+    keys::focus_at(model, index)
 }
 
 /// The chosen value in a row of options; anywhere else, the focus.
