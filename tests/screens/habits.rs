@@ -131,6 +131,10 @@ fn every_printable_character_arrives_in_the_field() {
             return false;
         }
         dice.wander(model);
+        // In a row of options, a word chooses a value. `clients` tests what any other line does.
+        if matches!(model.outline().focused(), Some(Control::Options { .. })) {
+            key(model, KeyCode::Tab);
+        }
         let page = model.page;
 
         let printable: Vec<char> = ('!'..='~').chain(['ä', '界']).collect();
