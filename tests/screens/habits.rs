@@ -16,8 +16,8 @@ use quorate::{
     app::user_files::completion::Completion,
     runtime::ssh::{connect::RootAccess, prompt::Reply},
     ui::screen::{
-        Choice, Dialog, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, RunMode,
-        backups::BackupJob, input::outline::Control, update,
+        Choice, Context, Dialog, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand,
+        RunMode, backups::BackupJob, input::outline::Control, update,
     },
 };
 
@@ -395,8 +395,7 @@ fn esc_leaves_a_plan_that_is_still_being_prepared() {
 #[test]
 fn a_removed_machine_can_be_restored() {
     let ctrl = |ch| Msg::Key(KeyEvent::new(KeyCode::Char(ch), KeyModifiers::CONTROL));
-    let mut model = Model::default();
-    model.page = PageId::Nodes;
+    let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
     type_text(&mut model, "192.0.2.1\n192.0.2.2\n");
     key(&mut model, KeyCode::Up);
     update(&mut model, ctrl('u'));

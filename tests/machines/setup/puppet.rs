@@ -105,7 +105,7 @@ pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     assert!(manifest.contains(&format!("# {LOGIN_FILE}")) && !manifest.contains("sesame"));
 
     copy_files(lab, &manifest);
-    assert!(apply(lab, NODE, FAILED).contains(&format!("{LOGIN_FILE}: No such file")));
+    assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("{LOGIN_FILE}: No such file")));
     lab.run_on_all(&format!("echo jo:sesame >{LOGIN_FILE}\n"));
     assert_sets_up_the_planned_cluster(lab, &file);
 }
