@@ -115,7 +115,8 @@ fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
     let lab = audit.lab;
     let mut session = audit.quorate("");
     session.wait_for("Set up your own servers");
-    session.choose(DOWN, "▸ Set up your own servers");
+    session.press("own");
+    session.wait_for("▸ Set up your own servers");
     continue_to(&mut session, NODES_PAGE);
     let rows = lab.nodes().into_iter().map(|node| format!("{node} ops@{}\r", lab.address(node)));
     wizard::paste(&mut session, &rows.collect::<String>());
