@@ -30,6 +30,12 @@ pub(super) fn choose_guided(session: &mut Session) {
     session.wait_longer("Guided, step by step", STEP_TIMEOUT_FACTOR);
     session.choose(RIGHT, "Enter guided");
     session.press("\r");
+
+    // On the user's own machines, guided mode asks first.
+    session.wait_until("the next page", 1, |screen| !screen.contains("Enter guided"));
+    if session.text().contains("Change these machines now?") {
+        session.press("y\r");
+    }
 }
 
 /// Waits until the run pauses with this choice in its menu, and takes it.
