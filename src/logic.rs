@@ -4,6 +4,7 @@
 pub mod connect;
 pub mod diagnose;
 pub mod findings;
+pub mod machine_kind;
 pub mod machine_list;
 pub mod plan;
 pub mod reconcile;

@@ -15,7 +15,7 @@ use std::{
 use quorate::{
     cluster::Member,
     event::Intent,
-    logic::spec::Spec,
+    logic::{machine_kind::MachineKind, spec::Spec},
     runtime::{
         engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
         ssh::{
@@ -56,7 +56,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         argument: spec.cluster.name.to_string(),
         cluster: spec.cluster,
         intent: Intent::Up,
-        practice: true,
+        machines: MachineKind::Practice,
         student: None,
         begun_by_hand: Vec::new(),
         course: None,

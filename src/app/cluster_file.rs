@@ -59,7 +59,7 @@ pub(crate) struct LoadedCluster {
     pub warnings: Vec<String>,
     pub file: PathBuf,
     /// Whether the nodes are practice machines on this computer, which quorate starts and deletes.
-    /// [`disposable::may_break`](super::disposable::may_break) says whether they can host a course.
+    /// [`machine_kind`](super::disposable::machine_kind) says whether they can host a course.
     pub practice: bool,
     /// Tells the user which cluster was chosen by default.
     pub note: Option<String>,

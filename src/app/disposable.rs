@@ -8,21 +8,28 @@ use std::sync::Arc;
 use super::{FailedTo, Result, cluster_file::LoadedCluster};
 use crate::{
     cluster::Member,
-    logic::spec::Spec,
+    logic::{machine_kind::MachineKind, spec::Spec},
     runtime::{
         engine::connector::ssh::MachineGuard,
         history::lab_record::{self, DisposableMachine, LabRecord, Route},
     },
 };
 
-/// Whether the nodes may be broken for teaching, and may run a course's scripts.
-pub(crate) fn may_break(loaded: &LoadedCluster) -> bool {
-    loaded.practice
-        || (loaded.disposable && is_confirmed(loaded, &lab_record::read(&loaded.lab_key())))
+/// Machines count as disposable only once the user has confirmed that.
+pub(crate) fn machine_kind(loaded: &LoadedCluster) -> MachineKind {
+    if loaded.practice {
+        MachineKind::Practice
+    } else if loaded.disposable && is_confirmed(loaded, &lab_record::read(&loaded.lab_key())) {
+        MachineKind::Disposable
+    } else if loaded.is_lab {
+        MachineKind::Lab
+    } else {
+        MachineKind::Live
+    }
 }
 
 pub(crate) fn needs_confirmation(loaded: &LoadedCluster) -> bool {
-    loaded.disposable && !may_break(loaded)
+    loaded.disposable && !machine_kind(loaded).may_break()
 }
 
 /// Records that the user has typed the cluster's name.
@@ -34,7 +41,7 @@ pub(crate) fn confirm(loaded: &LoadedCluster) -> Result<()> {
 
 /// Keeps logins to confirmed machines from reaching other ones.
 pub(crate) fn guard(loaded: &LoadedCluster) -> Option<MachineGuard> {
-    if loaded.practice || !may_break(loaded) {
+    if machine_kind(loaded) != MachineKind::Disposable {
         return None;
     }
     let key = loaded.lab_key();

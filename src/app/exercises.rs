@@ -84,7 +84,7 @@ impl PracticeMachines {
 
     /// Refuses an exercise that breaks things, unless the user has allowed that on these machines.
     fn ensure_allowed(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
-        if attempt.exercise.harmless || disposable::may_break(&self.loaded) {
+        if attempt.exercise.harmless || disposable::machine_kind(&self.loaded).may_break() {
             Ok(())
         } else {
             Err(ExerciseError::NotDisposable)

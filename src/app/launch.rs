@@ -19,6 +19,7 @@ use crate::{
     event::Intent,
     logic::{
         findings::{Key, found, values},
+        machine_kind::MachineKind,
         steps::Request,
     },
     pki::{files, inspect::SOON},
@@ -136,7 +137,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         argument: loaded.argument(),
         vault,
         intent,
-        practice: false,
+        machines: MachineKind::Live,
         student: student(loaded).map(|student| student.to_string()),
         course: None,
         begun_by_hand: Vec::new(),
@@ -162,9 +163,8 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
 
 /// Decides whether the run is for teaching, and which course it follows.
 pub(crate) fn set_course(loaded: &LoadedCluster, config: &mut RunConfig) -> Result<()> {
-    config.practice = disposable::may_break(loaded);
-    let is_lab = config.practice || loaded.is_lab;
-    config.course = if is_lab { Some(course::of(loaded)?) } else { None };
+    config.machines = disposable::machine_kind(loaded);
+    config.course = if config.machines.is_lab() { Some(course::of(loaded)?) } else { None };
     Ok(())
 }
 

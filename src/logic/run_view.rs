@@ -40,6 +40,7 @@ use crate::{
     },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key, Tag, UNKNOWN_CLUSTER, has_tag},
+        machine_kind::MachineKind,
         record::{
             Detail, Record, exercise::ExerciseEvent, release_note::ReleaseNote,
             shell::ShellPurpose, syllabus::Syllabus, wizard::WizardAnswers,
@@ -413,9 +414,13 @@ impl RunView {
         (exists && !self.has_intent(Intent::Reset)).then_some(cluster)
     }
 
-    /// Whether the run belongs to a student's lab, on any machines.
-    pub fn is_lab(&self) -> bool {
-        self.course.is_some() || self.started.as_ref().is_some_and(|started| started.practice)
+    /// A log does not tell disposable machines from practice machines.
+    pub fn machines(&self) -> MachineKind {
+        match &self.started {
+            Some(started) if started.practice => MachineKind::Practice,
+            _ if self.course.is_some() => MachineKind::Lab,
+            _ => MachineKind::Live,
+        }
     }
 
     pub fn has_intent(&self, intent: Intent) -> bool {

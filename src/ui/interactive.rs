@@ -220,7 +220,7 @@ fn run_once(
     set_start_time(&mut config, now);
     let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
 
-    let continues_lab = config.is_lab() && config.intent != Intent::Reset;
+    let continues_lab = config.machines.is_lab() && config.intent != Intent::Reset;
     let earlier_runs =
         if continues_lab { earlier_lab_runs(&config, claim.log_path()) } else { Vec::new() };
     let course = config.course.unwrap_or_default();
@@ -232,7 +232,7 @@ fn run_once(
     let connector = for_cluster(&login.connector, loaded);
     let connector = Arc::new(connector.with_replaced(config.request.operation.replaced().cloned()));
 
-    let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
+    let mode = RunMode::from(config.machines);
     let RunConfig { intent, approved: is_approved, .. } = config;
     let request = Arc::clone(&config.request);
     let vault = Arc::clone(&config.vault);
@@ -310,7 +310,6 @@ fn cluster_context(loaded: &LoadedCluster, now: Timestamp) -> Context {
         used_for: loaded.used_for,
         home: Some(ssh_config::home()),
         practice_dir: loaded.custom_practice_dir(),
-        is_disposable: loaded.disposable && !loaded.practice,
         is_rootless: network(loaded) != Network::Host,
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),

@@ -41,7 +41,7 @@ fn at_first_change() -> Model {
     pause(&mut model, None);
     super::select_entry(&mut model, "Guided, step by step");
     key(&mut model, KeyCode::Enter);
-    if !model.practice() {
+    if !model.machines().may_break() {
         key(&mut model, KeyCode::Char('y'));
         key(&mut model, KeyCode::Enter);
     }

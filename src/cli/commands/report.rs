@@ -82,7 +82,7 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     let text = report::markdown(&events, detail);
 
     if let Some(out) = &args.out {
-        let is_lab = runs::split(&events).iter().any(|run| run.state.is_lab());
+        let is_lab = runs::split(&events).iter().any(|run| run.state.machines().is_lab());
         return save(global, args, out, text, is_lab);
     }
     stream::stdout().write_all(text.as_bytes())?;

@@ -10,6 +10,7 @@ use crate::{
     cluster::{EtcdVersion, quorum},
     event::Step,
     logic::{
+        machine_kind::MachineKind,
         script::{Script, Task, task_name},
         steps::verify::ApiRequest,
         survey::response::RangeResponse,
@@ -53,18 +54,18 @@ pub fn start() -> Task {
 pub enum StopPermission {
     /// A quorum remains.
     Safe,
-    /// No quorum remains, but these are practice machines: the user has to type the member's name.
+    /// No quorum remains, but the machines may be broken: the user has to type the member's name.
     NeedsConfirmation,
     Forbidden,
 }
 
 /// Decides whether another of `total` members may be stopped while `stopped` are down.
-pub fn may_stop(total: usize, stopped: usize, practice: bool) -> StopPermission {
+pub fn may_stop(total: usize, stopped: usize, machines: MachineKind) -> StopPermission {
     let quorum = quorum(total);
     let remaining = total.saturating_sub(stopped + 1);
     if remaining >= quorum {
         StopPermission::Safe
-    } else if practice && remaining + 1 == quorum {
+    } else if machines.may_break() && remaining + 1 == quorum {
         StopPermission::NeedsConfirmation
     } else {
         StopPermission::Forbidden
@@ -123,17 +124,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_practice_clusters_may_lose_their_quorum() {
+    fn only_practice_and_disposable_machines_may_lose_their_quorum() {
+        use MachineKind::{Disposable, Lab, Live, Practice};
         use StopPermission::{Forbidden, NeedsConfirmation, Safe};
-        for (total, practice, want) in [
-            (5, false, [Safe, Safe, Forbidden, Forbidden]),
-            (5, true, [Safe, Safe, NeedsConfirmation, Forbidden]),
-            (3, false, [Safe, Forbidden, Forbidden, Forbidden]),
-            (3, true, [Safe, NeedsConfirmation, Forbidden, Forbidden]),
-            (1, false, [Forbidden, Forbidden, Forbidden, Forbidden]),
+        for (total, machines, want) in [
+            (5, Live, [Safe, Safe, Forbidden, Forbidden]),
+            (5, Lab, [Safe, Safe, Forbidden, Forbidden]),
+            (5, Practice, [Safe, Safe, NeedsConfirmation, Forbidden]),
+            (3, Live, [Safe, Forbidden, Forbidden, Forbidden]),
+            (3, Disposable, [Safe, NeedsConfirmation, Forbidden, Forbidden]),
+            (1, Live, [Forbidden, Forbidden, Forbidden, Forbidden]),
         ] {
-            let got = [0, 1, 2, 3].map(|stopped| may_stop(total, stopped, practice));
-            assert_eq!(got, want, "{total} {practice}");
+            let got = [0, 1, 2, 3].map(|stopped| may_stop(total, stopped, machines));
+            assert_eq!(got, want, "{total} {machines:?}");
         }
     }
 

@@ -7,6 +7,7 @@ use crate::{
     cluster::{Cluster, Identity, MemberName},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     logic::{
+        machine_kind::MachineKind,
         reconcile::KnownCluster,
         script::LocalFile,
         steps::{Operation, Request},
@@ -22,8 +23,7 @@ pub struct RunConfig {
     pub argument: String,
     pub vault: Arc<Vault>,
     pub intent: Intent,
-    /// The nodes may be broken for teaching: practice machines, or confirmed disposable ones.
-    pub practice: bool,
+    pub machines: MachineKind,
     /// The name that the practice machines were built for.
     pub student: Option<String>,
     /// The course that the log names; `None` outside a lab.
@@ -92,11 +92,6 @@ pub struct ReviewedPlan {
 }
 
 impl RunConfig {
-    /// Whether the run teaches. Only [`Self::practice`] relaxes a safety rule.
-    pub fn is_lab(&self) -> bool {
-        self.practice || self.course.is_some()
-    }
-
     /// Whether the run makes the cluster match its file, unlike a check or a restart.
     pub fn applies_file(&self) -> bool {
         self.intent == Intent::Up && self.request.operation == Operation::Apply
@@ -133,7 +128,7 @@ impl RunConfig {
             quorate: env!("CARGO_PKG_VERSION").to_owned(),
             at: self.started_at.clone(),
             intent: self.intent,
-            practice: self.practice,
+            practice: self.machines.may_break(),
             cluster: self.cluster.name.clone(),
             cluster_id: identity.cluster,
             token: Some(self.cluster.token.clone()),

@@ -498,7 +498,7 @@ pub fn after_run(
 
     // During a fault, this advice to restart every member would compete with the remedy.
     // A lab leaves this setting out on purpose.
-    if config.intent == Intent::Check && ended == Ended::Well && !config.is_lab() {
+    if config.intent == Intent::Check && ended == Ended::Well && !config.machines.is_lab() {
         let has_name = || certificates::disallowed::all_have_peer_name(config);
         found.extend(verify::peer_port::open(config.vault.etcd(), surveyed_facts(run), has_name));
     }

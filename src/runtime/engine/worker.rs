@@ -255,7 +255,7 @@ impl Worker {
 
     fn use_connection(&mut self, connection: Connection, login_started_at: Instant) {
         let Connection { host, user, root, .. } = connection;
-        self.host = Some(if self.config.practice {
+        self.host = Some(if self.config.machines.may_break() {
             patience::adapt(host, login_started_at.elapsed())
         } else {
             host

@@ -24,6 +24,7 @@ use crate::{
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
         findings::Diagnosis,
+        machine_kind::MachineKind,
         run_view::{
             RunView,
             cluster::{ClusterState, MemberState},
@@ -37,16 +38,26 @@ use crate::{
     runtime::ssh::host_keys::EntryLocation,
 };
 
-/// The kind of machines that a run targets.
+/// What the front end knows of a run before its first event. Pages ask [`Context::machines`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum RunMode {
     /// The user's own machines; every change needs confirmation.
     #[default]
     Live,
-    /// Machines that may be broken for teaching.
+    Disposable,
     Practice,
     /// A recorded run, with its date and time.
     Replay(String),
+}
+
+impl From<MachineKind> for RunMode {
+    fn from(machines: MachineKind) -> Self {
+        match machines {
+            MachineKind::Live | MachineKind::Lab => Self::Live,
+            MachineKind::Disposable => Self::Disposable,
+            MachineKind::Practice => Self::Practice,
+        }
+    }
 }
 
 /// What the terminal can display.
@@ -170,8 +181,6 @@ pub struct Context {
     pub course: &'static Course,
     /// The folder of the practice machines, if it is not the default one.
     pub practice_dir: Option<PathBuf>,
-    /// The machines are a course's own, so quorate cannot stop or delete them.
-    pub is_disposable: bool,
     /// The practice machines run in a user namespace.
     pub is_rootless: bool,
     pub capabilities: Capabilities,
@@ -315,15 +324,16 @@ impl Context {
 
     /// Whether a student follows the lab, on any machines, and even in a replay.
     pub fn is_lab(&self) -> bool {
-        self.practice() || self.run.course.is_some()
+        self.machines().is_lab()
     }
 
-    /// Whether the machines may be broken for teaching, even in a replay.
-    pub fn practice(&self) -> bool {
+    pub fn machines(&self) -> MachineKind {
         match self.mode {
-            RunMode::Live => false,
-            RunMode::Practice => true,
-            RunMode::Replay(_) => self.run.started.as_ref().is_some_and(|s| s.practice),
+            RunMode::Live if self.run.course.is_some() => MachineKind::Lab,
+            RunMode::Live => MachineKind::Live,
+            RunMode::Disposable => MachineKind::Disposable,
+            RunMode::Practice => MachineKind::Practice,
+            RunMode::Replay(_) => self.run.machines(),
         }
     }
 

@@ -44,8 +44,8 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
 pub(crate) fn lab_command(cx: &Context, verb: &str) -> Option<String> {
     let dir =
         cx.practice_dir.as_ref().map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
-    let is_lab = cx.mode == super::RunMode::Practice && !cx.is_disposable;
-    is_lab.then(|| format!("quorate practice{verb}{}", dir.unwrap_or_default()))
+    (cx.mode == super::RunMode::Practice)
+        .then(|| format!("quorate practice{verb}{}", dir.unwrap_or_default()))
 }
 
 /// The command line that repeats this run's operation. A lab has one command for all else.

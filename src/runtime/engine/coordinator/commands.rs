@@ -65,7 +65,7 @@ impl Coordinator {
     }
 
     fn run_change(&mut self, serial: usize, by_hand: bool) {
-        let limit = if by_hand && self.config.practice {
+        let limit = if by_hand && self.config.machines.may_break() {
             ChangeLimit::ByHand(serial)
         } else {
             ChangeLimit::One(serial)
@@ -75,8 +75,8 @@ impl Coordinator {
     }
 
     fn watch(&mut self, nodes: &[MemberName], step: Step) {
-        let assists =
-            self.config.practice || (self.config.is_lab() && self.run.applies_tasks(&self.config));
+        let assists = self.config.machines.may_break()
+            || (self.config.machines.is_lab() && self.run.applies_tasks(&self.config));
         let mode = if assists { ManualMode::Assist } else { ManualMode::Watch };
 
         let events = self.run.watch_manual_step(nodes, step, mode);

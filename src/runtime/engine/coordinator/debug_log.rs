@@ -256,7 +256,7 @@ pub(super) fn log_request(config: &RunConfig) {
         cluster = %config.cluster.name,
         members = config.cluster.members.len(),
         approved = config.approved,
-        practice = config.practice,
+        machines = ?config.machines,
         "run: started"
     );
     if *consents != Consents::default() {

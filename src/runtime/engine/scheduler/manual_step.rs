@@ -127,7 +127,7 @@ impl RunProgress {
             _ => Assistance::None,
         };
         // A change to an existing cluster is done in a root shell, like the exercise that needs it.
-        let is_lab_setup = config.is_lab() && self.round().is_none();
+        let is_lab_setup = config.machines.is_lab() && self.round().is_none();
         let user = if is_lab_setup { login_user } else { ShellUser::ROOT };
 
         let tasks = self.build_tasks(config, node, |context| {

@@ -11,6 +11,7 @@ use crate::{
     cluster::{Etcd, Member, MemberName, file::tests::lab},
     event::{Ended, Intent, RunEvent, Step, StepOutcome, state::NodeState},
     logic::{
+        machine_kind::MachineKind,
         reconcile::tasks,
         run_view::RunView,
         spec::Spec,
@@ -157,7 +158,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         argument: cluster.name.to_string(),
         cluster: Arc::new(cluster),
         intent: Intent::Up,
-        practice: false,
+        machines: MachineKind::Live,
         student: None,
         begun_by_hand: Vec::new(),
         course: None,

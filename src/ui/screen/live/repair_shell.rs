@@ -141,7 +141,7 @@ pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
         super::member(cx, node.plan.name.as_str()).is_some_and(MemberStatus::is_up)
     };
     let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
-    let is_needed = cx.practice() && tutorial(cx).is_none() && member.response.is_err();
+    let is_needed = cx.machines().may_break() && tutorial(cx).is_none() && member.response.is_err();
     is_needed.then(|| format!("export ETCDCTL_ENDPOINTS={url}  # a member that is up"))
 }
 

@@ -470,7 +470,10 @@ impl ByHand {
         }
         let is_busy =
             |node: &NodeState| node.undoing.is_some() || node.tasks.iter().any(|task| task.running);
-        if cx.practice() && self.watch_state(cx).is_some() && !cx.run.nodes.iter().any(is_busy) {
+        if cx.machines().may_break()
+            && self.watch_state(cx).is_some()
+            && !cx.run.nodes.iter().any(is_busy)
+        {
             return vec![Effect::Send(RunCommand::Stop { at_once: false })];
         }
         cx.dialogs.push_front(Dialog::stop());

@@ -99,7 +99,7 @@ pub fn choices(cx: &Context) -> Vec<DrillAction> {
 fn idle_choices(cx: &Context) -> Vec<DrillAction> {
     let stop = live::leader(cx).map(DrillAction::Stop);
     let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
-    if !cx.practice() || cx.run.drill.is_some() {
+    if !cx.machines().may_break() || cx.run.drill.is_some() {
         choices.reverse();
     }
     choices
@@ -108,7 +108,7 @@ fn idle_choices(cx: &Context) -> Vec<DrillAction> {
 fn choices_during(drill: &DrillState, cx: &Context) -> Vec<DrillAction> {
     let stopped: Vec<_> = drill.stopped().map(|member| member.node.clone()).collect();
     let down = stopped.len();
-    let permission = may_stop(cx.run.nodes.len(), down, cx.practice());
+    let permission = may_stop(cx.run.nodes.len(), down, cx.machines());
     // Wait for a new leader: stopping another member during the election would teach nothing.
     let next = live::leader(cx)
         .filter(|node| !stopped.contains(node) && permission != StopPermission::Forbidden);

@@ -103,7 +103,7 @@ fn idle_status(entry: Entry, cx: &Context) -> String {
     let line = match entry.section() {
         Section::Setup if entry.is_done(cx) => "This part is done.",
         Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
-        Section::Setup if !cx.practice() => {
+        Section::Setup if !cx.machines().may_break() => {
             return format!("To start over: quorate reset {} --packages", cx.cluster_arg());
         }
         Section::Setup => "To do the setup again, choose Start over on the cluster's page.",

@@ -80,7 +80,7 @@ impl Review {
     pub fn is_short(&self, cx: &Context) -> bool {
         let is_new = !cx.run.was_running && cx.run.changes.is_empty() && cx.run.findings.is_empty();
         let is_setup = cx.run.has_intent(Intent::Up);
-        cx.practice() && is_new && is_setup && !self.expanded
+        cx.machines().may_break() && is_new && is_setup && !self.expanded
     }
 
     /// The available choices, in display order.
@@ -123,7 +123,7 @@ impl Review {
             if cx.resumes_at_verify() { ReviewAction::Guided } else { ReviewAction::Verify }
         } else if is_lesson {
             ReviewAction::Guided
-        } else if is_reset && !cx.practice() {
+        } else if is_reset && !cx.machines().may_break() {
             ReviewAction::Cancel
         } else if is_lab_setup {
             ReviewAction::Guided

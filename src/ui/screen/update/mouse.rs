@@ -162,7 +162,9 @@ fn is_harmless(model: &Model, command: Command) -> bool {
     use Command as C;
     match (command, model.dialogs.front()) {
         (C::Enter, Some(dialog)) => dialog.is_selection_harmless(),
-        (C::Enter, None) => model.practice() || !model.current_page().enter_changes_machines(model),
+        (C::Enter, None) => {
+            model.machines().may_break() || !model.current_page().enter_changes_machines(model)
+        }
         _ => matches!(
             command,
             C::Back

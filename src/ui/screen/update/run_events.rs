@@ -102,7 +102,7 @@ fn continue_lab(model: &Model) -> Option<Effect> {
     }
     let is_unfinished =
         model.run.changes.is_empty() && model.live.earlier.unfinished().next().is_some();
-    (is_unfinished && model.practice()).then_some(guided)
+    (is_unfinished && model.machines().may_break()).then_some(guided)
 }
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.

@@ -250,7 +250,7 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
 fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
     let is_missing = cx.run.findings.iter().any(|finding| finding.id == FindingId::DataNotCompared);
     // On practice machines, this only means that the computer was busy.
-    (is_missing && !cx.practice())
+    (is_missing && !cx.machines().may_break())
         .then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned()))
 }
 

@@ -54,8 +54,8 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
         RunMode::Live if wizard::is_open(model) => Span::default(),
         RunMode::Live => Span::styled("LIVE", theme.strong),
         // The cluster's default name already shows that these are practice machines.
-        RunMode::Practice if name == "practice" => Span::default(),
-        RunMode::Practice => theme.muted("practice"),
+        RunMode::Disposable | RunMode::Practice if name == "practice" => Span::default(),
+        RunMode::Disposable | RunMode::Practice => theme.muted("practice"),
         RunMode::Replay(day) => theme.muted(format!("REPLAY of {day}")),
     };
 

@@ -166,7 +166,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
 fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
     use ClusterAction as Action;
     let can = cx.capabilities;
-    let is_practice = cx.practice();
+    let may_break = cx.machines().may_break();
     let can_connect = can.save && cx.succeeded();
     let can_remove = can.edit && !unlisted_members(cx).is_empty();
     let has_exercises =
@@ -175,20 +175,20 @@ fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let choices = [
         (can_remove, Action::Remove),
         (can_connect && lists_connect_early(cx), Action::Connect),
-        (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
+        (may_break && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (has_exercises, Action::Exercises),
-        (cx.is_lab() && !is_practice && can_drill(cx), Action::Drill),
+        (cx.is_lab() && !may_break && can_drill(cx), Action::Drill),
         (can.rerun, Action::Change),
         (can_connect && !lists_connect_early(cx), Action::Connect),
         (can.archive && cx.is_lab(), Action::Report),
-        (has_exercises && is_practice, Action::InjectFault),
+        (has_exercises && may_break, Action::InjectFault),
         (can.backups, Action::Backups),
         (can.rerun, Action::CheckAgain),
         (live::has_polls(cx), Action::Vitals),
         (can.archive && !cx.is_lab(), Action::Report),
         (!cx.is_lab() && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
-        (is_practice && can.rerun, Action::StartOver),
+        (may_break && can.rerun, Action::StartOver),
         (true, Action::Leave),
     ];
 

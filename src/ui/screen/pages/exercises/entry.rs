@@ -39,7 +39,7 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
         entries.push(Entry::Drill);
     }
     entries.extend(exercise::offered(cx).map(Entry::Exercise));
-    if cx.practice() && exercise::offered(cx).any(Exercise::is_fault) {
+    if cx.machines().may_break() && exercise::offered(cx).any(Exercise::is_fault) {
         entries.push(Entry::Surprise);
     }
     entries.push(Entry::Report);
@@ -82,7 +82,7 @@ impl Entry {
 
     /// Whether this exercise breaks things, and these machines must not be broken.
     pub(super) fn needs_disposable(self, cx: &Context) -> bool {
-        !cx.practice() && self.exercise().is_some_and(|exercise| !exercise.harmless)
+        !cx.machines().may_break() && self.exercise().is_some_and(|exercise| !exercise.harmless)
     }
 
     pub(super) fn section(self) -> Section {

@@ -40,7 +40,7 @@ fn is_in_drill(cx: &Context, question: &AskedQuestion) -> bool {
     question.step == Step::Drill
         && cx.capabilities.drill
         && members > 2
-        && may_stop(members, stopped_before, cx.practice()) != StopPermission::Forbidden
+        && may_stop(members, stopped_before, cx.machines()) != StopPermission::Forbidden
 }
 
 /// Whether the next question to answer is asked in the drill.

@@ -27,7 +27,7 @@ const MAX_NAMES_WIDTH: usize = 46;
 /// Whether the plan sets up a new cluster on real machines, without ending an earlier attempt.
 pub(super) fn is_first(cx: &Context) -> bool {
     cx.run.has_intent(Intent::Up)
-        && !cx.practice()
+        && !cx.machines().may_break()
         && !cx.run.has_existing_cluster()
         && !cx.run.starts_over()
         && !cx.run.nodes.iter().any(NodeState::failed)

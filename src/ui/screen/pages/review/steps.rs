@@ -84,7 +84,7 @@ fn release(cx: &Context) -> Option<EtcdVersion> {
 
 /// The metrics port of real machines, unless a firewall guards it.
 pub(super) fn open_metrics_port(cx: &Context) -> Option<u16> {
-    if cx.practice() || firewall_tools(cx).is_some() {
+    if cx.machines().may_break() || firewall_tools(cx).is_some() {
         return None;
     }
     side_ports::metrics_port(&cx.spec.as_ref()?.etcd)

@@ -8,6 +8,7 @@ use crate::{
     event::{Step, state::NodeState, words::number},
     logic::{
         findings::FindingId,
+        machine_kind::MachineKind,
         record::change::{Cost, Subject},
         script::layout,
         steps::OperationKind,
@@ -71,7 +72,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     overview::steps(cx, theme, &mut writer, 3);
     writer.take(usize::from(writer.rows_left() > 2));
 
-    let kind = if cx.is_disposable { "disposable" } else { "practice" };
+    let kind = if cx.machines() == MachineKind::Disposable { "disposable" } else { "practice" };
     writer.paragraph(&format!("Only the {kind} machines change; nothing of yours is touched."));
     writer.line(
         theme.muted(theme.key_hint("d shows the whole plan: its number, the files, and the IDs.")),

@@ -36,7 +36,7 @@ pub(super) fn paragraphs(page: &Review, cx: &Context) -> Vec<String> {
             lines.extend(setup::details(cx));
         }
     }
-    if !cx.practice() && kubernetes::is_for_kubeadm(cx) {
+    if !cx.machines().may_break() && kubernetes::is_for_kubeadm(cx) {
         lines.extend(kubernetes::refusal(cx.version()));
     }
 
