@@ -154,9 +154,7 @@ pub(crate) fn query(
 
     // The user may have opened logins that the first attempt left out.
     let reports = if ssh.has_prompted() { start_reports() } else { reports };
-    let reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
-    notes.extend(unseen_disks(loaded, &status, &reports));
-    notes.extend(status.unconfirmed_outage_note());
+    let mut reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
 
     let trust = Trust::check(loaded, &status, &ssh)?;
     let has_local_fault = !trust.local_faults.is_empty();
@@ -166,6 +164,12 @@ pub(crate) fn query(
     // During a fault, no question should delay the answer.
     let can_prompt = depth == Depth::Causes && status.health() == Health::Healthy;
     let backups = complete_backups(loaded, backups, &reports, &ssh, can_prompt);
+    // So may the questions for the backups.
+    if can_prompt && ssh.has_prompted() {
+        reports.extend(start_reports().map(|pending| pending.finish(&status)).unwrap_or_default());
+    }
+    notes.extend(unseen_disks(loaded, &status, &reports));
+    notes.extend(status.unconfirmed_outage_note());
 
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();

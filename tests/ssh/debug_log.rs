@@ -17,7 +17,7 @@ use tracing::Level;
 use super::{
     client::{FakePrompter, connect, run, secret},
     secrets::{MISTYPED, PASSPHRASE},
-    server::{CODE, PASSWORD, Server},
+    server::{CODE, PASSWORD, SUDO_PASSWORD, Server},
     subprocess,
 };
 
@@ -108,6 +108,7 @@ fn subprocess_with_a_refused_key() {
 fn no_wrong_or_right_password_passphrase_or_sudo_password_is_in_the_log() {
     for method in ["password", "keyboard-interactive"] {
         let server = Server::with_config(&format!("AuthenticationMethods publickey,{method}"));
+        server.separate_sudo_password();
 
         let log = log_of("subprocess_with_mistyped_secrets", &server, "");
 
@@ -125,7 +126,7 @@ fn no_wrong_or_right_password_passphrase_or_sudo_password_is_in_the_log() {
         let typed = [MISTYPED_PASSPHRASE, PASSPHRASE, MISTYPED, MISTYPED_SUDO_PASSWORD, PASSWORD];
         let key = fs::read_to_string(server.file("locked")).unwrap();
         let key_lines = key.lines().filter(|line| line.len() > 20);
-        for text in typed.into_iter().chain(key_lines).chain(["confidential"]) {
+        for text in typed.into_iter().chain(key_lines).chain([SUDO_PASSWORD, "confidential"]) {
             assert!(!log.contains(text), "{text:?} is in:\n{log}");
         }
     }
@@ -136,8 +137,14 @@ fn no_wrong_or_right_password_passphrase_or_sudo_password_is_in_the_log() {
 fn subprocess_with_mistyped_secrets() {
     start_logging();
     let spec = HostSpec { identity: Some(server_file("locked")), ..subprocess::spec("alice") };
-    let typed =
-        [MISTYPED_PASSPHRASE, PASSPHRASE, MISTYPED, PASSWORD, MISTYPED_SUDO_PASSWORD, PASSWORD];
+    let typed = [
+        MISTYPED_PASSPHRASE,
+        PASSPHRASE,
+        MISTYPED,
+        PASSWORD,
+        MISTYPED_SUDO_PASSWORD,
+        SUDO_PASSWORD,
+    ];
     let prompter = FakePrompter::with_replies(typed.map(secret));
 
     let mut ssh = connect(&spec, &prompter).unwrap();

@@ -52,8 +52,7 @@ fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
 fn a_password_is_asked_for_where_no_key_helps() {
     for config in PASSWORD_CONFIGS {
         let server = Server::with_config(&format!("{config}PubkeyAuthentication no"));
-        let prompter =
-            FakePrompter::with_replies([secret("wrong"), secret(PASSWORD), secret(PASSWORD)]);
+        let prompter = FakePrompter::with_replies([secret("wrong"), secret(PASSWORD)]);
         let ssh = connect(&server.spec("alice"), &prompter).unwrap();
         assert_eq!(ssh.connection_info.root, RootAccess::SudoPassword);
         let (user, host) = ("alice".to_owned(), "127.0.0.1".to_owned());
@@ -63,7 +62,7 @@ fn a_password_is_asked_for_where_no_key_helps() {
             is_jump_host: false,
             is_retry: again,
         };
-        assert_eq!(prompter.prompts()[..2], [password(false), password(true)], "{config}");
+        assert_eq!(prompter.prompts(), [password(false), password(true)], "{config}");
     }
 }
 
@@ -100,7 +99,7 @@ fn a_one_time_code_is_asked_in_the_servers_words() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_key_and_a_password_are_given_where_both_are_wanted() {
     let server = Server::with_config("AuthenticationMethods publickey,password");
-    let prompter = FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]);
+    let prompter = FakePrompter::with_replies([secret(PASSWORD)]);
     let ssh = connect(&server.spec("alice"), &prompter).unwrap();
     assert_eq!(ssh.connection_info.root, RootAccess::SudoPassword);
 }
@@ -131,15 +130,12 @@ fn subprocess_with_keys_that_are_refused() {
 
 fn too_late(spec: &HostSpec, server: Pid) {
     let port = spec.port.unwrap();
-    let slow = SlowPrompter {
-        person: FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]),
-        port,
-        server,
-    };
+    let slow =
+        SlowPrompter { person: FakePrompter::with_replies([secret(PASSWORD)]), port, server };
     let ssh = SshHost::connect(spec, &KeyCache::default(), &slow, &Cancel::default()).unwrap();
     assert_eq!(ssh.connection_info.user, "alice");
     let asked = slow.person.prompts();
-    assert!(matches!(asked.as_slice(), [Prompt::Password { .. }, Prompt::SudoPassword { .. }]));
+    assert!(matches!(asked.as_slice(), [Prompt::Password { .. }]));
 }
 
 /// Answers a login question only after the server has hung up.

@@ -134,7 +134,6 @@ fn promise_6_no_typed_secret_is_logged_or_exported() {
     type_secret(&mut screen, "Passphrase", MISTYPED);
     type_secret(&mut screen, "Passphrase", PASSPHRASE);
     type_secret(&mut screen, "Password", PASSWORD);
-    type_secret(&mut screen, "sudo", PASSWORD);
     // This computer has none of the members' addresses, so the run is refused.
     screen.wait_for("Only read-only commands ran");
     screen.press("q");

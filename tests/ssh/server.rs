@@ -22,6 +22,8 @@ use crate::shared::port::ReservedPort;
 
 /// alice's login and sudo password. erin logs in with it too, plus a one-time code.
 pub(crate) const PASSWORD: &str = "correct horse";
+/// See [`Server::separate_sudo_password`].
+pub(crate) const SUDO_PASSWORD: &str = "only-for-sudo";
 /// erin's HOTP secret, and below it her first code (RFC 4226, appendix D).
 const HOTP_SECRET: &str = "3132333435363738393031323334353637383930";
 pub(crate) const CODE: &str = "755224";
@@ -126,6 +128,17 @@ impl Server {
     /// Sets an extra sudoers line.
     pub(crate) fn sudoers(&self, line: &str) {
         fs::write(self.file("sudoers"), format!("{line}\n")).unwrap();
+    }
+
+    /// Makes sudo take [`SUDO_PASSWORD`] instead of the login's.
+    pub(crate) fn separate_sudo_password(&self) {
+        let file = format!("/proc/{}/root/etc/pam.d/sudo", self.child.id());
+        let rules = format!(
+            "[success=1 default=ignore] pam_exec.so quiet expose_authtok /bin/grep -zqx {SUDO_PASSWORD}\n\
+             auth requisite pam_succeed_if.so quiet user = nobody"
+        );
+        let old = fs::read_to_string(&file).unwrap();
+        fs::write(file, old.replace("requisite pam_unix.so nodelay", &rules)).unwrap();
     }
 
     pub(crate) fn file(&self, name: &str) -> PathBuf {

@@ -17,7 +17,7 @@ use quorate::{
 
 use super::{
     client::{FakePrompter, run, secret},
-    server::{CODE, CONNECTION, LOGIN, PASSWORD, Server},
+    server::{CODE, CONNECTION, LOGIN, PASSWORD, SUDO_PASSWORD, Server},
 };
 
 fn member(server: &Server, user: &str) -> Member {
@@ -71,7 +71,7 @@ fn threads_share_one_code_and_each_gets_its_own_data() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_connection_outlives_its_first_user_and_is_replaced_with_the_known_password() {
     let server = Server::with_config("PubkeyAuthentication no");
-    let (connector, _) = connector(&[PASSWORD, PASSWORD]);
+    let (connector, _) = connector(&[PASSWORD]);
     let member = member(&server, "alice");
     let cancel = Cancel::default();
     let mut first = connector.connect(&member, &cancel).unwrap().host;
@@ -123,14 +123,14 @@ fn a_tunnel_that_hangs_does_not_fail_another_users_tunnel() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_wrong_password_goes_to_one_machine() {
     let servers = [(); 3].map(|()| Server::with_config("AuthenticationMethods password"));
-    let (connector, prompter) = connector(&["wrong", PASSWORD, PASSWORD]);
+    let (connector, prompter) = connector(&["wrong", PASSWORD]);
     thread::scope(|scope| {
         for server in &servers {
             scope.spawn(|| drop(host(&connector, &member(server, "alice"))));
         }
     });
     assert_eq!(servers.iter().map(|server| server.count("Failed password")).sum::<usize>(), 1);
-    assert_eq!(prompter.prompts().len(), 3);
+    assert_eq!(prompter.prompts().len(), 2);
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn a_wrong_password_goes_to_one_machine() {
 fn a_jump_host_has_its_own_password() {
     let [jump, node] =
         ["127.0.0.1", "127.0.8.1"].map(|ip| Server::start_at(ip, "AuthenticationMethods password"));
-    let (connector, prompter) = connector(&[PASSWORD; 3]);
+    let (connector, prompter) = connector(&[PASSWORD; 2]);
     let connector =
         connector.with_login(member(&jump, "alice").login).with_jump(Some("127.0.0.1".to_owned()));
     let mut member = member(&node, "alice");
@@ -147,10 +147,40 @@ fn a_jump_host_has_its_own_password() {
     let prompts = prompter.prompts();
     assert!(matches!(
         prompts[..],
-        [
-            Prompt::Password { is_jump_host: true, .. },
-            Prompt::Password { is_jump_host: false, .. },
-            _
-        ]
+        [Prompt::Password { is_jump_host: true, .. }, Prompt::Password { is_jump_host: false, .. },]
     ));
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_sudo_with_another_password_gets_that_of_the_login_once() {
+    for sudoers in ["", "Defaults passwd_tries=1"] {
+        let servers = [(); 3].map(|()| Server::with_config("AuthenticationMethods password"));
+        let (connector, prompter) = connector(&[PASSWORD, SUDO_PASSWORD]);
+        thread::scope(|scope| {
+            for server in &servers {
+                server.separate_sudo_password();
+                server.sudoers(sudoers);
+                scope.spawn(|| drop(host(&connector, &member(server, "alice"))));
+            }
+        });
+
+        // Each machine has one login and one sudo that work.
+        let mut failures = servers.each_ref().map(|server| server.pam_attempts() - 2);
+        failures.sort_unstable();
+        assert_eq!((failures, prompter.prompts().len()), ([0, 0, 1], 2), "{sudoers}");
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn sudo_gets_the_logins_password_but_not_its_code_and_not_in_place_of_roots() {
+    let server = Server::with_config("PubkeyAuthentication no");
+    server.sudoers("erin ALL=(ALL:ALL) ALL\nDefaults:alice targetpw");
+    let (connector, prompter) = connector(&[PASSWORD, CODE, PASSWORD]);
+    host(&connector, &member(&server, "erin"));
+    assert_eq!((prompter.prompts().len(), server.pam_attempts()), (2, 2));
+
+    assert!(connector.connect(&member(&server, "alice"), &Cancel::default()).is_err());
+    assert!(matches!(prompter.prompts()[3..], [Prompt::SudoPassword { is_retry: false, .. }]));
 }

@@ -34,6 +34,7 @@ fn a_wrong_password_is_asked_again_and_never_tried_twice() {
     let mut ssh = connect(&server.spec("alice"), &prompter).unwrap();
     assert_eq!(ssh.connection_info.root, RootAccess::SudoPassword);
     assert_eq!(prompter.prompts(), [password(false), password(true)]);
+    assert_eq!(server.pam_attempts(), 2, "no prompt is abandoned");
     let answer = run(&mut ssh, "cat; id -un; ps -ef | grep '[s]udo'").unwrap();
     assert!(answer.stdout.starts_with("root\n"), "{}", answer.stdout);
     assert!(answer.stdout.contains("sudo --stdin -p"), "{}", answer.stdout);

@@ -2,7 +2,7 @@
 //! simultaneous failures would lock a central account (`pam_faillock`).
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
@@ -17,6 +17,8 @@ use crate::cluster::Secret;
 #[derive(Default)]
 pub(super) struct Passwords {
     accepted: Mutex<BTreeMap<Scope, Secret>>,
+    /// The accounts with a failed attempt. Their sudo no longer gets the login's password unasked.
+    failed: Mutex<BTreeSet<String>>,
     turns: Turns,
 }
 
@@ -33,7 +35,7 @@ pub(super) enum Scope {
 
 impl Passwords {
     /// Runs `attempt` with the password that has worked in `scope`, if any, and a prompter that
-    /// answers with the other machines' password first. `attempt` leaves the password that it used.
+    /// first answers with one that has worked elsewhere. `attempt` leaves the password that it used.
     pub(super) fn try_with<T>(
         &self,
         scope: Scope,
@@ -42,10 +44,18 @@ impl Passwords {
         attempt: impl FnOnce(&mut Option<Secret>, &dyn Prompter) -> Result<T, ConnectError>,
     ) -> Result<T, ConnectError> {
         let mut password = self.accepted().get(&scope).cloned();
-        let trial = Trial { passwords: self, prompter, cancel, turn: Mutex::default() };
+        let login_password = match &scope {
+            Scope::Sudo(login) => self.accepted().get(&Scope::Login(login.clone())).cloned(),
+            Scope::Login(_) | Scope::Shared(_) => None,
+        };
+        let trial =
+            Trial { passwords: self, login_password, prompter, cancel, turn: Mutex::default() };
         let result = attempt(&mut password, &trial);
 
         let turn = trial.turn.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if result.is_err() {
+            self.failed().extend(turn.as_ref().map(|turn| turn.name.clone()));
+        }
         let shared = turn.as_ref().map(|turn| Scope::Shared(turn.name.clone()));
         for scope in shared.into_iter().chain([scope]) {
             match &password {
@@ -57,6 +67,10 @@ impl Passwords {
         result
     }
 
+    fn failed(&self) -> MutexGuard<'_, BTreeSet<String>> {
+        self.failed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn accepted(&self) -> MutexGuard<'_, BTreeMap<Scope, Secret>> {
         self.accepted.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -65,9 +79,22 @@ impl Passwords {
 /// The prompter for one machine. From its first request for a password, the other machines wait.
 struct Trial<'a> {
     passwords: &'a Passwords,
+    /// For sudo: the password that this machine's login has accepted.
+    login_password: Option<Secret>,
     prompter: &'a dyn Prompter,
     cancel: &'a Cancel,
     turn: Mutex<Option<Turn<'a>>>,
+}
+
+impl Trial<'_> {
+    /// The password to try before the user is asked.
+    fn candidate(&self, prompt: &Prompt, account: &str) -> Option<Secret> {
+        let is_own = matches!(prompt, Prompt::SudoPassword { user, owner, .. } if user == owner);
+        if is_own && self.login_password.is_some() && !self.passwords.failed().contains(account) {
+            return self.login_password.clone();
+        }
+        self.passwords.accepted().get(&Scope::Shared(account.to_owned())).cloned()
+    }
 }
 
 impl Prompter for Trial<'_> {
@@ -88,10 +115,12 @@ impl Prompter for Trial<'_> {
         let mut turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
         if turn.is_none() {
             *turn = Some(self.passwords.turns.take(&account, self.cancel)?);
-            let shared = self.passwords.accepted().get(&Scope::Shared(account)).cloned();
-            if let Some(password) = shared.filter(|_| !is_retry) {
+            if let Some(password) = self.candidate(prompt, &account).filter(|_| !is_retry) {
                 return Some(Reply::Secret(password));
             }
+        }
+        if *is_retry {
+            self.passwords.failed().insert(account);
         }
         match self.prompter.ask(prompt)? {
             Reply::Secret(password) if password.reveal().is_empty() => Some(Reply::No),

@@ -70,6 +70,9 @@ const MAX_PASSWORD_ATTEMPTS: usize = 3;
 const MAX_RESTARTS: usize = 4;
 /// sudo-rs prints only this (its `pam/error.rs`); sudo adds "reading password".
 const PROMPT_TIMEOUT_MESSAGE: &str = "timed out";
+/// What sudo and sudo-rs print when they stop asking.
+const GIVE_UP_MESSAGES: [&str; 2] =
+    ["incorrect password attempt", "incorrect authentication attempt"];
 
 /// Opens a root shell. `password` is tried first, and is updated to the password that worked. It
 /// stays `None` if sudo needs none.
@@ -83,7 +86,7 @@ pub(super) fn open(
     let mut failures = 0;
     let mut restarts = 0;
     loop {
-        match try_sudo(channels, user, host, password, failures > 0, prompter)? {
+        match try_sudo(channels, user, host, password, &mut failures, prompter)? {
             Attempt::Root(shell) => return Ok(shell),
             // Keep the password for the next attempt.
             Attempt::PromptTimedOut if restarts < MAX_RESTARTS => {
@@ -94,36 +97,41 @@ pub(super) fn open(
                 debug!("sudo's prompt timed out too often");
                 return Err(classify_failure(user, None, PROMPT_TIMEOUT_MESSAGE.as_bytes(), &[]));
             }
-            Attempt::WrongPassword { owner } => {
-                debug!("sudo rejected the password");
-                failures += 1;
-                *password = None;
-                if failures == MAX_PASSWORD_ATTEMPTS {
-                    return Err(SudoError::WrongPassword { owner });
-                }
-            }
+            Attempt::GaveUp => {}
         }
     }
+}
+
+/// Counts and forgets a rejected password. Fails if it was the last attempt.
+fn reject(
+    password: &mut Option<Secret>,
+    failures: &mut usize,
+    owner: String,
+) -> Result<(), SudoError> {
+    debug!("sudo rejected the password");
+    *password = None;
+    *failures += 1;
+    if *failures < MAX_PASSWORD_ATTEMPTS { Ok(()) } else { Err(SudoError::WrongPassword { owner }) }
 }
 
 /// The result of one sudo invocation.
 enum Attempt {
     /// The root shell is ready.
     Root(ScriptRunner),
-    WrongPassword {
-        owner: String,
-    },
+    /// sudo has ended after a wrong password (`passwd_tries`).
+    GaveUp,
     /// sudo timed out before the user answered.
     PromptTimedOut,
 }
 
-/// Runs sudo once, sending at most one password.
+/// Runs sudo once. It also gets the retries, because PAM would count its abandoned prompt as another
+/// failure.
 fn try_sudo(
     channels: &mut ChannelSource,
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
-    is_retry: bool,
+    failures: &mut usize,
     prompter: &dyn Prompter,
 ) -> Result<Attempt, SudoError> {
     let nonce = script_runner::nonce()?;
@@ -135,31 +143,33 @@ fn try_sudo(
 
     let mut output = SudoOutput::default();
     let mut answer: Zeroizing<Vec<u8>>;
-    let mut has_answered = false;
+    let mut answered = 0;
     let mut input: &[u8] = &[];
     let mut deadline = Instant::now() + RESPONSE_TIMEOUT;
     loop {
         let mut sink = |stream, bytes: &[u8]| output.append(stream, bytes);
         let eof = channel_io::pump(&mut channel, &mut input, deadline, &mut sink)?;
 
+        let owner = || password_owner(&output.stderr, &prompt).unwrap_or_else(|| user.to_owned());
         match SudoState::parse(&output.stderr, &prompt, &ready_marker) {
             SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
-            SudoState::Prompts(count) if count > usize::from(has_answered) => {
-                let owner =
-                    password_owner(&output.stderr, &prompt).unwrap_or_else(|| user.to_owned());
-                if has_answered {
-                    return Ok(Attempt::WrongPassword { owner });
+            SudoState::Prompts(count) if count > answered => {
+                if answered > 0 {
+                    reject(password, failures, owner())?;
                 }
 
                 debug!("sudo asks for a password");
-                answer = password_line(user, owner, host, password, is_retry, prompter)?;
+                answer = password_line(user, owner(), host, password, *failures > 0, prompter)?;
                 input = &answer;
-                has_answered = true;
+                answered = count;
                 deadline = Instant::now() + RESPONSE_TIMEOUT;
             }
             SudoState::Prompts(_) if eof => {
-                if has_answered && output.reports_prompt_timeout() {
+                if answered > 0 && output.reports(PROMPT_TIMEOUT_MESSAGE) {
                     return Ok(Attempt::PromptTimedOut);
+                }
+                if answered > 0 && GIVE_UP_MESSAGES.iter().any(|message| output.reports(message)) {
+                    return reject(password, failures, owner()).map(|()| Attempt::GaveUp);
                 }
                 let status = exit_status(&mut channel);
                 debug!(status, "sudo ended without starting a shell");
@@ -222,8 +232,8 @@ impl SudoOutput {
         self.stderr.len().max(self.stdout.len()) >= Self::MAX_BYTES
     }
 
-    fn reports_prompt_timeout(&self) -> bool {
-        String::from_utf8_lossy(&self.stderr).contains(PROMPT_TIMEOUT_MESSAGE)
+    fn reports(&self, message: &str) -> bool {
+        String::from_utf8_lossy(&self.stderr).contains(message)
     }
 }
 

@@ -45,10 +45,12 @@ impl Prompter for TerminalPrompter {
             Prompt::Password { user, host, is_retry, .. } => {
                 read_secret(*is_retry, &format!("Password for {user} on {host}: "))
             }
-            Prompt::SudoPassword { owner, host, is_retry, .. } => read_secret(
-                *is_retry,
-                &format!("sudo password for {owner} (tried on {host} first): "),
-            ),
+            Prompt::SudoPassword { owner, host, is_retry, .. } => {
+                // The refused password can be that of the login, which was not wrong.
+                let refusal = if *is_retry { "sudo refused that password.\n" } else { "" };
+                let text = format!("{refusal}sudo password for {owner} (tried on {host} first): ");
+                read_secret(false, &text)
+            }
             Prompt::EtcdLogin { user: None, is_retry } => {
                 let text = "etcd's authentication is on. User (Enter for root): ";
                 line(&format!("{}{text}", retry_prefix(*is_retry)))

@@ -68,10 +68,8 @@ pub(crate) fn status_and_the_cluster_page_leave_no_failed_login(lab: &Lab) {
     let mut page = in_terminal(lab, &[]);
     page.wait_longer("Enter open", 3);
     page.press("\r");
-    for prompt in ["Password", "sudo"] {
-        page.wait_longer(prompt, 3);
-        page.press(&format!("{PASSWORD}\r"));
-    }
+    page.wait_longer("Password", 3);
+    page.press(&format!("{PASSWORD}\r"));
     page.wait_longer("behind a firewall", 6);
     let opened_at = Instant::now();
     while opened_at.elapsed() < Duration::from_mins(3) {

@@ -102,8 +102,10 @@ impl Responder<'_> {
 /// Whether `prompt` asks for the login password, for which PAM prints `Password: ` (`PAM_AUTHTOK`).
 /// A one-time password does not count, because it cannot be reused.
 fn is_password_prompt(prompt: &str) -> bool {
-    let start = prompt.trim_start().get(..8);
-    start.is_some_and(|start| start.eq_ignore_ascii_case("password"))
+    let prompt = prompt.trim_start().to_ascii_lowercase();
+    let subject = prompt.split(" for ").next().unwrap_or_default();
+    subject.starts_with("password")
+        && !["code", "otp", "token"].iter().any(|word| subject.contains(word))
 }
 
 #[cfg(test)]
@@ -117,6 +119,8 @@ mod tests {
             ("Password for alice@n1:", true),
             ("One-time password (OATH) for `alice': ", false),
             ("Verification code: ", false),
+            ("Password & verification code: ", false),
+            ("Password for alice@codex:", true),
             ("пароль: ", false),
             ("", false),
         ] {

@@ -125,6 +125,13 @@ impl Secrets {
         if matches!(prompt, Prompt::Passphrase { .. }) {
             self.prompts.retain(|(_, older)| *older != prompt);
         }
+        // The connector has already given sudo the login's password.
+        if let Some(password) = &mut self.password
+            && password.login.is_some()
+            && matches!(prompt, Prompt::SudoPassword { is_retry: true, .. })
+        {
+            password.has_answered_sudo = true;
+        }
         self.needs_code |= matches!(prompt, Prompt::Interactive { .. });
         self.prompts.push((id, prompt));
     }
