@@ -80,7 +80,7 @@ impl Etcd {
 
 /// An invalid etcd release number.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not an etcd release; use one such as \"3.6.17\"")]
+#[error("{0:?} is not an etcd release; use one such as \"3.6.18\"")]
 pub struct ReleaseError(String);
 
 /// Parses an upstream release number: exactly three numbers, with an optional leading `v`.

@@ -17,14 +17,14 @@ pub(crate) struct Series {
 
 /// Oldest first. A new row has the [`Feature`]s of the one before it.
 pub(crate) const SERIES: &[Series] = &[
-    Series { latest: v3(5, 36), upgrade_from: v3(4, 0), is_supported: false },
-    Series { latest: v3(6, 17), upgrade_from: v3(5, 32), is_supported: true },
-    Series { latest: v3(7, 4), upgrade_from: v3(6, 11), is_supported: true },
+    Series { latest: v3(5, 37), upgrade_from: v3(4, 0), is_supported: false },
+    Series { latest: v3(6, 18), upgrade_from: v3(5, 32), is_supported: true },
+    Series { latest: v3(7, 5), upgrade_from: v3(6, 11), is_supported: true },
 ];
 
 /// The release for a new cluster. 3.7 has had few patch releases, and 3.6 cannot restore its
 /// snapshots. Upgrading later takes only a rolling restart.
-pub(crate) const RECOMMENDED: EtcdVersion = v3(6, 17);
+pub(crate) const RECOMMENDED: EtcdVersion = v3(6, 18);
 
 /// Chooses the gateway's path for a member whose version is unknown.
 pub(crate) const ASSUMED: EtcdVersion = v3(5, 0);
@@ -87,7 +87,7 @@ pub(crate) enum Feature {
     /// etcd checks permissions on the requests with which Patroni keeps its lock.
     LeasePermissions,
     /// No known flaw opens keys outside a user's role: CVE-2026-33343, GHSA-x35m-3gp4-4fh5 and
-    /// GHSA-xg4h-6gfc-h4m8 are fixed.
+    /// GHSA-xg4h-6gfc-h4m8 are fixed, and an empty range end no longer means all later keys.
     UserIsolation,
 }
 
@@ -117,7 +117,7 @@ impl Feature {
             Self::ExperimentalFlagsRemoved => const { &[v3(7, 0)] },
             Self::BumpRevision => const { &[v3(4, 27), v3(5, 10)] },
             Self::LeasePermissions => const { &[v3(4, 42), v3(5, 28), v3(6, 9)] },
-            Self::UserIsolation => const { &[v3(5, 33), v3(6, 14), v3(7, 1)] },
+            Self::UserIsolation => const { &[v3(5, 37), v3(6, 18), v3(7, 5)] },
         }
     }
 
@@ -184,10 +184,10 @@ mod tests {
 
     #[test]
     fn a_backport_does_not_cover_the_early_releases_of_the_next_series() {
-        for fixed in [v3(5, 33), v3(6, 14), v3(7, 1), v3(8, 0), EtcdVersion::new(4, 0, 0)] {
+        for fixed in [v3(5, 37), v3(6, 18), v3(7, 5), v3(8, 0), EtcdVersion::new(4, 0, 0)] {
             assert!(fixed.has(Feature::UserIsolation), "{fixed}");
         }
-        for flawed in [v3(3, 99), v3(4, 45), v3(5, 32), v3(6, 0), v3(6, 13), v3(7, 0)] {
+        for flawed in [v3(3, 99), v3(4, 45), v3(5, 36), v3(6, 0), v3(6, 17), v3(7, 4)] {
             assert!(flawed.lacks(Feature::UserIsolation), "{flawed}");
         }
     }

@@ -79,7 +79,7 @@ sign() {
 unpack_etcdctl() {
   [ ! -d programs ] || return 0
   mkdir programs
-  tar -xzf "$RELEASES"/v3.6.17/*-"$(dpkg --print-architecture)".tar.gz -C programs --strip-components=1 --wildcards '*/etcdctl'
+  tar -xzf "$RELEASES"/v3.6.18/*-"$(dpkg --print-architecture)".tar.gz -C programs --strip-components=1 --wildcards '*/etcdctl'
 }
 
 # etcdctl_from FOLDER ARGUMENT…: a new connection with the files of `quorate connect etcdctl`.

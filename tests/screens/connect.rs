@@ -78,7 +78,7 @@ pub(super) fn submit(model: &mut Model) -> Client {
 
 pub(super) fn succeed(model: &mut Model, client: &Client) {
     let (connection, version) =
-        (connection(model, client.clone(), 365), EtcdVersion::new(3, 6, 17));
+        (connection(model, client.clone(), 365), EtcdVersion::new(3, 6, 18));
     let members: Vec<MemberName> =
         model.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
     let settings = Settings {

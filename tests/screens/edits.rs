@@ -279,7 +279,7 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         (EditKind::Setting, "--snapshot-count 5000\n", "+ snapshot-count = 5000"),
         (EditKind::Setting, "log-level = \"warn\"\n", "+ log-level = \"warn\""),
         (EditKind::RemoveMember, "icc-etcd-2", "- address = \"192.0.2.33\""),
-        (EditKind::Upgrade, "\n", "+ version = \"3.5.36\""),
+        (EditKind::Upgrade, "\n", "+ version = \"3.5.37\""),
         (EditKind::Setting, "ETCD_SNAPSHOT_COUNT\n5000", "+ snapshot-count = 5000"),
     ] {
         let mut model = answered(kind, answers);
@@ -526,7 +526,7 @@ fn an_upgrade_does_not_propose_the_folder_of_the_old_release() {
     enter(&mut model);
     let release = "\n[etcd]\nversion = \"3.4.23\"\nsource = \"/srv/v3.4.23\"\n";
     read_file(&mut model, &SAMPLE.replace("\n[etcd]\n", release));
-    assert!(ui_text(&model).contains("Release from   /srv/v3.5.36"), "{}", ui_text(&model));
+    assert!(ui_text(&model).contains("Release from   /srv/v3.5.37"), "{}", ui_text(&model));
 }
 
 #[test]

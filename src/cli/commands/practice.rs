@@ -81,7 +81,7 @@ pub(crate) struct PracticeOptions {
     /// Your name, for the report; the token is derived from it
     #[arg(long, global = true, value_name = "NAME", conflicts_with = "token")]
     pub student: Option<Student>,
-    /// The etcd release to install, such as 3.6.17 [default: Debian's package]
+    /// The etcd release to install, such as 3.6.18 [default: Debian's package]
     #[arg(long, global = true, value_name = "VERSION", value_parser = etcd::release)]
     pub etcd: Option<EtcdVersion>,
     /// A folder or URL with etcd releases, if the machines cannot download them from upstream
@@ -324,7 +324,7 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
         (None, None) => None,
         (None, Some(_)) => {
             return Err(usage_error(
-                "--etcd-source needs a release; add one, such as --etcd 3.6.17",
+                "--etcd-source needs a release; add one, such as --etcd 3.6.18",
             ));
         }
     };

@@ -400,7 +400,7 @@ fn a_release_its_source_and_its_settings_are_read_and_written_back() {
 #[test]
 fn what_is_wrong_with_a_release_is_one_sentence() {
     for (lines, says) in [
-        ("version = \"3.6\"", "\"3.6\" is not an etcd release; use one such as \"3.6.17\""),
+        ("version = \"3.6\"", "\"3.6\" is not an etcd release; use one such as \"3.6.18\""),
         ("version = \"3.4.23-4+b4\"", "\"3.4.23-4+b4\" is not an etcd release"),
         ("version = 3.6", "version in [etcd] is a decimal number; it must be text in quotes"),
         (

@@ -7,6 +7,6 @@ use_one_machine() {
 # unpack_programs NUMBER…: as guides do, into /usr/local/bin.
 unpack_programs() {
   for number; do
-    cat "$RELEASES"/v3.5.36/*.tar.gz | on "$number" "tar -xzC /usr/local/bin --strip-components 1 --wildcards '*/etcd*'"
+    cat "$RELEASES"/v3.5.37/*.tar.gz | on "$number" "tar -xzC /usr/local/bin --strip-components 1 --wildcards '*/etcd*'"
   done
 }

@@ -57,7 +57,7 @@ choose_defaults() {
   # Only these machines need the folder, because they cannot download the release. So its keys do not count.
   terminal send-keys Tab Tab Enter Down Down Down Down Down
   await '▸ Release from'
-  terminal send-keys -l "$RELEASES/v3.6.17"
+  terminal send-keys -l "$RELEASES/v3.6.18"
   terminal send-keys Enter Enter
   await 'What is the cluster for?'
   press Enter

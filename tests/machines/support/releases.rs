@@ -5,10 +5,10 @@ use std::{path::PathBuf, process::Command, sync::LazyLock};
 use crate::shared::commands::root;
 
 /// The release that tests install by default. Tests of the wizard need it to be the recommended one.
-pub(crate) const VERSION: &str = "3.6.17";
+pub(crate) const VERSION: &str = "3.6.18";
 /// The minor version before [`VERSION`], at a patch level that etcd supports upgrading from.
 /// Tests also upgrade to it from Debian 12's etcd 3.4.
-pub(crate) const PREVIOUS: &str = "3.5.36";
+pub(crate) const PREVIOUS: &str = "3.5.37";
 
 /// [`VERSION`], unless `QUORATE_ETCD` names another release in the folder.
 pub(crate) fn chosen_version() -> &'static str {

@@ -45,17 +45,17 @@ fn lose_data(world: &mut World, numbers: &[usize]) {
 fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
     let version = |text: &str| text.parse().unwrap();
     for (from, to, reason) in [
-        ("3.5.16", "3.6.17", Reason::PatchFirst(version("3.5.32"))),
-        ("3.6.4", "3.7.4", Reason::PatchFirst(version("3.6.11"))),
-        ("3.5.36", "3.7.4", Reason::IncompatibleVersion(version("3.5.36"))),
-        ("3.6.17", "3.5.36", Reason::IncompatibleVersion(version("3.6.17"))),
+        ("3.5.16", "3.6.18", Reason::PatchFirst(version("3.5.32"))),
+        ("3.6.4", "3.7.5", Reason::PatchFirst(version("3.6.11"))),
+        ("3.5.37", "3.7.5", Reason::IncompatibleVersion(version("3.5.37"))),
+        ("3.6.18", "3.5.37", Reason::IncompatibleVersion(version("3.6.18"))),
     ] {
         assert_eq!(refusal(&mut upgrade(from, to)), Some(reason), "{from} to {to}");
     }
 
     let rolling = one_by_one(ChangeKind::Upgrade, &[2, 3, 4, 5, 1]);
-    assert_eq!(upgrade("3.5.16", "3.5.36").changes(), rolling);
-    for (from, to) in [("3.5.32", "3.6.17"), ("3.4.23", "3.5.36")] {
+    assert_eq!(upgrade("3.5.16", "3.5.37").changes(), rolling);
+    for (from, to) in [("3.5.32", "3.6.18"), ("3.4.23", "3.5.37")] {
         let backup = one_by_one(ChangeKind::BackUp, &[2]);
         assert_eq!(upgrade(from, to).changes(), [backup, rolling.clone()].concat());
     }
@@ -63,7 +63,7 @@ fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
 
 #[test]
 fn users_prevent_the_upgrade_from_3_4() {
-    let mut world = upgrade("3.4.23", "3.5.36");
+    let mut world = upgrade("3.4.23", "3.5.37");
     world.etcd(1).access = Access::Granted;
     assert_eq!(refusal(&mut world), Some(Reason::UpgradeWithAuth));
 }
@@ -76,19 +76,19 @@ fn the_notes_are_about_the_release_that_the_plan_leaves_running() {
         let plan = world.assess().plan();
         crate::logic::reconcile::release_notes(&world.cluster, &world.surveys, &plan.changes)
     };
-    let unsupported = ReleaseNote::Unsupported("3.5.36".parse().unwrap());
+    let unsupported = ReleaseNote::Unsupported("3.5.37".parse().unwrap());
     let weak = ReleaseNote::WeakAuthentication("3.6.13".parse().unwrap());
 
-    assert_eq!(notes("3.5.16", "3.5.36", Access::Granted), [unsupported]);
-    assert_eq!(notes("3.5.36", "3.6.17", Access::Granted), []);
-    assert_eq!(notes("3.5.36", "3.7.4", Access::Open), [unsupported], "the upgrade is refused");
+    assert_eq!(notes("3.5.16", "3.5.37", Access::Granted), [unsupported]);
+    assert_eq!(notes("3.5.37", "3.6.18", Access::Granted), []);
+    assert_eq!(notes("3.5.37", "3.7.5", Access::Open), [unsupported], "the upgrade is refused");
     assert_eq!(notes("3.6.9", "3.6.13", Access::Granted), [weak]);
     assert_eq!(notes("3.6.9", "3.6.13", Access::Open), []);
 }
 
 #[test]
 fn v2_keys_prevent_the_upgrade_to_3_6() {
-    let mut world = upgrade("3.5.36", "3.6.17");
+    let mut world = upgrade("3.5.37", "3.6.18");
     world.node(4).inspection.has_v2_keys = Some(true);
     assert_eq!(refusal(&mut world), Some(Reason::V2Keys(3)));
 }
@@ -101,7 +101,7 @@ fn the_upgrade_to_3_4_warns_that_it_turns_the_v2_api_off() {
         costs.iter().any(|cost| cost.id() == "v2-api-ends")
     };
     assert!(warns(upgrade("3.3.25", "3.4.45")));
-    assert!(!warns(upgrade("3.4.23", "3.5.36")));
+    assert!(!warns(upgrade("3.4.23", "3.5.37")));
 
     let mut kept = upgrade("3.3.25", "3.4.45");
     for node in kept.surveys.values_mut() {
@@ -112,17 +112,17 @@ fn the_upgrade_to_3_4_warns_that_it_turns_the_v2_api_off() {
 
 #[test]
 fn an_unfinished_upgrade_can_go_back_or_continue() {
-    let mut world = upgrade("3.5.36", "3.5.36");
-    install(&mut world, 2, "3.6.17");
+    let mut world = upgrade("3.5.37", "3.5.37");
+    install(&mut world, 2, "3.6.18");
     assert_eq!(world.changes(), one_by_one(ChangeKind::Upgrade, &[2]));
-    world.set_target_version("3.6.17");
+    world.set_target_version("3.6.18");
     let backup = one_by_one(ChangeKind::BackUp, &[3]);
     assert_eq!(world.changes(), [backup, one_by_one(ChangeKind::Upgrade, &[3, 4, 5, 1])].concat());
 }
 
 #[test]
 fn no_member_restarts_under_the_alarm_corrupt() {
-    let mut world = upgrade("3.5.36", "3.6.17");
+    let mut world = upgrade("3.5.37", "3.6.18");
     world.etcd(3).is_corrupt = true;
     assert_eq!(refusal(&mut world), Some(Reason::Corrupt));
 }
@@ -337,18 +337,18 @@ fn nothing_runs_beyond_the_reviewed_plan() {
 fn a_takeover_keeps_the_version_and_takes_the_leader_last() {
     let mut world = serving(|w| {
         for number in 1..=5 {
-            w.etcd(number).version = "3.5.36".parse().ok();
+            w.etcd(number).version = "3.5.37".parse().ok();
             w.node(number).process.as_mut().unwrap().ignores_env_file = true;
         }
     });
 
-    let cluster = "3.5.36".parse().unwrap();
-    for other in ["none", "3.5.16", "3.6.17"] {
+    let cluster = "3.5.37".parse().unwrap();
+    for other in ["none", "3.5.16", "3.6.18"] {
         world.set_target_version(other);
         assert_eq!(refusal(&mut world), Some(Reason::NeedsVersion { node: 1, cluster }), "{other}");
     }
 
-    world.set_target_version("3.5.36");
+    world.set_target_version("3.5.37");
     assert_eq!(world.changes()[..5], one_by_one(ChangeKind::TakeOver, &[2, 3, 4, 5, 1]));
     assert_eq!(world.assess().plan().changes[0].version, Some(cluster));
 }

@@ -38,7 +38,7 @@ pub struct Draft {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub uses_node_certificates: bool,
     /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source,
-    /// backups.
+    /// backups, recommended.
     pub etcd: BTreeMap<String, String>,
     /// The addresses that the firewalls admit, as typed.
     #[serde(skip_serializing_if = "String::is_empty")]

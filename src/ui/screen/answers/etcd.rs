@@ -38,6 +38,8 @@ pub struct State {
     purpose: Purpose,
     /// Whether the purpose is more than the default, so that nothing else is proposed.
     pub(super) has_purpose: bool,
+    /// The release to propose. A draft keeps the one that it was begun with.
+    recommended: cluster::EtcdVersion,
     /// In the order of [`Setting`].
     fields: [Field; Setting::ALL.len()],
     /// Part of the default token, so that it differs from an older cluster's with the same name.
@@ -51,6 +53,7 @@ impl Default for State {
         let mut state = Self {
             purpose: Purpose::Application(Application::Kubernetes),
             has_purpose: false,
+            recommended: releases::RECOMMENDED,
             fields: Setting::ALL.map(|setting| match setting {
                 Setting::Folder | Setting::Source => Field::suggested("").path(),
                 Setting::DataDir => Field::suggested(DATA_DIR),
@@ -146,7 +149,7 @@ impl State {
         let version = if is_lab && !self.avoids_package {
             version::PACKAGE.to_owned()
         } else {
-            releases::RECOMMENDED.to_string()
+            self.recommended.to_string()
         };
         let schedule = if is_lab { String::new() } else { BackupPolicy::default().schedule };
 

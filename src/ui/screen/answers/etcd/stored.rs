@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Purpose, Setting, State, version};
 use crate::{
-    cluster::{backup::BackupPolicy, releases, url_login},
+    cluster::{EtcdVersion, backup::BackupPolicy, url_login},
     logic::spec::Application,
 };
 
@@ -12,6 +12,10 @@ const PURPOSE_KEY: &str = "used_for";
 /// Stored versions. They have these names because older wizards offered purposes instead.
 const RECOMMENDED: &str = "kubernetes";
 const PACKAGE: &str = "lab";
+/// The release that [`RECOMMENDED`] stands for.
+const RECOMMENDED_KEY: &str = "recommended";
+/// Its value in the drafts of quorate 0.6 and earlier, which lack the key.
+const FIRST_RECOMMENDED: EtcdVersion = EtcdVersion::new(3, 6, 17);
 
 impl Setting {
     /// The current key, and the key of quorate 0.1, if it had the setting.
@@ -49,12 +53,15 @@ impl State {
         for setting in Setting::ALL {
             let text = match (setting, version::release(self)) {
                 (Setting::Version, Ok(None)) => PACKAGE,
-                (Setting::Version, Ok(Some(releases::RECOMMENDED))) => RECOMMENDED,
+                (Setting::Version, Ok(Some(release))) if release == self.recommended => RECOMMENDED,
                 _ => self.text(setting),
             };
             if setting.implied().as_deref() != Some(text) {
                 stored.insert(setting.keys().0.to_owned(), url_login::hide_typed(text));
             }
+        }
+        if self.recommended != FIRST_RECOMMENDED {
+            stored.insert(RECOMMENDED_KEY.to_owned(), self.recommended.to_string());
         }
         if self.purpose != implied_purpose(&stored) {
             stored.insert(PURPOSE_KEY.to_owned(), self.purpose.id().to_owned());
@@ -67,13 +74,15 @@ impl State {
         let purpose = stored.get(PURPOSE_KEY).map(|id| Purpose::from_id(id));
         self.has_purpose = purpose.is_some();
         self.purpose = purpose.unwrap_or_else(|| implied_purpose(stored));
+        let recommended = stored.get(RECOMMENDED_KEY).and_then(|release| release.parse().ok());
+        self.recommended = recommended.unwrap_or(FIRST_RECOMMENDED);
 
         for setting in Setting::ALL {
             self.update_defaults();
             let implied = setting.implied();
             let text = match (setting, setting.find_in(stored).or(implied.as_deref())) {
                 (_, None) => continue,
-                (Setting::Version, Some(RECOMMENDED)) => releases::RECOMMENDED.to_string(),
+                (Setting::Version, Some(RECOMMENDED)) => self.recommended.to_string(),
                 (Setting::Version, Some(PACKAGE)) => version::PACKAGE.to_owned(),
                 (_, Some(text)) => text.to_owned(),
             };
@@ -95,6 +104,7 @@ fn implied_purpose(stored: &BTreeMap<String, String>) -> Purpose {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::releases;
 
     #[test]
     fn an_older_draft_opens_with_its_mirrors_login() {
