@@ -20,6 +20,7 @@ use crate::{
         engine::{connector::ssh::SshConnector, status::StatusReader},
         history::known,
         import::{self, Discovery, Entry, ImportError},
+        ssh::Cancel,
     },
 };
 
@@ -60,11 +61,16 @@ pub(crate) struct PendingImport {
 }
 
 impl PendingImport {
-    pub(crate) fn discover(ssh: &SshConnector, entry: &Entry, dir: &Path) -> Result<Self> {
+    pub(crate) fn discover(
+        ssh: &SshConnector,
+        entry: &Entry,
+        dir: &Path,
+        cancel: &Cancel,
+    ) -> Result<Self> {
         let dir = dir.canonicalize().or_else(|_| path::absolute(dir))?;
         let name = dir.file_name().unwrap_or_default().to_string_lossy();
         let ssh = ssh.for_another_cluster();
-        let found = import::discover(&ssh, entry, &name)?;
+        let found = import::discover(&ssh, entry, &name, cancel)?;
         let ssh = ssh.with_login(entry.login.clone()).with_jump(found.jump.clone());
         Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
     }

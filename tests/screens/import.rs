@@ -152,3 +152,15 @@ fn text_that_is_typed_during_the_search_is_dropped() {
     enter(&mut model);
     assert_eq!(job(&mut model), search);
 }
+
+#[test]
+fn esc_cancels_the_search_so_that_a_typo_can_be_corrected() {
+    let mut model = asking();
+    type_text(&mut model, "n1\n");
+    job(&mut model);
+    let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
+    assert!(matches!(effects[..], [Effect::CancelLogins, Effect::AcceptPrompts(false)]));
+
+    type_text(&mut model, "2\n");
+    assert!(matches!(job(&mut model), ImportJob::Discover { machine, .. } if machine == "n12"));
+}

@@ -18,7 +18,7 @@ use crate::{
     base::input_file::{self, FileKind},
     cli::{args::GlobalArgs, error::usage_error, output::print_note, stream},
     logic::script::quote,
-    runtime::import::Entry,
+    runtime::{import::Entry, ssh::Cancel},
     ui::plain::{ask, lines::Paint},
 };
 
@@ -79,7 +79,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     }
 
     let ssh = new_connector(global.prompter(), args.accept_new_host_keys);
-    let import = PendingImport::discover(&ssh, &entry, &args.into)?;
+    let import = PendingImport::discover(&ssh, &entry, &args.into, &Cancel::default())?;
 
     let found = import.summary();
     let paint = Paint(global.output_options().color);

@@ -98,11 +98,12 @@ pub fn discover(
     connector: &SshConnector,
     entry: &Entry,
     folder_name: &str,
+    cancel: &Cancel,
 ) -> Result<Discovery, ImportError> {
     let name: ClusterName =
         label(folder_name).parse().or_else(|_| "etcd".parse()).map_err(|e| unsupported(&e))?;
     let mut connection = connector
-        .connect(&entry.as_member()?, &Cancel::default())
+        .connect(&entry.as_member()?, cancel)
         .map_err(|failure| entry.error(failure.reason))?;
     let host = connection.host.as_mut();
     let survey = survey_entry(host, entry)?;
@@ -121,7 +122,7 @@ pub fn discover(
         logins.push((listed, to_member(host, entry, &connection.user, listed, own_facts)?));
     }
 
-    let mut nodes = survey_members(connector, entry, &running, logins, survey)?;
+    let mut nodes = survey_members(connector, entry, &running, logins, survey, cancel)?;
     members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
     describe(name, entry.login.clone(), running, nodes)
 }
@@ -179,6 +180,7 @@ fn survey_members(
     running: &RunningEtcd,
     logins: Vec<(&KnownMember, Member)>,
     entry_survey: NodeSurvey,
+    cancel: &Cancel,
 ) -> Result<Vec<Node>, ImportError> {
     struct Job<'a> {
         listed: &'a KnownMember,
@@ -195,7 +197,7 @@ fn survey_members(
     let nodes = in_parallel(jobs, |Job { listed, member, existing }| {
         let (jump, survey) = match existing {
             Some(survey) => (None, Ok(survey)),
-            None => log_in_and_survey(connector, entry, &member),
+            None => log_in_and_survey(connector, entry, &member, cancel),
         };
         let survey = survey.and_then(|survey| match &survey.facts.process {
             None => Err("its etcd is not running".to_owned()),
@@ -215,10 +217,11 @@ fn log_in_and_survey(
     connector: &SshConnector,
     entry: &Entry,
     member: &Member,
+    cancel: &Cancel,
 ) -> (Option<String>, Result<NodeSurvey, String>) {
     let connect = |jump| {
         let connector = connector.with_login(entry.login.clone()).with_jump(jump);
-        connector.connect(member, &Cancel::default())
+        connector.connect(member, cancel)
     };
     match connect(None) {
         Ok(mut connection) => return (None, survey_node(connection.host.as_mut())),

@@ -12,7 +12,7 @@ use crate::{
         importing::{PendingImport, existing_file},
         user_files::parse_path,
     },
-    runtime::{engine::connector::ssh::SshConnector, import::Entry},
+    runtime::{engine::connector::ssh::SshConnector, import::Entry, ssh::Cancel},
     ui::screen::{
         JobError,
         importing::{ImportJob, ImportReport},
@@ -24,10 +24,17 @@ use crate::{
 pub(super) struct Importer(Mutex<Option<PendingImport>>);
 
 impl Importer {
-    pub(super) fn run(&self, ssh: &SshConnector, job: ImportJob) -> ImportReport {
+    /// Returns `None` if the user has canceled the job.
+    pub(super) fn run(
+        &self,
+        ssh: &SshConnector,
+        job: ImportJob,
+        cancel: &Cancel,
+    ) -> Option<ImportReport> {
         let mut pending = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        try_run(ssh, job, &mut pending)
-            .unwrap_or_else(|error| ImportReport::Failed(JobError::new(error)))
+        let report = try_run(ssh, job, &mut pending, cancel)
+            .unwrap_or_else(|error| ImportReport::Failed(JobError::new(error)));
+        (!cancel.is_cancelled()).then_some(report)
     }
 
     /// Ends the import, and returns its connector, so that etcd's password is not asked for again.
@@ -41,6 +48,7 @@ fn try_run(
     ssh: &SshConnector,
     job: ImportJob,
     pending: &mut Option<PendingImport>,
+    cancel: &Cancel,
 ) -> Result<ImportReport> {
     Ok(match job {
         ImportJob::Discover { machine, folder } => {
@@ -54,7 +62,7 @@ fn try_run(
                 Err(error) => return Ok(ImportReport::BadFolder(JobError::new(error))),
             }
 
-            let import = PendingImport::discover(ssh, &Entry::parse(&machine)?, &dir)?;
+            let import = PendingImport::discover(ssh, &Entry::parse(&machine)?, &dir, cancel)?;
             ImportReport::Found(pending.insert(import).summary())
         }
         ImportJob::Save { copy_keys } => {

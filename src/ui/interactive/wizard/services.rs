@@ -70,7 +70,9 @@ impl Services for WizardServices {
                 LocalFiles::write_csrs(&cluster, &folder, &members, &problems)
                     .map_err(JobError::new),
             ),
-            Job::Import(job) => JobResult::Import(self.importer.run(&self.connector, job)),
+            Job::Import(job) => {
+                JobResult::Import(self.importer.run(&self.connector, job, cancel)?)
+            }
             // Only a run's screen starts these jobs.
             Job::SaveArtifact(_)
             | Job::Exercise(_)

@@ -242,6 +242,8 @@ impl Page for Import {
                 KeyHint::new(&[Command::Why], "why"),
                 KeyHint::new(&[Command::Back], "back"),
             ]);
+        } else if matches!(self.stage, Stage::Asking) {
+            hints.push(KeyHint::new(&[Command::Back], "cancel"));
         }
         hints.push(KeyHint::new(&[Command::Quit], "quit"));
         hints
@@ -264,6 +266,10 @@ impl Page for Import {
     fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         match (command, &self.stage) {
             (Command::Quit | Command::Interrupt, _) => return vec![Effect::Exit(Exit::Quit)],
+            (Command::Back, Stage::Asking) if self.running.is_some() => {
+                self.running = None;
+                return vec![Effect::CancelLogins, Effect::AcceptPrompts(false)];
+            }
             (Command::Back, Stage::Asking) => {
                 return vec![Effect::Open(Destination::Page(PageId::Welcome))];
             }
