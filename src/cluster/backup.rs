@@ -38,13 +38,16 @@ pub(crate) fn check_schedule(text: &str) -> Result<(), String> {
     ];
     const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
     let is_safe = text.chars().all(|c| c.is_ascii_alphanumeric() || " *-:/,.~_+".contains(c));
-    let is_date_or_time = |word: &str| word.contains([':', '-']);
+    let is_date_or_time =
+        |word: &str| word.contains([':', '-']) && !word.contains(char::is_alphabetic);
+    let is_zone = |word: &str| word.starts_with(char::is_alphabetic);
     let is_plausible = match text.to_ascii_lowercase().split_whitespace().collect::<Vec<_>>()[..] {
         [word] if SHORTHANDS.contains(&word) => true,
-        [word, zone] if SHORTHANDS.contains(&word) => zone.starts_with(char::is_alphabetic),
+        [word, zone] if SHORTHANDS.contains(&word) => is_zone(zone),
         [first, ref rest @ ..] => {
             (is_date_or_time(first) || WEEKDAYS.iter().any(|day| first.starts_with(day)))
                 && rest.iter().rev().skip(1).all(|word| is_date_or_time(word))
+                && rest.last().is_none_or(|word| is_date_or_time(word) || is_zone(word))
         }
         [] => false,
     };

@@ -86,6 +86,8 @@ mod tests {
             ("schedule = '0 3 * * *'", "not a systemd calendar event"),
             ("schedule = '0-5 3 * * *'", "not a systemd calendar event"),
             ("schedule = 'every 6 hours'", "not a systemd calendar event"),
+            ("schedule = '3:30am'", "not a systemd calendar event"),
+            ("schedule = 'Sun 3am'", "not a systemd calendar event"),
             ("schedule = 'daily 03:00'", "not a systemd calendar event"),
             ("schedule = \"03:00\\nUnit=x\"", "not a systemd calendar event"),
             ("keep = 0", "1 or more"),
