@@ -564,3 +564,17 @@ fn a_unique_beginning_names_the_member_to_remove() {
         assert_eq!(model.request.consents.remove, [name]);
     }
 }
+
+#[test]
+fn the_proposed_release_folder_follows_the_version_until_it_is_edited() {
+    let mut model = upgrading();
+    let release = "\n[etcd]\nversion = \"3.4.23\"\nsource = \"/srv/v3.4.23\"\n";
+    read_file(&mut model, &SAMPLE.replace("\n[etcd]\n", release));
+    type_text(&mut model, "3.5.3");
+    assert_shows(&model, "/srv/v3.5.3 ");
+
+    type_text(&mut model, "\t/mine");
+    key(&mut model, KeyCode::Up);
+    type_text(&mut model, "5");
+    assert_shows(&model, "Release from /mine");
+}

@@ -235,8 +235,11 @@ impl Form for Edit {
         self.fields.get_mut(*id)
     }
 
-    fn on_edit(&mut self, _: &mut Context, _: &Control) -> Vec<Effect> {
-        self.error.take_if(|_| self.file.is_some());
+    fn on_edit(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+        if let Some(file) = &self.file {
+            self.error = None;
+            self.fields.suggest_source(cx, file);
+        }
         self.cancel()
     }
 

@@ -118,6 +118,20 @@ impl Fields {
         for (id, field) in self.list.iter_mut().filter(|(_, field)| field.is_empty()) {
             field.suggest(&suggestion(*id, cx, file).unwrap_or_default());
         }
+        self.suggest_source(cx, file);
+    }
+
+    /// A folder that is named after the running release does not have the chosen one, so the
+    /// default follows the version.
+    pub(super) fn suggest_source(&mut self, cx: &Context, file: &ClusterFile) {
+        let Some(mut source) = written_source(&file.text) else { return };
+        if let Some(running) = cx.version() {
+            let chosen = self.text(Control::Version).trim_start_matches('v');
+            source = source.replace(&running.to_string(), chosen);
+        }
+        if let Some(field) = self.get_mut(Control::Source) {
+            field.suggest(&source);
+        }
     }
 
     /// Moves the value of `flag=value` or `flag value` into its own field.
@@ -170,19 +184,10 @@ impl Fields {
 }
 
 fn suggestion(id: Control, cx: &Context, file: &ClusterFile) -> Option<String> {
-    let next = || cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string());
     let policy = || file.spec.etcd.backup.clone().unwrap_or_default();
     match id {
-        Control::Version => next(),
-        Control::Source => {
-            let source = written_source(&file.text)?;
-            // A folder that is named after the running release does not have the next one.
-            match cx.version().map(|running| running.to_string()) {
-                Some(running) if source.contains(&running) => {
-                    Some(source.replace(&running, &next()?))
-                }
-                _ => Some(source),
-            }
+        Control::Version => {
+            cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string())
         }
         Control::Days => {
             // The suggestion must not shorten the certificates' life.
