@@ -16,6 +16,7 @@ use quorate::{
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
         RunCommand,
+        backups::BackupJob,
         edits::{EditKind, NewMember, NewMemberError},
         update,
     },
@@ -159,6 +160,18 @@ fn back_from_a_plan_returns_to_the_filled_form_while_the_cluster_is_checked() {
         key(&mut model, code);
     }
     assert_shows(&model, "▸ Setting max-wals Value 70");
+}
+
+#[test]
+fn back_from_the_plan_of_a_restore_lists_the_backups_again() {
+    let requested = [Effect::Exit(Exit::Requested)];
+    let plan = switch(super::backups::backups(), &requested, model_at(HEALTHY, 100));
+    let mut model = switch(plan, &[Effect::Exit(Exit::Back)], model_at(HEALTHY, 100));
+    model.capabilities.backups = true;
+
+    let tick = Msg::Tick(model.now);
+    assert!(matches!(update(&mut model, tick)[..], [Effect::Job(Job::Backup(BackupJob::List))]));
+    assert_eq!(model.page, PageId::Backups);
 }
 
 #[test]
@@ -387,6 +400,11 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
     };
     snapshot("member-selected", on_member());
     let mut model = on_member();
+    assert!(enter(&mut model).is_empty(), "a healthy member needs no replacement");
+    assert_eq!(model.overlay, Some(Overlay::Log));
+    let mut model = on_member();
+    let status = Box::new(super::live::status(&model, &[2]));
+    update(&mut model, Msg::Done(JobResult::Refreshed(status)));
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.request.operation, Operation::Replace(model.run.nodes[2].plan.name.clone()));
     let effects = update(&mut on_member(), Msg::Key(KeyCode::Char('s').into()));

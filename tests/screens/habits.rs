@@ -74,6 +74,10 @@ fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
     update(model, Msg::Key(code.into()))
 }
 
+fn ctrl(ch: char) -> Msg {
+    Msg::Key(KeyEvent::new(KeyCode::Char(ch), KeyModifiers::CONTROL))
+}
+
 fn wait(model: &mut Model, ms: u64) -> Vec<Effect> {
     update(model, Msg::Tick(model.now + Duration::from_millis(ms)))
 }
@@ -343,7 +347,6 @@ fn a_dialog_takes_yes_and_no_but_no_other_word() {
 
 #[test]
 fn ctrl_c_only_cancels_a_confirmation_and_ctrl_l_redraws() {
-    let ctrl = |ch| Msg::Key(KeyEvent::new(KeyCode::Char(ch), KeyModifiers::CONTROL));
     let mut model = model_at(HEALTHY, 500);
     model.dialogs.push_front(Dialog::undo_all("prod".to_owned()));
     assert!(matches!(update(&mut model, ctrl('l'))[..], [Effect::Redraw]));
@@ -369,7 +372,7 @@ fn an_overlay_takes_the_keys_of_less() {
         ui_text(&model)
     };
     let top = after("?");
-    for (down, up) in [("j", "k"), (" ", "b"), ("G", "g")] {
+    for (down, up) in [("j", "k"), (" ", "b"), ("d", "u"), ("G", "g")] {
         assert_ne!(after(down), top, "{down:?}");
         assert_eq!(after(up), top, "{up:?}");
     }
@@ -393,8 +396,39 @@ fn esc_leaves_a_plan_that_is_still_being_prepared() {
 }
 
 #[test]
+fn quitting_takes_a_second_ctrl_c_if_it_would_lose_typed_text() {
+    assert!(exits(&update(&mut super::edits::upgrading(), ctrl('c'))), "it has only defaults");
+
+    let mut model = super::edits::adding();
+    assert!(!exits(&update(&mut model, ctrl('c'))));
+    type_text(&mut model, "1");
+    assert!(!exits(&update(&mut model, ctrl('c'))));
+    assert!(exits(&update(&mut model, ctrl('c'))));
+}
+
+#[test]
+fn a_list_and_its_buttons_take_the_keys_of_other_installers() {
+    let mut model = super::edits::menu();
+    let last = model.outline().controls.iter().rposition(Control::is_entry);
+    for (message, focus) in [
+        (ctrl('n'), Some(1)),
+        (ctrl('p'), Some(0)),
+        (Msg::Key(KeyCode::PageDown.into()), last),
+        (Msg::Key(KeyCode::PageUp.into()), Some(0)),
+    ] {
+        update(&mut model, message);
+        assert_eq!(model.outline().focus, focus);
+    }
+
+    type_text(&mut model, " ");
+    assert_eq!(model.page, PageId::Changes, "in a list, Space only selects");
+    key(&mut model, KeyCode::Tab);
+    type_text(&mut model, " ");
+    assert_eq!(model.page, PageId::Edit);
+}
+
+#[test]
 fn a_removed_machine_can_be_restored() {
-    let ctrl = |ch| Msg::Key(KeyEvent::new(KeyCode::Char(ch), KeyModifiers::CONTROL));
     let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
     type_text(&mut model, "192.0.2.1\n192.0.2.2\n");
     key(&mut model, KeyCode::Up);

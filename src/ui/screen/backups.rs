@@ -50,14 +50,17 @@ struct Listing {
 /// Starts a poll if the Cluster page is open and one is due. A replay never polls, because it must
 /// not show the current backups.
 pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
-    let is_visible = cx.capabilities.backups && cx.page == PageId::Cluster && cx.succeeded();
+    // The way back from the plan of a restore leads to a new screen, which has no listing yet.
+    let lacks_listing = cx.page == PageId::Backups && cx.backups.polled_at.is_none();
+    let is_visible =
+        cx.capabilities.backups && (lacks_listing || cx.page == PageId::Cluster && cx.succeeded());
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
     if !is_visible || !is_due || cx.replay.is_some() {
         return None;
     }
 
     cx.backups.polled_at = Some(cx.now);
-    Some(Effect::Job(Job::Backup(BackupJob::Poll)))
+    Some(Effect::Job(Job::Backup(if lacks_listing { BackupJob::List } else { BackupJob::Poll })))
 }
 
 pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {

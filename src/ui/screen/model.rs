@@ -26,6 +26,8 @@ pub struct Model {
     pub parent: Option<Box<Self>>,
     /// The page that asked for this run's plan.
     pub origin: Option<Box<PlanOrigin>>,
+    /// The last key was Ctrl-C, and another one discards the form's text.
+    pub is_quit_pending: bool,
 }
 
 impl Deref for Model {

@@ -80,6 +80,9 @@ fn dialog_status(dialog: &Dialog) -> &'static str {
         Dialog::Choose { kind: DialogKind::HostKey(_), .. } => {
             "Nothing secret has been sent to this machine. Paste its key to compare."
         }
+        Dialog::Choose { .. } if dialog.outline().yes_no.is_some() => {
+            "Nothing has been changed yet. Choose, or type y or n, and then press Enter."
+        }
         Dialog::Choose { .. } => "Nothing has been changed yet.",
         Dialog::Prompt(_) if dialog.takes_text() => {
             "Kept in memory only: never written to disk, logged or recorded."

@@ -169,7 +169,6 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
             Command::Table,
             Command::Script,
             Command::Checks,
-            Command::Diffs,
             Command::Enter,
         ],
         "",

@@ -134,7 +134,7 @@ impl Outline {
             Command::Left if is_on_button => from.checked_sub(1)?.max(buttons),
             Command::Right if is_on_button || buttons == len => from + 1,
             Command::Left if buttons == len => from.checked_sub(1)?,
-            Command::Right => buttons,
+            Command::Left | Command::Right => buttons,
             _ => return None,
         };
         (target < len && target != from).then_some(target)
@@ -204,6 +204,7 @@ mod tests {
             ("eeebb", 1, Last, Some(2)),
             ("eeebb", 4, First, Some(3)),
             ("eeebb", 1, Right, Some(3)),
+            ("eeebb", 1, Left, Some(3)),
             ("eeebb", 3, Left, None),
             ("eee", 1, Next, Some(2)),
             ("eee", 2, Down, None),

@@ -32,7 +32,9 @@ impl PageId {
 impl Model {
     /// What the next screen has to [inherit](Self::inherit), after this one has closed with `exit`.
     pub fn take_origin(&mut self, exit: Exit) -> Option<Box<PlanOrigin>> {
-        if exit == Exit::Requested && matches!(self.page, PageId::Changes | PageId::Edit) {
+        if exit == Exit::Requested
+            && matches!(self.page, PageId::Changes | PageId::Edit | PageId::Backups)
+        {
             return Some(Box::new(PlanOrigin {
                 page: self.page,
                 node: self.node,

@@ -19,7 +19,7 @@ use self::{
 use crate::{
     app::report_file::SavedReport,
     event::{Step, words::count},
-    logic::{findings::FixKind, steps::Operation},
+    logic::findings::FixKind,
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
@@ -266,10 +266,7 @@ impl Form for Cluster {
 
     fn activate(&mut self, cx: &mut Context, id: &ClusterControl) -> Vec<Effect> {
         match *id {
-            ClusterControl::Member(_) => {
-                let name = cx.selected().map(|node| node.plan.name.clone());
-                name.map_or_else(Vec::new, |name| cx.start(Operation::Replace(name)))
-            }
+            ClusterControl::Member(_) => selection::activate(cx),
             ClusterControl::Action(action) => self.run_action(cx, action),
             ClusterControl::Recovery(action) => self.failure.run(cx, action),
         }

@@ -1,6 +1,6 @@
 //! Sends each key to the topmost layer: the shell, a dialog, an overlay or the page's form.
 
-use crossterm::event::{KeyCode, KeyEvent, KeyEventKind};
+use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
 use super::{on_command, pager, words};
@@ -8,10 +8,11 @@ use crate::ui::screen::{
     Effect, Model, dialog,
     input::{
         field::{edit_for, typed_char},
-        keymap::{command_for, is_kept_from_shell},
+        keymap::{Command, command_for, is_kept_from_shell},
         outline::Control,
         word::Word,
     },
+    navigation::wizard,
     pages, status_line,
 };
 
@@ -24,6 +25,7 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return on_shell_key(model, key);
     }
 
+    let was_quit_pending = std::mem::take(&mut model.is_quit_pending);
     if let Some(edit) = edit_for(key)
         && is_for_field(model, edit)
     {
@@ -40,7 +42,7 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     {
         return words::on_char(model, ch);
     }
-    let command = command_for(key, false);
+    let command = synonym(model, key).or_else(|| command_for(key, false));
     if let Some(effects) = words::end(model, command) {
         return effects;
     }
@@ -48,6 +50,11 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return Vec::new();
     }
 
+    if command == Some(Command::Interrupt) && !was_quit_pending && has_unsaved_text(model) {
+        model.is_quit_pending = true;
+        model.notice = Some("Press Ctrl-C again to quit, or Esc to leave this form.".to_owned());
+        return Vec::new();
+    }
     if let Some(command) = command {
         return on_command(model, command);
     }
@@ -62,6 +69,33 @@ fn on_shell_key(Model { cx, pages, .. }: &mut Model, key: &KeyEvent) -> Vec<Effe
     }
     let bytes = pages::by_hand::encode_key(key, by_hand.shell.screen().application_cursor());
     by_hand.send_input(cx, bytes)
+}
+
+/// The keys that other programs have for a form's arrows and Enter. The help does not list them.
+fn synonym(model: &Model, key: &KeyEvent) -> Option<Command> {
+    let outline = model.outline();
+    let focused = outline.focused().filter(|_| !model.is_overlay_on_top());
+    let is_in_list = focused.is_some_and(Control::is_entry) && !model.accepts(Command::PageUp);
+    let is_on_button = focused.is_some_and(Control::is_button) && model.word.text.is_empty();
+
+    match (key.code, key.modifiers) {
+        (KeyCode::Char('n'), KeyModifiers::CONTROL) => Some(Command::Down),
+        (KeyCode::Char('p'), KeyModifiers::CONTROL) => Some(Command::Up),
+        (KeyCode::PageUp, _) if is_in_list => Some(Command::First),
+        (KeyCode::PageDown, _) if is_in_list => Some(Command::Last),
+        (KeyCode::Char(' '), KeyModifiers::NONE) if is_on_button => Some(Command::Enter),
+        _ => None,
+    }
+}
+
+/// Whether quitting now would lose typed text. The wizard saves its answers.
+fn has_unsaved_text(model: &mut Model) -> bool {
+    if wizard::is_open(model) || !model.dialogs.is_empty() {
+        return false;
+    }
+    (0..model.outline().controls.len()).any(|index| {
+        model.field_at(index).is_some_and(|field| !field.is_empty() && !field.is_suggestion())
+    })
 }
 
 /// A field with the focus gets every edit. From a button or a list, only text goes back to it.

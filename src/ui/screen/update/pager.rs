@@ -36,6 +36,8 @@ pub(super) fn on_char(model: &mut Model, ch: char) -> bool {
         ' ' if model.accepts(Command::Play) => return false,
         ' ' | 'f' => scroll(model, Direction::Down, page),
         'b' => scroll(model, Direction::Up, page),
+        'd' => scroll(model, Direction::Down, page / 2),
+        'u' => scroll(model, Direction::Up, page / 2),
         'g' | '<' => scroll(model, Direction::Up, usize::MAX),
         'G' | '>' => scroll(model, Direction::Down, usize::MAX),
         '/' => model.scroll.prompt = Some(Field::default()),

@@ -1,10 +1,13 @@
 //! Selects a row of the member table, for that member's log, shell or replacement.
 
 use super::{Cluster, ClusterControl, shows_failure};
-use crate::ui::screen::{
-    Context,
-    input::{controls::Controls, key_hints::KeyHint, keymap::Command},
-    live,
+use crate::{
+    logic::steps::Operation,
+    ui::screen::{
+        Context, Effect, Overlay,
+        input::{controls::Controls, key_hints::KeyHint, keymap::Command},
+        live,
+    },
 };
 
 /// The member table as a list. The focus enters it from below, or at a member that is down.
@@ -15,6 +18,21 @@ pub(super) fn member_rows(cx: &Context) -> Controls<ClusterControl> {
     let controls = Controls::new().entering_at(ClusterControl::Member(first_stop));
     (0..count)
         .fold(controls, |controls, index| controls.entry(ClusterControl::Member(index), "", ""))
+}
+
+/// A healthy cluster has no machine to replace.
+fn can_replace(cx: &Context) -> bool {
+    cx.capabilities.rerun && live::if_unhealthy(cx).is_some()
+}
+
+/// Handles Enter on a member.
+pub(super) fn activate(cx: &mut Context) -> Vec<Effect> {
+    if let Some(node) = cx.selected().filter(|_| can_replace(cx)) {
+        let name = node.plan.name.clone();
+        return cx.start(Operation::Replace(name));
+    }
+    cx.open_overlay(Overlay::Log);
+    Vec::new()
 }
 
 impl Cluster {
@@ -29,7 +47,7 @@ impl Cluster {
             (true, KeyHint::arrows_up_down("member")),
             (true, KeyHint::new(&[Command::Log], "log")),
             (can.shell, KeyHint::new(&[Command::Shell], "shell")),
-            (can.rerun, KeyHint::new(&[Command::Enter], "replace")),
+            (can_replace(cx), KeyHint::new(&[Command::Enter], "replace")),
             (true, KeyHint::new(&[Command::Back], "back")),
             (true, KeyHint::new(&[Command::Quit], "quit")),
             (true, KeyHint::new(&[Command::Table, Command::Why], "")),
@@ -38,9 +56,11 @@ impl Cluster {
     }
 
     pub(super) fn member_status_line(cx: &Context) -> Option<String> {
-        Some(format!(
-            "Enter shows the plan for moving {} to a new machine.",
-            cx.selected()?.plan.name
-        ))
+        let name = &cx.selected()?.plan.name;
+        Some(if can_replace(cx) {
+            format!("Enter shows the plan for moving {name} to a new machine.")
+        } else {
+            format!("Enter shows the log of {name}.")
+        })
     }
 }
