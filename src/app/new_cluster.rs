@@ -20,7 +20,7 @@ use super::{
         sorting::{FolderContents, FolderRequest, SortedFolder, sort_folder},
     },
     cluster_file::CLUSTER_FILE,
-    releases::{missing_archive, resolve_source, version_subfolder},
+    releases::{missing_archive, resolve_source},
     user_files::parse_path,
 };
 use crate::{
@@ -263,9 +263,6 @@ fn resolve_release(etcd: &Etcd) -> Result<Etcd, SaveError> {
     let source = resolve_source(etcd.source.clone())
         .map_err(|error| SaveError::Release(format!("{}.", capitalize(&error.to_string()))))?;
     let etcd = Etcd { source, ..etcd.clone() };
-    if let Some(source) = version_subfolder(&etcd) {
-        return Ok(Etcd { source, ..etcd });
-    }
     if let Some(name) = missing_archive(&etcd) {
         return Err(SaveError::Release(format!("This folder has no {name}.")));
     }
@@ -377,10 +374,13 @@ mod tests {
         let top = dir.path().canonicalize().unwrap();
         let source = ReleaseSource::Folder(top.clone());
         let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
-        for folder in [top.join("v3.6.17"), top] {
+        for folder in [top.join("v3.6.17"), top.clone()] {
             fs::create_dir_all(&folder).unwrap();
             fs::write(folder.join("etcd-v3.6.17-linux-amd64.tar.gz"), "").unwrap();
-            assert_eq!(resolve_release(&etcd).unwrap().source, ReleaseSource::Folder(folder));
+            assert_eq!(resolve_release(&etcd).unwrap().source, etcd.source);
+            let found =
+                crate::runtime::engine::vault::archives::locate(&top, etcd.version.unwrap());
+            assert_eq!(found, Some(folder));
         }
     }
 

@@ -6,6 +6,7 @@ use super::{Result, user_files::parse_path};
 use crate::{
     cluster::{Etcd, etcd::Source},
     logic::steps::install::tarball::{ARCHITECTURES, archive_name},
+    runtime::engine::vault::archives,
 };
 
 #[derive(Debug, thiserror::Error)]
@@ -24,16 +25,6 @@ pub(crate) fn resolve_source(source: Source) -> Result<Source> {
 /// The usual name of the release's archive, if the release comes from a folder that has none.
 pub(crate) fn missing_archive(etcd: &Etcd) -> Option<String> {
     let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else { return None };
-    let names = ARCHITECTURES.map(|(arch, _)| archive_name(version, arch));
-    if names.iter().any(|name| folder.join(name).is_file()) {
-        return None;
-    }
-    names.into_iter().next()
-}
-
-/// The release folder's subfolder `vX.Y.Z`, if the archive is only there.
-pub(crate) fn version_subfolder(etcd: &Etcd) -> Option<Source> {
-    let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else { return None };
-    let below = Etcd { source: Source::Folder(folder.join(format!("v{version}"))), ..etcd.clone() };
-    (missing_archive(etcd).is_some() && missing_archive(&below).is_none()).then_some(below.source)
+    let [(usual_arch, _), ..] = ARCHITECTURES;
+    archives::locate(folder, version).is_none().then(|| archive_name(version, usual_arch))
 }

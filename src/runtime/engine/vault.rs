@@ -1,6 +1,6 @@
 //! Holds certificates, keys and files copied from peers in memory during a run.
 
-pub(super) mod archives;
+pub(crate) mod archives;
 pub(crate) mod key_gaps;
 pub(super) mod old_ca;
 

@@ -29,12 +29,21 @@ pub enum ArchiveError {
     Damaged { path: PathBuf, actual: Digest, expected: String },
 }
 
+/// The folder that has an archive of `version`: `folder` itself, or else its subfolder `vX.Y.Z`.
+pub(crate) fn locate(folder: &Path, version: EtcdVersion) -> Option<PathBuf> {
+    let names = tarball::ARCHITECTURES.map(|(arch, _)| tarball::archive_name(version, arch));
+    [folder.to_owned(), folder.join(format!("v{version}"))]
+        .into_iter()
+        .find(|folder| names.iter().any(|name| folder.join(name).is_file()))
+}
+
 /// Finds the archives of `version`, keyed by architecture. A missing archive is an error only
 /// later, on the nodes that need it.
 pub(crate) fn read(
     folder: &Path,
     version: EtcdVersion,
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
+    let folder = locate(folder, version).unwrap_or_else(|| folder.to_owned());
     let path = folder.join("SHA256SUMS");
     let sums = match input_file::read(&path, FileKind::METADATA) {
         Ok(bytes) => sanitize::decode(&bytes),
