@@ -305,11 +305,20 @@ impl<'a> PlanText<'a> {
 
     /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
     pub fn number(&self) -> String {
+        self.fingerprint(|script| script.text.clone())
+    }
+
+    /// Whether this version, or 0.6, gives the plan this number.
+    pub fn has_number(&self, number: &str) -> bool {
+        number == self.number() || number == self.fingerprint(tarball::v0_6::text_of)
+    }
+
+    fn fingerprint(&self, text_of: fn(&Script) -> String) -> String {
         let mut parts = Vec::new();
         for (member, task) in self.steps.iter().flat_map(|(_, tasks)| tasks) {
-            let undo = task.undo.as_ref().map_or("", |script| &script.text);
+            let undo = task.undo.as_ref().map(text_of).unwrap_or_default();
             parts.extend([member.name.to_string(), task.id.to_string()]);
-            parts.extend([&task.probe.text, &task.change.text, undo].map(str::to_owned));
+            parts.extend([text_of(&task.probe), text_of(&task.change), undo]);
         }
         for (member, description) in &self.machines {
             parts.extend([member.name.to_string(), description.clone()]);

@@ -4,6 +4,7 @@
 mod findings;
 mod scripts;
 pub(crate) mod unit;
+pub(crate) mod v0_6;
 
 use std::time::Duration;
 
@@ -28,6 +29,7 @@ pub const ARCHITECTURES: [(&str, &str); 4] =
     [("amd64", "x86_64"), ("arm64", "aarch64"), ("ppc64le", "ppc64le"), ("s390x", "s390x")];
 /// The root-only directory in which an archive is downloaded, verified and unpacked.
 const STAGING_DIR: &str = "/opt/etcd/.new";
+const STOP_PACKAGE: &str = "{ systemctl stop etcd; systemctl disable etcd; } 2>/dev/null";
 /// An apt pin that blocks the etcd package, because purging it later would delete the data.
 pub(crate) const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
 pub(crate) const PIN_CONTENT: &str = "\
@@ -194,7 +196,7 @@ fn purge_package(node: &NodeContext<'_>) -> Task {
     let mut change = drop_in::remove_function(node.cluster, node.member);
     // In an existing cluster, only the planner stops etcd.
     if node.inputs.assignment.is_none() {
-        change = change.line("{ systemctl stop etcd; systemctl disable etcd; } 2>/dev/null");
+        change = change.line(STOP_PACKAGE);
     }
     let change = change.include(include_str!("tarball/purge_package.sh")).line("remove_drop_in");
     Task::new(

@@ -28,9 +28,9 @@ pub(super) fn url(source: &str, version: EtcdVersion) -> SplitUrl {
 }
 
 /// Sets `$url` for the node's architecture, and `$file`, its target in `$new`.
-const SOURCE: &str = include_str!("scripts/source.sh");
+pub(super) const SOURCE: &str = include_str!("scripts/source.sh");
 /// Passes `$mirror_login` to the downloaders of [`SOURCE`].
-const LOGIN: &str = include_str!("scripts/login.sh");
+pub(super) const LOGIN: &str = include_str!("scripts/login.sh");
 /// Defines `refuse MESSAGE`, and creates the folder of the releases.
 const REFUSE: &str = include_str!("scripts/refuse.sh");
 /// Verifies the checksum and unpacks the archive. Runs `etcd --version` to detect a wrong version
