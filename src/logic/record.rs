@@ -191,19 +191,32 @@ fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<Det
 }
 
 impl Record {
-    /// The record's line in a log and in `--json`.
-    pub(crate) fn to_json(&self) -> serde_json::Result<String> {
-        serde_json::to_string(self).map(|json| url_login::hide(&json).into_owned())
+    /// Hides the logins in free text, such as a node's output or a setting's value.
+    #[must_use]
+    pub(crate) fn without_url_logins(mut self) -> Self {
+        // Only these come in floods. The others are searched as JSON, which misses no new field.
+        let texts = match (&mut self.event, self.detail.as_deref()) {
+            (RunEvent::Output { lines, .. } | RunEvent::Probed { says: lines, .. }, None) => {
+                lines.as_mut_slice()
+            }
+            (RunEvent::Progress { doing, .. }, None | Some(Detail::Upload { .. })) => {
+                std::slice::from_mut(doing)
+            }
+            _ => return self.hidden_as_json().unwrap_or(self),
+        };
+        for text in texts {
+            if let Cow::Owned(hidden) = url_login::hide(text) {
+                *text = hidden;
+            }
+        }
+        self
     }
 
-    /// Hides the logins in free text, such as a node's output or a setting's value.
-    pub(crate) fn hide_url_logins(&mut self) {
-        if let Ok(json) = serde_json::to_string(self)
-            && let Cow::Owned(hidden) = url_login::hide(&json)
-            && let Ok(record) = serde_json::from_str(&hidden)
-        {
-            *self = record;
-        }
+    /// `None` if there is nothing to hide.
+    fn hidden_as_json(&self) -> Option<Self> {
+        let json = serde_json::to_string(self).ok()?;
+        let Cow::Owned(hidden) = url_login::hide(&json) else { return None };
+        serde_json::from_str(&hidden).ok()
     }
 
     pub fn new(ms: u64, entry: impl Into<Entry>) -> Self {
@@ -255,6 +268,25 @@ mod tests {
         event::Stamped,
         logic::findings::{Key, found, values},
     };
+
+    #[test]
+    fn promise_6_every_kind_of_record_loses_a_urls_login() {
+        let records = |url: &str| {
+            let node = || "n1".parse().unwrap();
+            let task = || serde_json::from_str(r#""install.unpack""#).unwrap();
+            let lines = vec![url.to_owned()];
+            [
+                RunEvent::Output { node: node(), task: task(), lines, left_out: 0 },
+                RunEvent::Progress { node: node(), task: task(), percent: 1, doing: url.into() },
+                RunEvent::Marked { text: url.into() },
+            ]
+            .map(|event| Record::new(1, event))
+        };
+        assert_eq!(
+            records("http://jo:pw@m").map(Record::without_url_logins),
+            records("http://…@m")
+        );
+    }
 
     #[test]
     fn a_reader_of_the_public_events_ignores_the_detail() {

@@ -12,7 +12,6 @@ pub(crate) mod wrap;
 use std::io::{self, Write};
 
 use crate::{
-    cluster::url_login,
     event::{Ended, RunEvent, Severity},
     logic::{record::Record, run_view::RunView, status::Status},
 };
@@ -88,12 +87,12 @@ impl<W: Write> Reporter<W> {
         let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
 
         if self.options.json {
-            writeln!(self.out, "{}", event.to_json()?)?;
+            writeln!(self.out, "{}", serde_json::to_string(event)?)?;
             return self.out.flush();
         }
 
         for line in self.format(event, begins_change) {
-            writeln!(self.out, "{}", wrap::wrap(&url_login::hide(&line), self.width))?;
+            writeln!(self.out, "{}", wrap::wrap(&line, self.width))?;
         }
         self.out.flush()
     }

@@ -621,9 +621,9 @@ impl Coordinator {
         self.update_lock(&entry.event);
 
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let mut record = Record::new(ms, entry);
+        let record = Record::new(ms, entry);
         self.state.apply(&record);
-        record.hide_url_logins();
+        let record = record.without_url_logins();
         debug_log::log_event(&record.event);
         // Without a listener, the run still comes to a safe end.
         let _ = self.events.send(record);

@@ -106,7 +106,7 @@ impl RunLog {
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&event)?;
         for entry in std::mem::take(&mut self.preface) {
-            self.append(&Record::new(self.last_ms, entry))?;
+            self.append(&Record::new(self.last_ms, entry).without_url_logins())?;
             self.last_ms += 1;
             self.offset_ms += 1;
         }
@@ -136,7 +136,7 @@ impl RunLog {
     }
 
     fn append(&mut self, record: &Record) -> io::Result<()> {
-        let line = record.to_json()?;
+        let line = serde_json::to_string(record)?;
         self.out.write_all(line.as_bytes())?;
         self.out.write_all(b"\n")?;
         self.bytes += u64::try_from(line.len()).unwrap_or(u64::MAX).saturating_add(1);

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::{base::sanitize, event::RunEvent, logic::record::Record};
+use crate::{base::sanitize, cluster::url_login, event::RunEvent, logic::record::Record};
 
 /// Ten years. A later timestamp is corrupt. Because time is kept monotonic, accepting it would
 /// shift every following event.
@@ -33,6 +33,11 @@ pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
     } else {
         line
     };
+    // An older version may have logged a mirror's password.
+    let hidden =
+        memchr::memchr(b'@', line).and_then(|_| str::from_utf8(line).ok()).map(url_login::hide);
+    let line = hidden.as_deref().map_or(line, str::as_bytes);
+
     let as_unknown = || {
         let Envelope { ms, .. } = serde_json::from_slice(line).ok()?;
         Some(Record::new(ms, RunEvent::Unknown))
