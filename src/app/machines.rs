@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{FailedTo, Result, cluster_file::LoadedCluster};
 use crate::{
-    cluster::{MemberName, etcd::Source},
+    cluster::{MemberName, etcd::Source, url_login::SplitUrl},
     logic::{script::quote, student::Student},
     pki::Verdict,
     runtime::practice::{self, Check, Mode, Options, SampleAction},
@@ -144,7 +144,8 @@ pub(crate) fn sudo_notice(options: &Options) -> String {
     lines.join("\n") + "\nsudo may ask for your password.\n"
 }
 
-/// Converts the options back to command-line arguments.
+/// Converts the options back to command-line arguments, without a mirror's login: see
+/// [`practice::add_mirror_login`].
 pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
     let mut args: Vec<OsString> = vec!["--dir".into(), options.dir.clone().into()];
     let mut add = |name: &str, value: Option<String>| {
@@ -162,7 +163,9 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
         add("--etcd", Some(version.to_string()));
         match source {
             Source::Upstream => {}
-            Source::Mirror(url) => args.extend(["--etcd-source".into(), url.into()]),
+            Source::Mirror(url) => {
+                args.extend(["--etcd-source".into(), SplitUrl::new(url).public.into()])
+            }
             Source::Folder(folder) => args.extend(["--etcd-source".into(), folder.into()]),
         }
     }

@@ -2,7 +2,8 @@
 //! the user can be a token.
 //!
 //! A URL that quorate uses becomes a [`SplitUrl`], whose login cannot be printed. Text that quorate
-//! only passes on, such as a node's output, goes through [`hide`].
+//! only passes on, such as a node's output, goes through [`hide`]. For a run, that happens where a
+//! record leaves the engine or is read from a log, so no output has to remember it.
 
 use std::{borrow::Cow, fmt, ops::Range};
 
@@ -64,7 +65,14 @@ impl SplitUrl {
     pub(crate) fn to_secret(&self) -> Secret {
         let Some(login) = &self.login else { return self.public.clone().into() };
         // A downloader would take a part of the password for the host, and name it in its error.
-        let login = login.reveal().replace('@', "%40").replace('/', "%2F").replace('?', "%3F");
+        let mut login = login.reveal().to_owned();
+        for delimiter in *b"@/?[]" {
+            login = login.replace(char::from(delimiter), &format!("%{delimiter:X}"));
+        }
+        // wget sends a token only if it has a password, even an empty one.
+        if !login.contains(':') {
+            login.push(':');
+        }
         self.public.replacen(SCHEME_END, &format!("{SCHEME_END}{login}@"), 1).into()
     }
 }
@@ -195,6 +203,7 @@ mod tests {
         let url = SplitUrl::new("https://jo:a/b@c%20@m/etcd");
         assert_eq!(format!("{url:?}"), r#"SplitUrl { public: "https://m/etcd", login: Some(…) }"#);
         assert_eq!(url.to_secret().reveal(), b"https://jo:a%2Fb%40c%20@m/etcd");
+        assert_eq!(SplitUrl::new("http://a[b]@m").to_secret().reveal(), b"http://a%5Bb%5D:@m");
     }
 
     #[test]

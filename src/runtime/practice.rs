@@ -32,6 +32,7 @@ pub use self::{
         Check, MACHINES_LABEL, SAMPLE_LABEL, Verdict, check, check_platform, privileged_commands,
     },
     error::Error,
+    lab::add_mirror_login,
     mode::{Mode, default_dir, ensure_manageable, existing_dir, other_owner},
     namespace::in_namespace,
     sample::{SampleAction, is_sample},
@@ -87,6 +88,12 @@ pub struct CourseOptions {
     pub folder: PathBuf,
     /// The names of the machines; empty for the default ones.
     pub names: Vec<MemberName>,
+}
+
+impl Options {
+    pub fn has_mirror_login(&self) -> bool {
+        self.etcd.as_ref().and_then(|(_, source)| source.mirror()?.login).is_some()
+    }
 }
 
 impl Default for Options {

@@ -29,6 +29,7 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         render::{
             plan_text::{Basis, PlanText},
+            puppet::MIRROR_LOGIN_FILE,
             shell_script,
         },
     },
@@ -166,6 +167,12 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
     }
     let manifest = puppet_manifest(loaded, args.release)?;
     warn(url_login::commit_warning("the manifest", &manifest))?;
+    warn(loaded.etcd.source.mirror().and_then(|url| url.login).map(|_| {
+        format!(
+            "the manifest leaves out the mirror's login; on every machine, write USER:PASSWORD, as \
+             it is in the URL, to {MIRROR_LOGIN_FILE}, with mode 0600"
+        )
+    }))?;
     stream::stdout().write_all(manifest.as_bytes())?;
     Ok(Exit::Success)
 }

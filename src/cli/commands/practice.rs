@@ -35,7 +35,7 @@ use crate::{
         plain_run::load_cluster,
         stream,
     },
-    cluster::{EtcdVersion, MemberName, Release, Token, etcd},
+    cluster::{EtcdVersion, MemberName, Release, Token, etcd, url_login::SplitUrl},
     logic::{script::quote, steps::Request, student::Student},
     runtime::{
         practice::{self, Mode, Options, SampleAction, State},
@@ -131,10 +131,9 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
     if starts {
         options.course = global.chosen_course()?.as_ref().and_then(ChosenCourse::for_new_machines);
     }
-    let mirror = args.options.etcd_source.as_ref().and_then(etcd::Source::mirror);
-    if mirror.is_some_and(|url| url.login.is_some()) {
-        let warning = "quorate: other users can read the password in --etcd-source, in the process \
-                       list and in the machines' cluster.toml; a folder with the release needs none";
+    if starts && options.has_mirror_login() {
+        let warning = "quorate: other users can read the password in --etcd-source in the process \
+                       list, and the machines' cluster.toml gets it; a folder with the release needs none";
         print_note(global, warning)?;
     }
     let Some(command) = &args.verb else { return up_with_cluster(global, &options) };
@@ -153,6 +152,10 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
         PracticeCommand::Status => status(&options),
         PracticeCommand::HoldNetwork => hold_network(&options),
         PracticeCommand::Connect { address, port } => connect(&options, (*address, *port).into()),
+        PracticeCommand::Up { .. } if practice::needs_root() && options.has_mirror_login() => {
+            ensure_startable(&options)?;
+            start_as_root(&mut repeat_as_root(global, &options)?, &options)
+        }
         _ if practice::needs_root() && (starts || !is_rootless_without_folder(&options)) => {
             if starts {
                 ensure_startable(&options)?;
@@ -182,6 +185,16 @@ fn exec_as_root(global: &GlobalArgs, options: &Options, is_confirmed: bool) -> R
         command.arg("--yes");
     }
     Err(command.exec()).wrap_err_with(|| start_error(&command))
+}
+
+/// Runs a command that starts the machines, and returns its result.
+fn start_as_root(command: &mut Command, options: &Options) -> Result<Exit> {
+    let status = command.status().wrap_err_with(|| start_error(command))?;
+    if status.success() {
+        practice::add_mirror_login(options).wrap_err("failed to save the mirror's login")?;
+    }
+    let mut exits = [Exit::Success, Exit::Usage, Exit::Refused, Exit::Stopped].into_iter();
+    Ok(exits.find(|exit| status.code() == Some(exit.code().into())).unwrap_or(Exit::Incomplete))
 }
 
 fn stop(global: &GlobalArgs, options: &Options) -> Result<Exit> {
@@ -224,9 +237,7 @@ fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     // Only the machines need root. Set up the cluster as the user, who then owns the run log.
     if practice::needs_root() {
         ensure_startable(options)?;
-        let mut command = repeat_as_root(global, options)?;
-        let status = command.arg("up").status().wrap_err_with(|| start_error(&command))?;
-        if !status.success() {
+        if start_as_root(repeat_as_root(global, options)?.arg("up"), options)? != Exit::Success {
             return Ok(Exit::Incomplete);
         }
     } else {
@@ -381,7 +392,11 @@ fn status(options: &Options) -> Result<Exit> {
 /// Builds a command that repeats the current invocation with the privileges that it needs.
 fn repeat_as_root(global: &GlobalArgs, options: &Options) -> Result<Command> {
     let mut command = explained_root_command(global, options)?;
-    command.args(std::env::args_os().skip(1));
+    // sudo logs its command line.
+    command.args(std::env::args_os().skip(1).map(|word| match word.to_str() {
+        Some(text) => SplitUrl::new(text).public.into(),
+        None => word,
+    }));
     Ok(command)
 }
 

@@ -6,6 +6,7 @@ mod syntax;
 
 use std::collections::BTreeMap;
 
+pub use self::resources::MIRROR_LOGIN_FILE;
 use self::syntax::{Resource, hash_entry, string};
 use super::plan_text::Basis;
 use crate::{
@@ -78,8 +79,7 @@ fn login_to_write(node: &NodeContext<'_>) -> Option<String> {
     node.files.etcd.source.mirror()?.login.map(|_| {
         format!(
             "#\n# On every machine, write the mirror's USER:PASSWORD, as it is in the URL, to\n\
-             # {}, with mode 0600.\n",
-            resources::MIRROR_LOGIN_FILE
+             # {MIRROR_LOGIN_FILE}, with mode 0600.\n"
         )
     })
 }

@@ -14,7 +14,10 @@ use super::{
 };
 use crate::{
     base::input_file::{self, FileKind},
-    cluster::{Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file},
+    cluster::{
+        Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file,
+        url_login::SplitUrl,
+    },
     pki::{
         gitignore,
         set::{Pairs, issue_for},
@@ -50,8 +53,25 @@ pub(super) fn provision(
 
     let cluster = cluster(lab_dir, settings, machines)?;
     issue_certificates(lab_dir, &cluster)?;
-    let text = file::write_all(&cluster, &etcd.unwrap_or_default());
-    lab_dir.write(CLUSTER_FILE, text.as_bytes(), 0o644)
+    let etcd = etcd.unwrap_or_default();
+    let mode = if options.has_mirror_login() { 0o600 } else { 0o644 };
+    lab_dir.write(CLUSTER_FILE, file::write_all(&cluster, &etcd).as_bytes(), mode)
+}
+
+/// Completes the cluster file after another process has built the machines. That process gets the
+/// mirror without its login, because sudo logs its command line.
+///
+/// # Errors
+/// If the file cannot be read or replaced.
+pub fn add_mirror_login(options: &Options) -> Result<(), Error> {
+    let Some((_, Source::Mirror(url))) = &options.etcd else { return Ok(()) };
+    let Some(lab_dir) = LabDir::open(&options.dir) else { return Ok(()) };
+
+    let path = lab_dir.file(CLUSTER_FILE);
+    let old = input_file::read_text(&path, FileKind::CLUSTER).with_path(&path)?;
+    let line = |url: &str| format!("source = \"{url}\"");
+    let new = old.replacen(&line(&SplitUrl::new(url).public), &line(url), 1);
+    if new == old { Ok(()) } else { lab_dir.write(CLUSTER_FILE, new.as_bytes(), 0o600) }
 }
 
 fn issue_certificates(lab_dir: &LabDir, cluster: &Cluster) -> Result<(), Error> {

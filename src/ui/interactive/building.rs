@@ -75,8 +75,10 @@ pub(crate) fn build(
     };
 
     let lines = lines.into_iter().flatten();
+    let options = options.clone();
     let outcome = show_progress(terminal, model, machines_exist, move |on_progress| {
-        forward_progress(first, lines, stderr_lines, on_progress)
+        forward_progress(first, lines, stderr_lines, on_progress)?;
+        practice::add_mirror_login(&options).map_err(JobError::new)
     });
     drop(stdin);
     // With its stdin closed, the child cleans up and exits.

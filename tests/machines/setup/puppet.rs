@@ -103,9 +103,11 @@ pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     ));
     let manifest = export(lab, &file);
     assert!(manifest.contains(&format!("# {LOGIN_FILE}")) && !manifest.contains("sesame"));
+    let note = lab.quorate(&["plan", file.file(), "--as", "puppet"]).stderr;
+    assert!(note.contains(LOGIN_FILE), "{note}");
 
     copy_files(lab, &manifest);
-    assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("{LOGIN_FILE}: No such file")));
+    assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("USER:PASSWORD to {LOGIN_FILE}")));
     lab.run_on_all(&format!("echo jo:sesame >{LOGIN_FILE}\n"));
     assert_sets_up_the_planned_cluster(lab, &file);
 }

@@ -288,3 +288,24 @@ pub(crate) fn a_user_is_told_that_machines_belong_to_root(lab: &Lab) {
     session.press("\r");
     session.wait_for(&sentence);
 }
+
+pub(crate) fn a_mirrors_login_reaches_the_cluster_file_but_not_sudo(lab: &Lab) {
+    // Writes the files of a build, with its last argument as the source.
+    const SUDO: &str = r#"#!/bin/sh
+echo "$@" >>~/arguments
+for source; do :; done
+mkdir -p ~/lab; id -u >~/lab/.quorate-practice
+echo "source = \"$source\"" >~/lab/cluster.toml
+"#;
+    let user = User::create(lab);
+    output_of(Command::new("usermod").args(["-a", "-G", "sudo", &user.name])).assert_exit(0);
+    user.sh(&format!("cat >~/sudo <<'END'\n{SUDO}END\nchmod +x ~/sudo")).assert_exit(0);
+
+    let source = "http://jo:sesame@127.0.0.1:9";
+    let options = format!("--dir ~/lab --etcd 3.6.17 --etcd-source {source}");
+    user.sh(&format!("PATH=$HOME:$PATH quorate practice up {options}")).assert_exit(0);
+
+    let arguments = user.sh("cat ~/arguments").stdout;
+    assert!(arguments.contains("127.0.0.1:9") && !arguments.contains("sesame"), "{arguments}");
+    user.sh("cat $(find ~/lab/cluster.toml -perm 600) </dev/null").assert_prints(source);
+}

@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Where the user puts a mirror's login. Puppet passes each script on a command line.
-pub(super) const MIRROR_LOGIN_FILE: &str = "/root/etcd-mirror-login";
+pub const MIRROR_LOGIN_FILE: &str = "/root/etcd-mirror-login";
 
 pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     let mut resources = vec![
@@ -159,7 +159,10 @@ fn open_firewall(open: &Task, node: &NodeContext<'_>) -> Resource {
 }
 
 fn task(task: &Task) -> Resource {
-    let read_login = format!("mirror_login=$(cat {MIRROR_LOGIN_FILE}) || exit 1\n");
+    let read_login = format!(
+        "mirror_login=$(grep -so '[[:graph:]]*' {MIRROR_LOGIN_FILE}) ||\n  \
+         {{ echo \"write the mirror's USER:PASSWORD to {MIRROR_LOGIN_FILE}\"; exit 1; }}\n"
+    );
     let command = Script::builder()
         .include_if(task.change.mirror_login.is_some(), read_login)
         .include(&task.change.text);

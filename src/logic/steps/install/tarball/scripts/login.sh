@@ -1,6 +1,8 @@
 # The mirror's login must not be on a command line, where every user could read it.
 : "${mirror_login:?}"
-url_login=$(printf '%s\n' "$mirror_login" | sed 's|@|%40|g; s|/|%2F|g; s|?|%3F|g')@
+url_login=$(printf '%s\n' "$mirror_login" | sed 's|@|%40|g; s|/|%2F|g; s|?|%3F|g; s|\[|%5B|g; s|]|%5D|g')
+# wget sends a token only if it has a password, even an empty one.
+case $url_login in *:*) url_login=$url_login@ ;; *) url_login=$url_login:@ ;; esac
 # apt reads a login only from a file, which cannot hold spaces or quotes (apt_auth.conf(5)).
 case $mirror_login in *%2[02]* | *%0*) apt_helper= ;; esac
 apt_logins=$new/auth.conf

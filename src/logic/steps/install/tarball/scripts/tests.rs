@@ -190,7 +190,9 @@ fn every_downloader_sends_the_login_that_the_script_does_not_show() {
         ("jo:sesame%2541", "jo:sesame%41", true),
         ("jo:open%20sesame", "jo:open sesame", true),
         ("jo:open/?@sesame", "jo:open/?@sesame", true),
+        ("jo:[open]sesame[", "jo:[open]sesame[", true),
         ("sesame:", "sesame:", true),
+        ("sesame", "sesame:", true),
     ];
     let downloaders = [("/usr/lib/apt/", "wget"), ("/none/", "wget"), ("/none/", "curl")];
 
