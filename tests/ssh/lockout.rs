@@ -1,6 +1,6 @@
 //! No login counts against the user, unless they have typed something wrong.
 
-use std::fs;
+use std::{collections::BTreeMap, fs};
 
 use quorate::runtime::ssh::{connect::ConnectError, prompt::Reply};
 
@@ -84,4 +84,30 @@ fn a_declined_prompt_gets_no_answer() {
     }
     server.wait_until_idle();
     assert_eq!((server.pam_attempts(), server.count("Failed keyboard-interactive")), (2, 0));
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_key_that_used_to_work_is_tried_again_every_20_minutes() {
+    let site = Site::new(&[""], 1, "IdentityFile ~/key");
+    site.unattended("status");
+    site.shell(": >server1/authorized");
+    site.unattended("status");
+
+    let connections_after = |minutes: u64| {
+        let file = fs::read_dir(site.file("state/logins")).unwrap().next().unwrap().unwrap().path();
+        let mut history: BTreeMap<String, BTreeMap<String, u64>> =
+            serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+        for refused_at in history.values_mut().flat_map(BTreeMap::values_mut) {
+            *refused_at -= minutes * 60;
+        }
+        fs::write(file, serde_json::to_vec(&history).unwrap()).unwrap();
+
+        site.unattended("status");
+        site.count(CONNECTION)[0]
+    };
+    assert_eq!([15, 5, 15].map(connections_after), [2, 3, 3]);
+
+    site.shell("cat key.pub >server1/authorized");
+    assert_eq!((connections_after(5), site.count(LOGIN)[0]), (4, 2));
 }

@@ -217,3 +217,12 @@ fn a_limit_or_the_right_user_is_named() {
     }
     assert!(!check.contains("key is wrong") && !check.contains("has to be on"), "{check}");
 }
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_smart_card_outside_the_agent_is_named_as_a_limit() {
+    let site = Site::new(&["AuthenticationMethods publickey"], 1, "PKCS11Provider ~/card.so");
+    let check = site.unattended("check");
+    assert!(check.contains("PKCS11Provider only in an agent; load it with ssh-add -s"), "{check}");
+    assert!(!check.contains("key is wrong"), "{check}");
+}

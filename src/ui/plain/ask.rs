@@ -3,6 +3,7 @@
 use std::{
     fs::{File, OpenOptions},
     io::{BufRead, BufReader, Write},
+    path::Path,
     sync::{Mutex, PoisonError},
 };
 
@@ -36,11 +37,8 @@ impl Prompter for TerminalPrompter {
                 confirm_host_key(host, key_type, fingerprint, replaces.as_deref())
             }
             Prompt::Passphrase { file, is_retry } => {
-                let command = platform::CURRENT.keychain_command().filter(|_| !is_retry);
-                let hint = command.map_or_else(String::new, |command| {
-                    format!("To use a passphrase from your keychain, first run: {command}\n")
-                });
-                read_secret(*is_retry, &format!("{hint}Passphrase for {}: ", file.display()))
+                let keychain_command = platform::CURRENT.keychain_command().filter(|_| !is_retry);
+                read_secret(*is_retry, &passphrase_question(file, keychain_command))
             }
             Prompt::Password { user, host, is_retry, .. } => {
                 read_secret(*is_retry, &format!("Password for {user} on {host}: "))
@@ -68,6 +66,13 @@ impl Prompter for TerminalPrompter {
             }
         }
     }
+}
+
+fn passphrase_question(file: &Path, keychain_command: Option<&str>) -> String {
+    let hint = keychain_command.map_or_else(String::new, |command| {
+        format!("To use a passphrase from your keychain, first run: {command}\n")
+    });
+    format!("{hint}Passphrase for {}: ", file.display())
 }
 
 /// `replaces` is the fingerprint of the machine that this one replaces.
@@ -140,4 +145,17 @@ pub fn line(text: &str) -> Option<String> {
     let mut answer = String::new();
     BufReader::new(terminal).read_line(&mut answer).ok()?;
     Some(answer.trim_end_matches('\n').to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::platform::{Platform, Posix};
+
+    #[test]
+    fn only_a_computer_with_a_keychain_gets_its_command_before_a_passphrase() {
+        assert_eq!(passphrase_question(Path::new("id"), None), "Passphrase for id: ");
+        let on_mac = passphrase_question(Path::new("id"), Posix.keychain_command());
+        assert!(on_mac.ends_with("ssh-add --apple-load-keychain\nPassphrase for id: "), "{on_mac}");
+    }
 }

@@ -121,3 +121,23 @@ pub(crate) fn status_keeps_up_with_etcdctl_over_ssh(lab: &Lab) {
     ratios.sort_by(f64::total_cmp);
     speed::record_ratio("status, as a multiple of etcdctl over ssh", ratios[ROUNDS / 2], 1.5);
 }
+
+pub(crate) fn one_password_shows_the_backups_and_the_disks(lab: &Lab) {
+    add_operator(lab);
+    let mut cluster = Scenario::prepared(lab);
+    cluster.backup = Some("schedule = 'yearly'".to_owned());
+    cluster.run(&["up"]).assert_exit(0);
+    lab.run_on_all(
+        "printf 'Match User ops\\nPasswordAuthentication yes\\nPubkeyAuthentication no\\n' \
+         >>/etc/ssh/sshd_config; systemctl try-restart ssh\n",
+    );
+    cluster.ssh_user = "ops";
+    cluster.run(&["status"]).assert_prints("disk space");
+
+    let mut status = in_terminal(lab, &["status", cluster.save()]);
+    status.wait_longer("Password for ops", 3);
+    status.press(&format!("{PASSWORD}\r"));
+    let (code, screen) = status.wait_for_exit();
+    assert_eq!(code, 0, "{screen}");
+    assert!(screen.contains("first backup is due") && !screen.contains("disk space"), "{screen}");
+}

@@ -4,15 +4,17 @@ mod audit;
 
 use std::fs;
 
-use self::audit::{Audit, TRACED_NODE};
+use self::audit::Audit;
 use crate::{
     shared::session::Session,
     support::{
         access::shell,
-        lab::Lab,
+        application::install_packages_on,
+        lab::{Lab, wait_until},
         members::Members,
         mirror::{CUT, private_mirror},
         releases::{VERSION, releases},
+        scenario::N1,
         wizard::{self, CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, continue_to},
     },
 };
@@ -24,6 +26,9 @@ const PASSPHRASE: &str = "Zq~passphrase";
 const ETCD_PASSWORD: &str = "Zq~etcd";
 const MIRROR_PASSWORD: &str = "Zq~mirror";
 const PROXY_PASSWORD: &str = "Zq~proxy";
+const SUDO_PASSWORD: &str = "Zq~sudo";
+/// Typed before a one-time code, whose digits alone could occur by chance.
+const PIN: &str = "Zq~pin";
 const WRONG_PASSWORD: &str = "Zq~wrong";
 
 const COMMIT_WARNING: &str = "do not commit";
@@ -89,7 +94,7 @@ fn plan_and_export(audit: &mut Audit<'_>, source: &str) {
 fn import_with_passwords(audit: &mut Audit<'_>) {
     let lab = audit.lab;
     lab.run_on(
-        TRACED_NODE,
+        N1,
         &format!(
             "set -e; echo '{ETCD_PASSWORD}' | etcdctl user add root --interactive=false\n\
              etcdctl user grant-role root root; etcdctl auth enable\n"
@@ -98,7 +103,7 @@ fn import_with_passwords(audit: &mut Audit<'_>) {
     fs::copy(lab.dir().join("id_ed25519"), audit.home().join("ssh-key.pem")).expect("a copy");
     shell(audit.home(), &format!("ssh-keygen -q -p -P '' -N '{PASSPHRASE}' -f ssh-key.pem"));
 
-    let host = lab.address(TRACED_NODE);
+    let host = lab.address(N1);
     let import = format!("import root@{host} --identity ssh-key.pem --into imported --copy-keys");
     audit.etcd_password = Some(ETCD_PASSWORD);
     audit.answer(&import, &[("Passphrase", WRONG_PASSWORD), ("Passphrase", PASSPHRASE)], 0);
@@ -108,7 +113,7 @@ fn import_with_passwords(audit: &mut Audit<'_>) {
     let output = audit.run("backup lab.toml --json", 3);
     assert!(output.contains("ETCDCTL_USER"), "{output}");
     audit.etcd_password = None;
-    lab.run_on(TRACED_NODE, &format!("ETCDCTL_USER='root:{ETCD_PASSWORD}' etcdctl auth disable\n"));
+    lab.run_on(N1, &format!("ETCDCTL_USER='root:{ETCD_PASSWORD}' etcdctl auth disable\n"));
 }
 
 fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
@@ -163,7 +168,7 @@ fn diagnose_and_share(audit: &mut Audit<'_>) {
 
     let drop_in = "/etc/systemd/system/etcd.service.d/proxy.conf";
     audit.lab.run_on(
-        TRACED_NODE,
+        N1,
         &format!(
             "set -e; mkdir -p $(dirname {drop_in}); cat >{drop_in} <<END\n[Service]\n\
              Environment=https_proxy=http://jo:{PROXY_PASSWORD}@127.0.0.1:9\n\
@@ -171,12 +176,31 @@ fn diagnose_and_share(audit: &mut Audit<'_>) {
              systemctl daemon-reload; ! systemctl restart etcd\n"
         ),
     );
+    let code = require_code_and_sudo_password(audit.lab);
     let answers = [
         ("Password for ops", LOGIN_PASSWORD),
+        ("One-time password", code.as_str()),
         ("sudo password", WRONG_PASSWORD),
-        ("sudo password", LOGIN_PASSWORD),
+        ("sudo password", SUDO_PASSWORD),
     ];
     let output = audit.answer("check icc-etcd/ --plain -v", &answers, 1);
     assert!(output.contains("proxy.conf"), "{output}");
-    audit.lab.run_on(TRACED_NODE, &format!("rm {drop_in}\n"));
+    audit.lab.run_on(N1, &format!("rm {drop_in} /etc/oath\n"));
+}
+
+/// Returns the first code (RFC 4226, appendix D). Only one node asks, so the prompts have an order.
+fn require_code_and_sudo_password(lab: &Lab) -> String {
+    install_packages_on(lab, N1, &["libpam-oath"]);
+    lab.run_on(
+        N1,
+        &format!(
+            "set -e; echo 'root:{SUDO_PASSWORD}' | chpasswd; echo 'Defaults rootpw' >>/etc/sudoers\n\
+             echo 'HOTP ops {PIN} 3132333435363738393031323334353637383930' >/etc/oath\n\
+             echo 'auth required pam_oath.so usersfile=/etc/oath digits=6' >>/etc/pam.d/sshd\n\
+             echo 'KbdInteractiveAuthentication yes' >>/etc/ssh/sshd_config.d/00-ops.conf\n\
+             systemctl reload ssh\n"
+        ),
+    );
+    wait_until("sshd is back", || lab.try_run_on(N1, "true\n").status.success());
+    format!("{PIN}755224")
 }

@@ -342,3 +342,10 @@ fn the_password_comes_first_if_every_machine_was_typed_with_its_user() {
         assert_eq!(ui_text(&model).contains("quince"), second.is_empty());
     }
 }
+
+#[test]
+fn the_password_is_not_repeated_after_sudo_has_refused_it_from_the_connector() {
+    let mut model = trying();
+    assert!(ask(&mut model, 3, sudo("admin", true)).is_empty());
+    assert_eq!(replies(&type_keys(&mut model, "\nother\n")), ["3 other"]);
+}

@@ -1,4 +1,4 @@
-//! Records what programs show and start, on this computer and on a node, and searches it for
+//! Records what programs show and start, on this computer and on the nodes, and searches it for
 //! secrets. strace sees every program's arguments, however briefly it runs.
 
 use std::{
@@ -17,8 +17,6 @@ use crate::{
     },
 };
 
-/// It runs every script that the others run, and also the trial download of the whole archive.
-pub(super) const TRACED_NODE: &str = "icc-etcd-1";
 const STRACE_OPTIONS: &str = "-f -qq -e trace=execve -e signal=none -s 100000 -A -o";
 /// The user's own file, and the two that quorate has warned about.
 const FILES_WITH_PASSWORD: [&str; 3] =
@@ -40,14 +38,16 @@ impl<'a> Audit<'a> {
         fs::create_dir(&ssh).expect("a folder");
         fs::copy(lab.dir().join("known_hosts"), ssh.join("known_hosts")).expect("a copy");
 
-        install_packages_on(lab, TRACED_NODE, &["strace"]);
         let sshd = "$(systemctl show ssh -p MainPID --value)";
         let trace =
             format!("systemd-run -u trace strace {STRACE_OPTIONS} /run/arguments -p {sshd}\n");
-        lab.run_on(TRACED_NODE, &trace);
-        wait_until("the trace", || {
-            lab.try_run_on(TRACED_NODE, "[ -s /run/arguments ]\n").status.success()
-        });
+        for node in lab.nodes() {
+            install_packages_on(lab, node, &["strace"]);
+            lab.run_on(node, &trace);
+            wait_until("the trace", || {
+                lab.try_run_on(node, "[ -s /run/arguments ]\n").status.success()
+            });
+        }
         Self { lab, etcd_password: None, home, shown: String::new() }
     }
 
@@ -133,11 +133,12 @@ impl<'a> Audit<'a> {
     }
 
     fn search_nodes(&self, secrets: &[String]) {
-        let arguments = self.lab.run_on(TRACED_NODE, "systemctl stop trace; cat /run/arguments\n");
-        for word in ["download-file", "sudo", "etcdctl"] {
-            assert!(arguments.contains(word), "{word} is not traced");
+        for (node, arguments) in self.lab.run_on_all("systemctl stop trace; cat /run/arguments\n") {
+            for word in ["download-file", "sudo", "etcdctl"] {
+                assert!(arguments.contains(word), "{word} is not traced on {node}");
+            }
+            assert_lacks(&format!("the command lines on {node}"), &arguments, secrets);
         }
-        assert_lacks("the node's command lines", &arguments, secrets);
 
         // In binary files, the marker occurs by chance.
         let found = self.lab.run_on_all(&format!(
