@@ -12,6 +12,7 @@ mod existing;
 mod file_version;
 mod findings;
 mod firewall;
+mod first_start;
 mod observe;
 mod obstacle;
 mod preflight;

@@ -13,7 +13,10 @@ pub mod shell;
 pub mod syllabus;
 pub mod wizard;
 
-use std::{borrow::Cow, collections::BTreeMap};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -164,6 +167,14 @@ pub enum Detail {
         node: MemberName,
         /// `None` in a shell for a repair.
         task: Option<TaskId>,
+    },
+    /// From now on, the run checks the user's work on all nodes.
+    Following,
+    /// The steps of a setup that are not done on a node: after Preflight, and whenever the user's
+    /// work has changed them.
+    OpenSteps {
+        node: MemberName,
+        steps: BTreeSet<Step>,
     },
     /// The user has opened the checklist of a step.
     ChecklistOpened {

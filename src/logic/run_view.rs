@@ -12,6 +12,7 @@ pub mod history;
 pub mod lab_work;
 mod legacy;
 mod member_tracker;
+pub mod node_steps;
 pub mod operation;
 pub mod predictions;
 #[cfg(test)]
@@ -75,6 +76,8 @@ pub struct RunView {
     pub drill_began_ms: Option<u64>,
     pub guidance: Guidance,
     pub by_hand: WorkByHand,
+    /// The run checks the user's work on all nodes.
+    pub is_followed: bool,
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
     pub release_notes: Vec<ReleaseNote>,
@@ -233,6 +236,7 @@ impl RunView {
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
                 self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
             }
+            RunEvent::StepStarted { node, step } if self.is_followed => self.reopen(node, *step),
             RunEvent::Ready => self.end_preflight(),
             RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
                 let flush = Some((*average_us, node.clone()));
@@ -321,6 +325,8 @@ impl RunView {
             Detail::MistakeCaught(mistake) => self.by_hand.add_mistake(mistake),
             Detail::ReleaseNotes { notes } => self.release_notes.clone_from(notes),
             Detail::SetupScripts { tasks } => self.setup_scripts.clone_from(tasks),
+            Detail::Following => self.is_followed = true,
+            Detail::OpenSteps { node, steps } => self.credits.set_open_steps(node, steps),
             Detail::NoCluster => self.tracker.set_unformed(),
             Detail::DataEqual => self.has_proved_data_equal = true,
             Detail::FinishingFirst => self.is_finishing_first = true,

@@ -225,7 +225,7 @@ fn run_once(
         if continues_lab { earlier_lab_runs(&config, claim.log_path()) } else { Vec::new() };
     let course = config.course.unwrap_or_default();
     let live = live::State::after(course, &earlier_runs);
-    config.begun_by_hand = live.earlier.unfinished().map(|(node, _)| node.clone()).collect();
+    config.begun_by_hand = live.earlier.unfinished_nodes().into_iter().cloned().collect();
 
     let (prompter, questions) = terminal::prompter();
     login.relay.set(Some(Arc::new(prompter)));

@@ -1,16 +1,35 @@
-//! The steps that the user has finished by hand in one run.
+//! Who has done the steps of one run.
 //!
 //! `NodeState` keeps only the last outcome of each step, but the changes to an existing cluster can
 //! run a step many times. So the steps are collected here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::guidance::Guidance;
 use crate::{
     cluster::MemberName,
-    event::{By, Observation, RunEvent, Step},
+    event::{By, Observation, RunEvent, Step, TaskId, TaskOutcome},
     logic::{record::guidance::Pause, script::task_name},
 };
+
+/// Who has done a step of the setup on a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Credit {
+    User,
+    Quorate,
+    /// The step was done before quorate first saw the node.
+    InPlace,
+}
+
+impl Credit {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::User => "by you",
+            Self::Quorate => "by quorate",
+            Self::InPlace => "already in place",
+        }
+    }
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Credits {
@@ -21,6 +40,13 @@ pub struct Credits {
     pub(super) undone: Vec<(MemberName, Step)>,
     /// Whether each node's first survey found nothing of etcd.
     pub(super) was_fresh: BTreeMap<MemberName, bool>,
+    /// Each node's open steps after Preflight. Empty unless the run expects a setup by hand.
+    pub(super) first_open: BTreeMap<MemberName, BTreeSet<Step>>,
+    latest_open: BTreeMap<MemberName, BTreeSet<Step>>,
+    /// The tasks that [earn credit](task_name::earns_credit), and that quorate has run.
+    pub(super) run_by_quorate: BTreeSet<(MemberName, TaskId)>,
+    /// The first node on which the checklist of Verify has passed.
+    pub(super) verified_on: Option<MemberName>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +61,16 @@ impl Credits {
     /// Whether the user has done a part of the change with this serial number.
     pub fn has_change(&self, serial: usize) -> bool {
         self.steps.iter().any(|credited| credited.change == Some(serial))
+    }
+
+    /// Whether the latest probes of all steps have found this one done.
+    pub(super) fn is_found_done(&self, node: &MemberName, step: Step) -> bool {
+        self.latest_open.get(node).is_some_and(|open| !open.contains(&step))
+    }
+
+    pub(super) fn set_open_steps(&mut self, node: &MemberName, steps: &BTreeSet<Step>) {
+        self.first_open.entry(node.clone()).or_insert_with(|| steps.clone());
+        self.latest_open.insert(node.clone(), steps.clone());
     }
 
     fn credit(&mut self, node: &MemberName, step: Step, guidance: &Guidance) {
@@ -57,7 +93,19 @@ impl Credits {
             {
                 self.credit(node, Step::Verify, guidance);
             }
+            RunEvent::Probed { node, task, holds: true, .. } if task.step == Step::Verify => {
+                self.verified_on.get_or_insert_with(|| node.clone());
+            }
+            RunEvent::TaskStarted { node, task } if task_name::earns_credit(task) => {
+                self.run_by_quorate.insert((node.clone(), task.clone()));
+            }
+            RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
+                self.run_by_quorate.remove(&(node.clone(), task.clone()));
+            }
             RunEvent::StepUndone { node, step } => {
+                self.run_by_quorate.retain(|(name, task)| name != node || task.step < *step);
+                self.latest_open.remove(node);
+                self.verified_on = None;
                 self.steps.retain(|credited| credited.node != *node || credited.step < *step);
                 self.undone.push((node.clone(), *step));
             }

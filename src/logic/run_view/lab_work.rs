@@ -3,12 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{RunView, by_hand::CommandsSeen, predictions::Prediction};
+use super::{
+    RunView, by_hand::CommandsSeen, credits::Credit, node_steps::StepState, predictions::Prediction,
+};
 use crate::{
     cluster::MemberName,
     event::{
-        Ended, Hint, Step, TaskId,
-        words::{list, number},
+        Ended, Hint, Step, StepOutcome, TaskId,
+        words::{all, list, number},
     },
     logic::record::{
         change::{Difference, Subject},
@@ -37,6 +39,12 @@ pub struct LabWork {
     pub hides_commands: Option<bool>,
     /// The steps of the setup that are done, by the user or by quorate.
     pub finished: BTreeSet<(MemberName, Step)>,
+    /// Who has done the steps of the setup that are not in `steps`.
+    other_credits: BTreeMap<(MemberName, Step), Credit>,
+    /// The steps that a run has found open, each with who gets the credit once it is done.
+    claims: BTreeMap<(MemberName, Step), Credit>,
+    /// The nodes on which a run of the lab has followed the user.
+    followed: BTreeSet<MemberName>,
     /// The steps of the setup, each with its node, whose checklist the user has opened.
     begun: BTreeSet<(MemberName, Step)>,
     /// The steps, each with its node, whose checklist showed the commands without a request.
@@ -165,9 +173,16 @@ impl LabWork {
             for steps in [&mut self.steps, &mut self.finished] {
                 steps.retain(|(node, step)| node != undone_node || step < undone_step);
             }
+            for credits in [&mut self.other_credits, &mut self.claims] {
+                credits.retain(|(node, step), _| node != undone_node || step < undone_step);
+            }
         }
 
         for credited in run.credits.steps.iter().filter(|credited| credited.change.is_none()) {
+            // The cluster is verified once, whichever node is on the screen at a later visit.
+            if run.is_followed && credited.step == Step::Verify && self.has_step(Step::Verify) {
+                continue;
+            }
             self.steps.insert((credited.node.clone(), credited.step));
             // Older logs do not record whether the commands were hidden.
             if run.by_hand.commands_seen(&credited.node, credited.step).is_none() {
@@ -175,9 +190,77 @@ impl LabWork {
             }
         }
 
+        self.add_claims(run);
+        self.add_unwatched_steps(run);
         for node in &run.nodes {
             let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
             self.finished.extend(finished.map(|step| (node.plan.name.clone(), step)));
+        }
+    }
+
+    /// An open step is the user's, unless quorate works on it.
+    fn add_claims(&mut self, run: &RunView) {
+        for (node, steps) in &run.credits.first_open {
+            let undone = run.credits.undone.iter().filter(|(name, _)| name == node);
+            let first_undone = undone.map(|(_, step)| *step).min().unwrap_or(Step::Verify);
+            for step in SETUP_STEPS {
+                if steps.contains(&step) || (first_undone..Step::Verify).contains(&step) {
+                    self.claims.insert((node.clone(), step), Credit::User);
+                    self.other_credits.remove(&(node.clone(), step));
+                }
+            }
+            if run.is_followed && run.machines().is_lab() {
+                self.followed.insert(node.clone());
+            }
+        }
+
+        for (node, task) in &run.credits.run_by_quorate {
+            self.claims.insert((node.clone(), task.step), Credit::Quorate);
+        }
+    }
+
+    /// Credits the finished steps that no checklist has seen the user finish, such as those that
+    /// were done between two visits.
+    fn add_unwatched_steps(&mut self, run: &RunView) {
+        // quorate writes its own test value only when it finishes Verify.
+        let is_verified = self.finished.iter().any(|(_, step)| *step == Step::Verify);
+        if let Some(node) = &run.credits.verified_on
+            && self.followed.contains(node)
+            && !is_verified
+            && !self.has_step(Step::Verify)
+        {
+            self.add_credit((node.clone(), Step::Verify), Credit::User);
+        }
+
+        for node in &run.nodes {
+            let name = &node.plan.name;
+            let was_probed = run.credits.first_open.contains_key(name);
+            for step in SETUP_STEPS {
+                if run.step_state(name, step) != StepState::Done
+                    || self.credit(name, step).is_some()
+                {
+                    continue;
+                }
+
+                let work = (name.clone(), step);
+                let was_changed = !was_probed && node.outcome(step) == Some(StepOutcome::Done);
+                let credit = match self.claims.get(&work) {
+                    Some(credit) => *credit,
+                    None if was_changed || step == Step::Verify => Credit::Quorate,
+                    None => Credit::InPlace,
+                };
+                self.add_credit(work, credit);
+            }
+        }
+    }
+
+    fn add_credit(&mut self, work: (MemberName, Step), credit: Credit) {
+        if credit == Credit::User {
+            // Nothing shows that the user has worked without the commands.
+            self.commands_shown.insert(work.clone());
+            self.steps.insert(work);
+        } else {
+            self.other_credits.insert(work, credit);
         }
     }
 
@@ -269,6 +352,23 @@ impl LabWork {
         self.begun.difference(&self.finished)
     }
 
+    /// The nodes on which the user may have left work by hand unfinished.
+    pub fn unfinished_nodes(&self) -> BTreeSet<&MemberName> {
+        let is_open = |node: &&MemberName| !self.finished.contains(&((*node).clone(), Step::Start));
+        let begun = self.unfinished().map(|(node, _)| node);
+        self.followed.iter().filter(is_open).chain(begun).collect()
+    }
+
+    /// Who has done this step of the setup; `None` if it is not done.
+    pub fn credit(&self, node: &MemberName, step: Step) -> Option<Credit> {
+        let work = (node.clone(), step);
+        if self.steps.contains(&work) {
+            Some(Credit::User)
+        } else {
+            self.other_credits.get(&work).copied()
+        }
+    }
+
     /// Whether the user has done this step of the setup on some node.
     pub fn has_step(&self, step: Step) -> bool {
         self.steps.iter().any(|(_, done)| *done == step)
@@ -277,6 +377,22 @@ impl LabWork {
     /// Whether a step of the setup was done with commands that appeared only on request.
     pub fn had_hidden_commands(&self, work: &(MemberName, Step)) -> bool {
         self.steps.contains(work) && !self.commands_shown.contains(work)
+    }
+
+    /// `3 of 5 steps on icc-etcd-1`, `11 steps on four nodes`, `every step on all five nodes`.
+    fn describe_steps(&self) -> Option<String> {
+        let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
+        let first = nodes.first()?;
+        let done = self.steps.len();
+        let mut on_nodes = self.finished.iter().filter(|(_, step)| step.has_tasks());
+
+        Some(if nodes.len() == 1 {
+            format!("{done} of {} steps on {first}", SETUP_STEPS.len())
+        } else if self.has_step(Step::Verify) && on_nodes.all(|work| self.steps.contains(work)) {
+            format!("every step on {}", all(nodes.len(), "node"))
+        } else {
+            format!("{done} steps on {} nodes", number(nodes.len()))
+        })
     }
 
     /// `a rejoin`, `two restores`, `part of a join`.
@@ -304,14 +420,8 @@ impl LabWork {
 
     /// `3 of 5 steps on icc-etcd-1 and a rejoin, with help three times`; `None` if quorate did it all.
     pub fn summary(&self) -> Option<String> {
-        let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
-        let on_node = |node: &MemberName| {
-            let done = self.steps.iter().filter(|(name, _)| name == node).count();
-            format!("{done} of {} steps on {node}", SETUP_STEPS.len())
-        };
         let parts: Vec<_> =
-            nodes.into_iter().map(on_node).chain(self.describe_procedures()).collect();
-
+            self.describe_steps().into_iter().chain(self.describe_procedures()).collect();
         let help = match self.help_uses {
             0 => "without help".to_owned(),
             1 => "with help once".to_owned(),

@@ -2,7 +2,10 @@
 
 use crate::{
     event::{RunEvent, Step, drill::Drilled},
-    logic::record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+    logic::{
+        record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+        script::task_name,
+    },
 };
 
 /// Oldest first. Only the last one can be open.
@@ -43,7 +46,11 @@ impl Predictions {
 
     pub(super) fn apply(&mut self, event: &RunEvent) {
         let step = match event {
-            RunEvent::TaskStarted { task, .. } if task.step != Step::Drill => task.step,
+            RunEvent::TaskStarted { task, .. }
+                if task.step != Step::Drill && !task.name.ends_with(task_name::STARTER_SUFFIX) =>
+            {
+                task.step
+            }
             RunEvent::StepEnded { step, .. } if *step != Step::Drill => *step,
             RunEvent::Drill { what: Drilled::Stopping { .. } } => Step::Drill,
             _ => return,

@@ -4,7 +4,7 @@
 
 use std::fmt::Display;
 
-use crate::event::changes;
+use crate::event::{Step, TaskId, changes};
 
 // Certificates; a reset has the same names for the files.
 pub const DIRECTORY: &str = "directory";
@@ -120,10 +120,25 @@ pub const FIREWALL: &str = "firewall";
 /// Records which cluster file has last changed the node.
 pub const APPLIED: &str = "applied";
 pub const UNMANAGED: &str = "unmanaged";
+/// Ends the name of a task that puts a starter file into a student's home directory.
+pub const STARTER_SUFFIX: &str = "-starter";
 
 /// Whether no lesson teaches the task, so that quorate does it even in a step by hand.
 pub fn is_extra(name: &str) -> bool {
     [AFTER_BOOT, BACKUP_SCHEDULE, JOINED].contains(&name)
+}
+
+/// Whether the task is the substance of its step in a setup. The step is done by hand only if
+/// quorate has run none of these.
+pub fn earns_credit(task: &TaskId) -> bool {
+    let names: &[_] = match task.step {
+        Step::Certificates => &[CA, CERTIFICATE, KEY],
+        Step::Install => &[PACKAGES, UNPACK, CURRENT, UNIT],
+        Step::Configure => &[KEY, SETTINGS],
+        Step::Start => &[STARTED],
+        _ => &[],
+    };
+    names.contains(&task.name.as_str())
 }
 
 /// The name of a task that exists once for each member or package, such as `add-icc-etcd-6`.

@@ -5,7 +5,11 @@ use std::{collections::BTreeMap, sync::LazyLock};
 use serde::Deserialize;
 
 use crate::{
-    event::{Step, TaskId},
+    cluster::quorum,
+    event::{
+        Step, TaskId,
+        words::{capitalize, number},
+    },
     logic::script::task_name,
 };
 
@@ -43,6 +47,41 @@ pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
     let name = if id.step == Step::Members { task_name::verb(&id.name) } else { id.name.as_str() };
     let Entry { goal, check, hint } = CHECKLIST.get(id.step.id())?.get(name)?;
     Some(ChecklistItem { goal, check, hint })
+}
+
+/// Whether the checklist has a row for the task. In a setup, [`start_note`] tells of the quorum.
+pub fn is_listed(id: &TaskId, is_automatic: bool, is_setup: bool) -> bool {
+    let follows_quorum = [task_name::READY, task_name::JOINED].contains(&id.name.as_str());
+    if is_setup && follows_quorum { false } else { !is_automatic || checklist_item(id).is_some() }
+}
+
+/// The note below the checklist of Start, until there is a quorum. `started` includes the members
+/// that are `waiting`, and `is_waiting` is about the member on the screen.
+pub fn start_note(
+    waiting: usize,
+    started: usize,
+    members: usize,
+    is_waiting: bool,
+) -> Option<String> {
+    let lacking = quorum(members).saturating_sub(started);
+    if lacking == 0 || members == 1 {
+        return None;
+    }
+
+    let rule =
+        format!("{} of {} are a quorum", capitalize(&number(quorum(members))), number(members));
+    let (others, them) = match waiting {
+        0 => (String::new(), "them"),
+        1 => ("One member is waiting. ".to_owned(), "it"),
+        many => (format!("{} members are waiting. ", capitalize(&number(many))), "them"),
+    };
+    Some(if is_waiting {
+        format!("This member waits for the others. {rule}, so start {} more.", number(lacking))
+    } else if lacking == 1 {
+        format!("{others}{rule}, so this start releases {them}.")
+    } else {
+        format!("{others}{rule}, so this start will wait for the others.")
+    })
 }
 
 /// The note below the checklist while a member joins, if it differs from that of a setup.

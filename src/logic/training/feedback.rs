@@ -11,6 +11,8 @@ const MISTAKE: &str = "[mistake]";
 const COMMAND: &str = "[command] ";
 /// Precedes a warning about a solution that works, but is bad practice.
 const RISK: &str = "[risk] ";
+/// Precedes an explanation of the mistake, or of the open task.
+const NOTE: &str = "[note] ";
 /// Precedes the key of a setting, and the number of its line in the file.
 const LINE: &str = "[line] ";
 /// The prefixes with which the shell function `compare_settings` prints a wrong setting.
@@ -29,6 +31,24 @@ pub struct WrongSetting<'a> {
     pub expected: Option<&'a str>,
 }
 
+impl WrongSetting<'_> {
+    /// Cuts a member list down to the one member that differs.
+    fn without_right_members(self) -> Self {
+        let Self { key: "ETCD_INITIAL_CLUSTER", actual: Some(actual), expected: Some(expected) } =
+            self
+        else {
+            return self;
+        };
+
+        let extra = actual.split(',').filter(|member| !expected.split(',').contains(member));
+        let lacking = expected.split(',').filter(|member| !actual.split(',').contains(member));
+        match (extra.collect::<Vec<_>>().as_slice(), lacking.collect::<Vec<_>>().as_slice()) {
+            (&[extra], &[lacking]) => Self { actual: Some(extra), expected: Some(lacking), ..self },
+            _ => self,
+        }
+    }
+}
+
 /// A view of a probe's output.
 #[derive(Clone, Copy, Debug)]
 pub struct Feedback<'a>(pub &'a [String]);
@@ -37,13 +57,17 @@ impl<'a> Feedback<'a> {
     /// The output without the tagged lines.
     pub fn lines(self) -> impl Iterator<Item = &'a str> {
         let is_tagged =
-            |line: &str| [MISTAKE, COMMAND, RISK, LINE].iter().any(|t| line.starts_with(t));
+            |line: &str| [MISTAKE, COMMAND, RISK, NOTE, LINE].iter().any(|t| line.starts_with(t));
         self.0.iter().map(String::as_str).filter(move |line| !is_tagged(line))
     }
 
     /// The command that replaces the task's own.
     pub fn command(self) -> Option<&'a str> {
         self.0.iter().find_map(|line| line.strip_prefix(COMMAND))
+    }
+
+    pub fn note(self) -> Option<&'a str> {
+        self.0.iter().find_map(|line| line.strip_prefix(NOTE))
     }
 
     /// The sentences of a warning, from a probe that has passed.
@@ -94,7 +118,7 @@ impl<'a> Feedback<'a> {
             }));
         }
         wrong.sort_by_key(|setting| setting.actual.is_none());
-        wrong
+        wrong.into_iter().map(WrongSetting::without_right_members).collect()
     }
 
     /// One line for each wrong or missing setting, shortened to the part of the value that differs.
@@ -185,6 +209,18 @@ mod tests {
             ("new", "existing", "new should be existing"),
         ] {
             assert_eq!(describe_difference(actual, expected), shown);
+        }
+    }
+
+    #[test]
+    fn of_a_member_list_only_the_wrong_member_is_shown() {
+        for (actual, shown) in
+            [("a=1,b2,c=3", ("b2", "b=2")), ("a=1,c=3", ("a=1,c=3", "a=1,b=2,c=3"))]
+        {
+            let key = "ETCD_INITIAL_CLUSTER";
+            let output = lines(&format!("is: {key}={actual}\nshould be: {key}=a=1,b=2,c=3"));
+            let expected = WrongSetting { key, actual: Some(shown.0), expected: Some(shown.1) };
+            assert_eq!(Feedback(&output).wrong_settings(), [expected]);
         }
     }
 

@@ -12,6 +12,7 @@ mod user;
 use self::probes::with_exact_probe;
 pub use self::user::ShellUser;
 use crate::{
+    cluster::Cluster,
     event::Step,
     logic::{
         plan::{Change, ChangeKind},
@@ -43,6 +44,12 @@ pub fn supports(change: &Change) -> bool {
     is_taught && !change.nodes.is_empty()
 }
 
+/// Returns a quick script whose output changes when a user does a task of a setup.
+pub fn fingerprint(cluster: &Cluster) -> Script {
+    let script = Script::builder().var("data", cluster.data_dir.display());
+    script.include(include_str!("manual/fingerprint.sh")).build()
+}
+
 /// Returns the tasks of `step`, in order.
 pub fn tasks(
     step: Step,
@@ -69,7 +76,7 @@ pub fn tasks(
     } else {
         tasks = tasks.into_iter().flat_map(|task| split(task, node, user)).collect();
         // Supply the starter files first, so that the user can do the tasks in any order.
-        tasks.sort_by_key(|task| !task.id.name.ends_with(starter::SUFFIX));
+        tasks.sort_by_key(|task| !task.id.name.ends_with(task_name::STARTER_SUFFIX));
     }
 
     if assistance == Assistance::Lab && node.inputs.assignment.is_none() {
@@ -98,6 +105,10 @@ fn split(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) -> Vec<Task> {
         }
         (Step::Configure, task_name::REPLACE_DATA, Some((record, _))) => {
             restore::manual::replace_data(node, record, task)
+        }
+        // As in the handout, so that the student sees a later start release this one.
+        (Step::Start, task_name::STARTED, _) if node.inputs.assignment.is_none() => {
+            vec![task.with_command(format!("{}systemctl start etcd", user.sudo()))]
         }
         (Step::Install, name, _) if is_plain_script => {
             let file = format!("quorate-{name}.sh");

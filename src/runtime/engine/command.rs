@@ -30,6 +30,9 @@ pub enum RunCommand {
         nodes: Vec<MemberName>,
         step: Step,
     },
+    /// Check every node of a setup at its first unfinished step from now on, because the user works
+    /// on them by hand. This node is on the screen, and is checked most often.
+    Follow(MemberName),
     /// Only check this step on these nodes, because the user does it manually.
     Watch {
         nodes: Vec<MemberName>,
@@ -83,7 +86,11 @@ impl RunCommand {
     pub fn is_approval(&self) -> bool {
         matches!(
             self,
-            Self::Go | Self::RunUntil { .. } | Self::RunChange { .. } | Self::Undo { .. }
+            Self::Go
+                | Self::Follow(_)
+                | Self::RunUntil { .. }
+                | Self::RunChange { .. }
+                | Self::Undo { .. }
         )
     }
 }

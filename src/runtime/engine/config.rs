@@ -97,6 +97,11 @@ impl RunConfig {
         self.intent == Intent::Up && self.request.operation == Operation::Apply
     }
 
+    /// Whether a student is at the screen, and can choose to do the setup by hand.
+    pub fn awaits_student(&self) -> bool {
+        self.machines.is_lab() && self.applies_file() && self.keep_open && !self.approved
+    }
+
     /// Reads the current contents of `cluster.lock`.
     pub fn known_cluster(&self) -> Option<KnownCluster> {
         self.lock.as_ref()?.read()

@@ -308,10 +308,16 @@ impl Coordinator {
             None if needs_monitor => {
                 let stop = Cancel::default();
                 self.monitor = Some(stop.clone());
+                let interval = if self.run.leaves_a_start_to_user() {
+                    manual_step::POLL_INTERVAL
+                } else {
+                    quorum_monitor::POLL_INTERVAL
+                };
                 // The monitor only feeds the display, so the run can continue without it.
                 let _ = quorum_monitor::start(
                     self.config.clone(),
                     Arc::clone(connector),
+                    interval,
                     stop,
                     inbox.clone(),
                 );
@@ -356,6 +362,7 @@ impl Coordinator {
                 NextAction::BeginManualStep(step) => {
                     self.run.begin_manual_step(&self.config, &node, step)
                 }
+                NextAction::Follow(step) => self.run.follow(&self.config, &node, step),
                 NextAction::PlanManualStep => {
                     let user = match self.state.node(&node).map(|node| &node.link) {
                         Some(Link::Up { user, .. }) => ShellUser(user),
@@ -400,7 +407,10 @@ impl Coordinator {
         if self.run.stopping || !self.run.preflight_passed() || !self.config.is_mutating() {
             return false;
         }
-        if self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step) {
+        // A run that follows the user always has such steps, and must still report a failure.
+        if self.run.selected.is_none()
+            && self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step)
+        {
             return true;
         }
 

@@ -65,6 +65,18 @@ impl Overview {
         Self { plan: assessment.plan(), surveys, assessment, known }
     }
 
+    /// Makes the plan a setup again, if a student has left one halfway. Returns whether it did.
+    pub(super) fn continue_lab_setup(&mut self, config: &RunConfig) -> bool {
+        let is_begun = !config.begun_by_hand.is_empty();
+        let continues = config.awaits_student()
+            && self.known.is_none()
+            && self.assessment.is_in_first_start(&config.cluster, &self.plan, is_begun);
+        if continues {
+            self.plan = self.assessment.continue_setup(&mut self.surveys);
+        }
+        continues
+    }
+
     fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
         inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }

@@ -1,6 +1,6 @@
 //! The jobs of a worker, and their results.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use super::scheduler::HashRequest;
 use crate::{
@@ -37,6 +37,12 @@ pub enum Job {
     Apply(Box<Task>),
     /// Probe all tasks of a step that the user does manually. Read-only.
     CheckManualStep(Step, Vec<Task>),
+    /// Find the steps in which one of these tasks is not done. Read-only.
+    FindOpenSteps {
+        tasks: Vec<Task>,
+        /// Skip the probes if the node looks as it did the last time.
+        only_if_changed: bool,
+    },
     Undo(Box<Task>),
     /// Check whether this node has files that another node is missing. Read-only.
     FindCopy {
@@ -99,6 +105,8 @@ pub enum JobResult {
     Probed(Vec<TaskId>),
     /// The first task of the manual step that is not done.
     ManualStepChecked(Option<TaskId>),
+    /// The result of [`Job::FindOpenSteps`]; `None` if the node has not changed.
+    OpenSteps(Option<BTreeSet<Step>>),
     Undone(TaskOutcome),
     Applied(TaskOutcome),
     /// The result of [`Job::FindCopy`].

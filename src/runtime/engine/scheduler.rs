@@ -5,6 +5,7 @@
 
 mod action;
 mod data_hash;
+mod follow;
 pub mod manual_step;
 pub(super) mod node_lock;
 pub mod pause;
@@ -64,6 +65,9 @@ fn next_action(
     }
     if progress.failed() {
         return manual_step::next_action(run, progress);
+    }
+    if let Some(action) = follow::next_action(config, run, name, progress) {
+        return Some(action);
     }
 
     match progress.ended.get(&progress.step) {
@@ -233,6 +237,7 @@ fn may_enter(config: &RunConfig, run: &RunProgress, name: &MemberName, step: Ste
     let barrier = match previous {
         None => true,
         Some(_) if !step.behind_barrier() && step != Step::Reset => true,
+        Some(_) if step == Step::Start && run.leaves_a_start_to_user() => true,
         Some(previous) if config.is_mutating() => run.all_ended(*previous),
         Some(previous) => run.all_past(*previous),
     };

@@ -192,6 +192,9 @@ impl Worker {
             Job::Probe(tasks) => self.probe(&tasks),
             Job::Apply(task) => self.apply(&task),
             Job::CheckManualStep(step, tasks) => self.check_manual_step(step, &tasks),
+            Job::FindOpenSteps { tasks, only_if_changed } => {
+                self.find_open_steps(&tasks, only_if_changed)
+            }
             Job::Undo(task) => self.undo(&task),
             Job::FindCopy { to, missing } => self.find_copy(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),

@@ -6,5 +6,10 @@ is_users() {
 file=$starter
 if [ -f "$target" ] && is_users && read_settings "$target" | grep -qE '^ETCD_(NAME|LISTEN|ADVERTISE|INITIAL)'; then
   file=$target
+elif [ ! -e "$starter" ]; then
+  # The user may have moved it to the wrong place.
+  for other in "/etc/default/$name" "/etc/etcd/$name" "/etc/$name" "$target.conf"; do
+    [ ! -f "$other" ] || file=$other
+  done
 fi
 blanks=$(read_settings "$file" 2>/dev/null | grep -o '__[A-Z]*__' | sort -u | paste -sd ' ')

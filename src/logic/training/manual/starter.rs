@@ -19,8 +19,6 @@ const LEGEND: &str = "\
 # IP:    this machine's address, which follows its name in that list.
 # STATE: new if all members start together, existing to join a cluster.
 ";
-/// Ends the name of a task that supplies a starter file.
-pub(super) const SUFFIX: &str = "-starter";
 
 /// Sets `$starter` to the path of the starter file, `$sha256` to the digest of `version`, and
 /// `$stamp` to the file that records the digest of the version that was last supplied.
@@ -48,7 +46,7 @@ fn supply(
         .line("set -e")
         .include(include_str!("supply.sh"))
         .line(format!(r#"create 022 "$starter" {}"#, here_doc(content)));
-    let id = format!("{}{SUFFIX}", task.id.name);
+    let id = format!("{}{}", task.id.name, task_name::STARTER_SUFFIX);
     let title = format!("Put {name} into your home directory");
     Task::new(task.id.step, &id, &title, probe.build(), change.build())
 }
@@ -80,7 +78,7 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) 
         .var("target", ENV_FILE)
         .include(READ_SETTINGS)
         .include(include_str!("settings_file.sh"));
-    let is_supplied = prelude.clone().line(r#"[ "$file" != "$target" ] || exit 0"#);
+    let is_supplied = prelude.clone().line(r#"[ "$file" = "$starter" ] || exit 0"#);
     let fill = format!(r#"sed -i "s/__NAME__/{name}/; s/__IP__/{address}/; s/__STATE__/{state}/""#);
     let prelude = prelude.include(user.tags());
     let is_filled = prelude.clone().var("fill", &fill).include(include_str!("probe_blanks.sh"));

@@ -1,7 +1,7 @@
 //! The Certificates step of a lab. The student copies the TLS files from their home directory, where
 //! quorate supplies those that are missing.
 
-use super::{ShellUser, starter::SUFFIX};
+use super::ShellUser;
 use crate::{
     cluster::Digest,
     event::Step,
@@ -112,7 +112,7 @@ impl TlsFile<'_> {
             }
         };
 
-        let name = format!("{}{SUFFIX}", self.task);
+        let name = format!("{}{}", self.task, task_name::STARTER_SUFFIX);
         let title = "Put a TLS file into your home directory";
         Task::new(Step::Certificates, &name, title, probe.build(), change)
     }

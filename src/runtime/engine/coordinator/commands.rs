@@ -26,7 +26,9 @@ impl Coordinator {
                 self.emit_approval();
             }
             RunCommand::RunUntil { nodes, step } => {
-                self.run.run_until.extend(nodes.into_iter().map(|node| (node, step)));
+                for node in nodes {
+                    self.run.hand_over(node, step);
+                }
                 self.emit_approval();
             }
             RunCommand::RunChange { serial, by_hand } => self.run_change(serial, by_hand),
@@ -40,10 +42,11 @@ impl Coordinator {
                 let events = self.run.watch_manual_step(&nodes, step, ManualMode::Probe);
                 self.emit_all(events);
             }
+            RunCommand::Follow(node) => self.follow(node),
             RunCommand::Watch { nodes, step } => self.watch(&nodes, step),
             RunCommand::Recheck { delayed } => self.recheck(delayed),
-            RunCommand::MembersListed(node) => {
-                let events = self.run.accept_member_list(node);
+            RunCommand::MembersListed(_) => {
+                let events = self.run.accept_member_list();
                 self.emit_all(events);
             }
             RunCommand::Unwatch => self.run.end_manual_steps(),
@@ -74,11 +77,19 @@ impl Coordinator {
         self.emit_approval();
     }
 
-    fn watch(&mut self, nodes: &[MemberName], step: Step) {
-        let assists = self.config.machines.may_break()
-            || (self.config.machines.is_lab() && self.run.applies_tasks(&self.config));
-        let mode = if assists { ManualMode::Assist } else { ManualMode::Watch };
+    fn follow(&mut self, node: MemberName) {
+        if !self.config.applies_file() || self.verdict.is_some() {
+            return;
+        }
 
+        self.emit_approval();
+        let event = self.run.select(node);
+        self.emit_all(event);
+        self.next_check.get_or_insert_with(Instant::now);
+    }
+
+    fn watch(&mut self, nodes: &[MemberName], step: Step) {
+        let mode = self.run.manual_mode(&self.config);
         let events = self.run.watch_manual_step(nodes, step, mode);
         self.emit_all(events);
         self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);

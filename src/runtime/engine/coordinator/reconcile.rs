@@ -29,7 +29,7 @@ impl Coordinator {
         self.run.observing = false;
         self.run.survey_delay = Duration::ZERO;
 
-        let overview = Overview::new(&self.config, self.run.surveys());
+        let mut overview = Overview::new(&self.config, self.run.surveys());
         self.run.share_assessment(&overview.assessment);
         if let Some(members) = overview.members_after_tls_move(&self.config) {
             self.config.vault.follow_move_to_tls(members);
@@ -41,6 +41,9 @@ impl Coordinator {
             return None;
         }
 
+        if !self.run.preflight_passed() && overview.continue_lab_setup(&self.config) {
+            self.run.share_assessment(&overview.assessment);
+        }
         if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
             self.emit(RunEvent::Seen { what });
         }

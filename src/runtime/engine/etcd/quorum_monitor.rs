@@ -21,7 +21,7 @@ use crate::{
     },
 };
 
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Spawns a thread that reports changes until `stop` is cancelled. Connection failures are ignored,
@@ -32,6 +32,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 pub fn start(
     config: RunConfig,
     connector: Arc<dyn Connector>,
+    interval: Duration,
     stop: Cancel,
     reports: SyncSender<Message>,
 ) -> std::io::Result<()> {
@@ -40,7 +41,7 @@ pub fn start(
             if let Ok(tls) = TlsIdentity::for_member(&config.vault, &member.name)
                 && let Ok(mut connection) = connector.connect(member, &stop)
             {
-                poll_members(&config, connection.host.as_mut(), &tls, &stop, &reports);
+                poll_members(&config, connection.host.as_mut(), &tls, interval, &stop, &reports);
                 return;
             }
             if stop.is_cancelled() {
@@ -55,6 +56,7 @@ fn poll_members(
     config: &RunConfig,
     host: &mut dyn Host,
     tls: &TlsIdentity,
+    interval: Duration,
     stop: &Cancel,
     reports: &SyncSender<Message>,
 ) {
@@ -74,7 +76,7 @@ fn poll_members(
                 return;
             }
         }
-        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(POLL_INTERVAL) {
+        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(interval) {
             return;
         }
     }

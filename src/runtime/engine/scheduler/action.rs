@@ -13,6 +13,8 @@ pub enum NextAction {
     PlanStep,
     /// Begin a step that the user does by hand.
     BeginManualStep(Step),
+    /// Leave this step to a user whom the run follows.
+    Follow(Step),
     /// Build the tasks of the step that the user does, or watches.
     PlanManualStep,
     EndStep(StepOutcome),

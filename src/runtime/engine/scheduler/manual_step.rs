@@ -52,7 +52,7 @@ pub fn next_action(run: &RunProgress, progress: &NodeProgress) -> Option<NextAct
 }
 
 impl ManualStep {
-    fn new(step: Step, mode: ManualMode) -> Self {
+    pub(super) fn new(step: Step, mode: ManualMode) -> Self {
         Self { step, mode, tasks: None, automatic: None, due: true, was_incomplete: false }
     }
 }
@@ -77,6 +77,9 @@ impl RunProgress {
 
         let mut events = Vec::new();
         for node in nodes {
+            if self.follows(node) {
+                continue;
+            }
             let Some(progress) = self.nodes.get_mut(node) else { continue };
             let has_ended = progress.ended.contains_key(&step);
             let was_skipped = progress.step > step && !has_ended;
@@ -97,15 +100,26 @@ impl RunProgress {
         events
     }
 
-    /// Checks Verify again, now that the user has listed the members on `node`.
-    pub fn accept_member_list(&mut self, node: MemberName) -> Vec<Entry> {
-        let Some(progress) = self.nodes.get_mut(&node) else { return Vec::new() };
-        let Some(ManualStep { step: Step::Verify, mode, .. }) = progress.manual_step else {
+    /// Checks Verify again, now that the user has listed the members.
+    pub fn accept_member_list(&mut self) -> Vec<Entry> {
+        // The list names members that have never run, too.
+        if self.nodes.values().any(|progress| progress.step < Step::Start) {
             return Vec::new();
-        };
+        }
 
-        progress.has_listed_members = true;
-        self.watch_manual_step(&[node], Step::Verify, mode)
+        let mut events = Vec::new();
+        for (node, progress) in &mut self.nodes {
+            if !std::mem::replace(&mut progress.has_listed_members, true)
+                && let Some(watch) = &mut progress.manual_step
+                && watch.step == Step::Verify
+            {
+                watch.tasks = None;
+                watch.due = true;
+                progress.surveyed = None;
+                events.push(watch_event(node, Step::Verify));
+            }
+        }
+        events
     }
 
     /// Builds the tasks of the step that is watched.
@@ -156,26 +170,18 @@ impl RunProgress {
         }
     }
 
-    /// Stops polling on all nodes.
+    /// Stops polling on the nodes that the run does not follow.
     pub fn end_manual_steps(&mut self) {
         // A round surveys its nodes when the user lets it continue.
         let in_round = self.round().is_some();
-        for progress in self.nodes.values_mut() {
+        let followed: Vec<_> =
+            self.nodes.keys().filter(|name| self.follows(name)).cloned().collect();
+        for (_, progress) in self.nodes.iter_mut().filter(|(name, _)| !followed.contains(name)) {
             if progress.manual_step.take().is_some() && !progress.is_manual && !in_round {
                 // The user may have changed the node, so its facts are stale.
                 progress.surveyed = None;
             }
         }
-    }
-
-    /// Marks all checks as due. Returns `false` if no step is being polled.
-    pub fn check_again(&mut self) -> bool {
-        let mut any = false;
-        for watch in self.nodes.values_mut().filter_map(|progress| progress.manual_step.as_mut()) {
-            watch.due = true;
-            any = true;
-        }
-        any
     }
 
     /// Begins a step by hand. The node is surveyed, since the user may have changed anything.
@@ -255,8 +261,14 @@ impl NodeProgress {
         }
     }
 
-    /// Records the result of a check, and ends the step if all its tasks are done.
-    pub(crate) fn record_check(&mut self, node: &MemberName, open: Option<&TaskId>) -> Vec<Entry> {
+    /// Records the result of a check, and ends the step if all its tasks are done. See
+    /// [`RunProgress::selected`].
+    pub(crate) fn record_check(
+        &mut self,
+        node: &MemberName,
+        open: Option<&TaskId>,
+        selected: Option<&MemberName>,
+    ) -> Vec<Entry> {
         let is_in_step = self.open_manual_step().is_some();
         // Without tasks, the result belongs to an earlier watch.
         let Some(watch) = self.manual_step.as_mut().filter(|watch| watch.tasks.is_some()) else {
@@ -283,7 +295,7 @@ impl NodeProgress {
         }
 
         let ended_tasks: Vec<_> = tasks.map(|task| task_done_entry(node, task)).collect();
-        let was_incomplete = watch.was_incomplete;
+        let was_incomplete = std::mem::take(&mut watch.was_incomplete);
         if watch.mode == ManualMode::Probe {
             let next = self.step.next().filter(|step| step.has_tasks());
             self.manual_step = next.map(|step| ManualStep::new(step, ManualMode::Probe));
@@ -291,30 +303,31 @@ impl NodeProgress {
 
         if self.step == Step::Verify {
             // quorate verifies the cluster itself, and then ends the step.
-            let first_time =
-                was_incomplete && !std::mem::replace(&mut self.verified_manually, true);
+            let is_users_node = selected.is_none_or(|selected| selected == node);
+            let first_time = was_incomplete
+                && is_users_node
+                && !std::mem::replace(&mut self.verified_manually, true);
             return if first_time { ended_tasks } else { Vec::new() };
+        }
+        if selected.is_some() && self.step != Step::Start {
+            // The checklist moves on to the next step.
+            self.manual_step = None;
         }
         ended_tasks.into_iter().chain(self.end_manual_step(node, was_incomplete)).collect()
     }
 
-    /// The step is credited to the user if an earlier check has found it incomplete.
+    /// Without [`Self::open_steps`], the step is the user's if a check has found it incomplete.
     fn end_manual_step(&mut self, node: &MemberName, was_incomplete: bool) -> Vec<Entry> {
-        let (outcome, by) = match (was_incomplete, self.tasks.changed) {
-            (true, _) => (StepOutcome::Done, By::Person),
-            (false, true) => (StepOutcome::Done, By::Quorate),
-            (false, false) => (StepOutcome::Unchanged, By::Quorate),
-        };
         self.is_manual = false;
         self.surveyed = None;
 
-        let end = self.end_step(node, outcome).into_iter().map(|entry| match entry.event {
-            RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
-                RunEvent::StepEnded { node, step, outcome, took_ms, by }.into()
-            }
-            _ => entry,
-        });
-        end.collect()
+        if was_incomplete && self.open_steps.is_none() {
+            self.end_step_by(node, StepOutcome::Done, By::Person)
+        } else if was_incomplete || self.tasks.changed {
+            self.end_step(node, StepOutcome::Done)
+        } else {
+            self.end_step(node, StepOutcome::Unchanged)
+        }
     }
 }
 
@@ -323,9 +336,15 @@ impl NodeProgress {
 pub struct LastProbe {
     tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
     findings: Option<(Step, Vec<Diagnosis>)>,
+    fingerprint: Option<String>,
 }
 
 impl LastProbe {
+    /// Records the output of [`manual::fingerprint`], and returns whether it has changed.
+    pub fn update_fingerprint(&mut self, output: String) -> bool {
+        self.fingerprint.replace(output) != self.fingerprint
+    }
+
     /// What a task's probe has printed last.
     pub fn output(&self, task: &TaskId) -> &[String] {
         self.tasks.get(task).map_or(&[], |(_, output)| output)

@@ -43,6 +43,10 @@ pub struct RunProgress {
     pub phase: Phase,
     /// The last step that each node may run.
     pub run_until: BTreeMap<MemberName, Step>,
+    /// The node on the user's screen, once the run follows their work on all nodes.
+    pub selected: Option<MemberName>,
+    /// How often the manual steps were polled.
+    pub polls: usize,
     pub change_limit: ChangeLimit,
     /// The change that the run last paused before.
     pub paused_change: Option<PausedChange>,
@@ -118,6 +122,8 @@ pub struct NodeProgress {
     pub is_manual: bool,
     /// The step that the user does here, or is still watching.
     pub manual_step: Option<ManualStep>,
+    /// `None` unless the run expects a setup by hand.
+    pub open_steps: Option<OpenSteps>,
     /// The user has verified the cluster manually. quorate still runs its own checks.
     pub verified_manually: bool,
     /// The user has listed the members, so Verify by hand needs no test value.
@@ -146,6 +152,16 @@ pub struct StepTasks {
     pub todo: VecDeque<Task>,
     /// A task has changed something.
     pub changed: bool,
+}
+
+/// The steps of a setup that are not done on a node.
+#[derive(Clone, Debug, Default)]
+pub struct OpenSteps {
+    pub latest: BTreeSet<Step>,
+    /// The steps that were open after Preflight, without those that quorate has worked on since.
+    pub left_to_user: BTreeSet<Step>,
+    /// The next probe is due.
+    pub is_due: bool,
 }
 
 /// Files and packages that a failed node can copy from its peers.
@@ -212,6 +228,7 @@ impl NodeProgress {
             tasks: StepTasks::default(),
             is_manual: false,
             manual_step: None,
+            open_steps: None,
             verified_manually: false,
             has_listed_members: false,
             undo: None,
@@ -400,7 +417,10 @@ impl RunProgress {
             }
             JobResult::Locked | JobResult::Unlocked => Vec::new(),
             JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
-            JobResult::ManualStepChecked(open) => progress.record_check(node, open.as_ref()),
+            JobResult::ManualStepChecked(open) => {
+                progress.record_check(node, open.as_ref(), self.selected.as_ref())
+            }
+            JobResult::OpenSteps(steps) => self.record_open_steps(node, steps),
             JobResult::Undone(outcome) => self.record_undo(config, node, &outcome),
             JobResult::CopyOffer { to, missing, copy } => {
                 self.offer_copy(&to, &missing, copy.map(|copy| *copy))
@@ -590,13 +610,37 @@ impl NodeProgress {
         }
         if self.is_manual {
             self.finish_automatic_task();
-        } else if self.tasks.todo.pop_front().is_some_and(|task| task.resurvey) {
-            self.surveyed = None;
+        } else if let Some(task) = self.tasks.todo.pop_front() {
+            if task.resurvey {
+                self.surveyed = None;
+            }
+            if task_name::earns_credit(&task.id)
+                && let Some(open) = &mut self.open_steps
+            {
+                open.left_to_user.remove(&task.id.step);
+            }
         }
         Vec::new()
     }
 
     pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
+        let is_users_work = matches!(outcome, StepOutcome::Done | StepOutcome::Unchanged)
+            && self.open_steps.as_ref().is_some_and(|open| open.left_to_user.contains(&self.step));
+        if is_users_work {
+            self.end_step_by(node, StepOutcome::Done, By::Person)
+        } else if self.verified_manually && self.step == Step::Verify {
+            self.end_step_by(node, outcome, By::Person)
+        } else {
+            self.end_step_by(node, outcome, By::Quorate)
+        }
+    }
+
+    pub(super) fn end_step_by(
+        &mut self,
+        node: &MemberName,
+        outcome: StepOutcome,
+        by: By,
+    ) -> Vec<Entry> {
         if self.ended.insert(self.step, outcome).is_some() {
             return Vec::new();
         }
@@ -605,8 +649,6 @@ impl NodeProgress {
         self.busy_ms = 0;
         self.tasks.todo.clear();
 
-        let by =
-            if self.verified_manually && step == Step::Verify { By::Person } else { By::Quorate };
         let ended = RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms, by }.into();
         std::iter::once(ended).chain(self.keep_watching(node)).collect()
     }

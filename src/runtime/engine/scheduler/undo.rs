@@ -79,6 +79,10 @@ impl RunProgress {
         progress.undo = None;
         progress.surveyed = None;
         progress.verified = false;
+        if let Some(open) = &mut progress.open_steps {
+            let undone = Step::BOOTSTRAP.into_iter().filter(|later| *later >= step);
+            open.left_to_user.extend(undone.filter(|later| later.has_tasks()));
+        }
         progress.tasks.todo.clear();
         progress.go_to(previous.unwrap_or(step));
         if let Some(previous) = previous {

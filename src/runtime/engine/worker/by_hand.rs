@@ -10,8 +10,8 @@ use crate::{
             Detail, Entry,
             mistake::{Mistake, Work},
         },
-        script::Task,
-        training::feedback::Feedback,
+        script::{Task, task::probe_passed},
+        training::{feedback::Feedback, manual},
     },
     runtime::{
         engine::{exec::output_lines, job::JobResult},
@@ -20,6 +20,24 @@ use crate::{
 };
 
 impl Worker {
+    pub(super) fn find_open_steps(
+        &mut self,
+        tasks: &[Task],
+        only_if_changed: bool,
+    ) -> Result<JobResult, HostError> {
+        let fingerprint = manual::fingerprint(&self.config.cluster);
+        let answers = self.run(&[&fingerprint], &mut |_, _, _| {})?;
+        let output = answers.into_iter().map(|answer| answer.stdout).collect();
+        if !self.last_probe.update_fingerprint(output) && only_if_changed {
+            return Ok(JobResult::OpenSteps(None));
+        }
+
+        let probes: Vec<_> = tasks.iter().map(|task| &task.probe).collect();
+        let answers = self.run(&probes, &mut |_, _, _| {})?;
+        let open = tasks.iter().zip(answers).filter(|(_, answer)| !probe_passed(answer.status));
+        Ok(JobResult::OpenSteps(Some(open.map(|(task, _)| task.id.step).collect())))
+    }
+
     /// Checks what the user has done, and reports what has changed since the last check.
     pub(super) fn check_manual_step(
         &mut self,

@@ -101,7 +101,7 @@ fn continue_lab(model: &Model) -> Option<Effect> {
         return Some(if model.resumes_at_verify() { guided } else { Effect::Send(RunCommand::Go) });
     }
     let is_unfinished =
-        model.run.changes.is_empty() && model.live.earlier.unfinished().next().is_some();
+        model.run.changes.is_empty() && !model.live.earlier.unfinished_nodes().is_empty();
     (is_unfinished && model.machines().may_break()).then_some(guided)
 }
 

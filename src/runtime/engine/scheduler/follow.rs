@@ -1,0 +1,204 @@
+//! Follows a user who sets the nodes up by hand, in any order.
+//!
+//! A node that quorate may not work on is in a manual step: its first unfinished one. Its other
+//! steps are probed whenever something has changed there. That finds work that was done ahead, and
+//! finished work that was broken again.
+
+use std::collections::BTreeSet;
+
+use super::{
+    action::NextAction,
+    progress::{ManualStep, NodeProgress, Phase, RunProgress},
+};
+use crate::{
+    cluster::MemberName,
+    event::{RunEvent, Step},
+    logic::{
+        reconcile,
+        record::{Detail, Entry, guidance::ManualMode},
+        script::task_name,
+        steps::NodeContext,
+    },
+    runtime::engine::{config::RunConfig, job::Job},
+};
+
+/// The checklist of a node that is neither selected nor changing is checked once in this many polls.
+const POLLS_PER_IDLE_CHECK: usize = 5;
+
+/// The next action of a node that has not failed, if following it needs one.
+pub(super) fn next_action(
+    config: &RunConfig,
+    run: &RunProgress,
+    name: &MemberName,
+    progress: &NodeProgress,
+) -> Option<NextAction> {
+    if run.stopping {
+        return None;
+    }
+    if needs_open_steps(config, run, progress) {
+        return find_open_steps(config, name, progress).map(NextAction::Job);
+    }
+    if !run.follows(name) {
+        return None;
+    }
+
+    let has_ended = progress.ended.contains_key(&progress.step);
+    let step = if has_ended { progress.step.next()? } else { progress.step };
+    let begins = if run.allows(name, step) {
+        // quorate's own wait would time out while the user works on the other nodes.
+        awaits_quorum(progress) && run.leaves_a_start_to_user()
+    } else if has_ended {
+        step != Step::Verify || run.all_ended(Step::Start)
+    } else {
+        progress.is_manual && !progress.is_in_manual_step(step)
+    };
+    begins.then_some(NextAction::Follow(step))
+}
+
+fn needs_open_steps(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> bool {
+    // A student can use another terminal from Preflight on, whatever the screen shows.
+    let expects_user = run.selected.is_some() || config.awaits_student();
+    let is_due = progress.open_steps.as_ref().is_none_or(|open| open.is_due && progress.is_manual);
+    expects_user && is_due && matches!(run.phase, Phase::Steps)
+}
+
+fn find_open_steps(config: &RunConfig, name: &MemberName, progress: &NodeProgress) -> Option<Job> {
+    let Some(surveyed) = &progress.surveyed else { return Some(Job::SURVEY) };
+    let member = config.cluster.member(name)?;
+    let node = NodeContext::new(&config.cluster, member, config.vault.files_for(name)?, surveyed);
+
+    let tasks = Step::BOOTSTRAP.into_iter().flat_map(|step| reconcile::tasks(step, &node));
+    Some(Job::FindOpenSteps {
+        tasks: tasks.filter(|task| task_name::earns_credit(&task.id)).collect(),
+        only_if_changed: progress.open_steps.is_some(),
+    })
+}
+
+fn awaits_quorum(progress: &NodeProgress) -> bool {
+    let next = progress.tasks.todo.front();
+    progress.tasks.probed && next.is_some_and(|task| task.id.name == task_name::READY)
+}
+
+fn step_before(step: Step) -> Step {
+    Step::BOOTSTRAP.into_iter().rfind(|earlier| *earlier < step).unwrap_or(Step::Preflight)
+}
+
+impl RunProgress {
+    /// Follows the user from now on, with `node` on their screen.
+    pub fn select(&mut self, node: MemberName) -> Option<Entry> {
+        if let Some(watch) = &mut self.nodes.get_mut(&node)?.manual_step {
+            watch.due = true;
+        }
+        if matches!(self.phase, Phase::Verifying) {
+            // Only Verify is left, so the other steps change nothing.
+            for name in self.nodes.keys() {
+                self.run_until.entry(name.clone()).or_insert(Step::Start);
+            }
+        }
+
+        let is_first = self.selected.replace(node).is_none();
+        is_first.then(|| Entry::new(RunEvent::Unknown, Detail::Following))
+    }
+
+    /// Whether the run itself chooses the manual steps of this node.
+    pub fn follows(&self, node: &MemberName) -> bool {
+        self.selected.is_some()
+            && matches!(self.phase, Phase::Steps | Phase::Verifying)
+            && !self.allows(node, Step::Verify)
+            && self.nodes.get(node).is_some_and(|progress| !progress.failed())
+    }
+
+    /// Lets quorate run the node's steps up to `step`.
+    pub fn hand_over(&mut self, node: MemberName, step: Step) {
+        // One step for all nodes must not take back a node that was handed over as a whole.
+        if !(self.follows(&node) && self.allows(&node, step)) {
+            self.run_until.insert(node, step);
+        }
+    }
+
+    /// Whether the members cannot start together, because the user still has one to start.
+    pub fn leaves_a_start_to_user(&self) -> bool {
+        self.nodes.iter().any(|(name, node)| {
+            self.follows(name)
+                && !self.allows(name, Step::Start)
+                && !node.ended.contains_key(&Step::Start)
+        })
+    }
+
+    /// Leaves `step` to the user, and starts checking it.
+    pub fn follow(&mut self, config: &RunConfig, node: &MemberName, step: Step) -> Vec<Entry> {
+        let mode = self.manual_mode(config);
+        let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
+        progress.manual_step = Some(ManualStep::new(step, mode));
+        progress.tasks.todo.clear();
+        if let Some(open) = &mut progress.open_steps {
+            open.is_due = true;
+        }
+
+        self.run_until.insert(node.clone(), step_before(step));
+        self.begin_manual_step(config, node, step)
+    }
+
+    pub fn manual_mode(&self, config: &RunConfig) -> ManualMode {
+        let machines = config.machines;
+        let assists = machines.may_break() || (machines.is_lab() && self.applies_tasks(config));
+        if assists { ManualMode::Assist } else { ManualMode::Watch }
+    }
+
+    /// Marks the checks of one poll as due. Returns `false` if nothing is being polled.
+    pub fn check_again(&mut self) -> bool {
+        self.polls += 1;
+        for (turn, (name, progress)) in (self.polls..).zip(&mut self.nodes) {
+            if let Some(open) = &mut progress.open_steps {
+                open.is_due = self.selected.is_some();
+            }
+            if let Some(watch) = &mut progress.manual_step {
+                let is_shown = self.selected.as_ref().is_none_or(|selected| selected == name);
+                watch.due |= is_shown || turn % POLLS_PER_IDLE_CHECK == 0;
+            }
+        }
+        self.is_watched() || self.selected.is_some()
+    }
+
+    /// Records the result of [`Job::FindOpenSteps`].
+    pub(super) fn record_open_steps(
+        &mut self,
+        node: &MemberName,
+        found: Option<BTreeSet<Step>>,
+    ) -> Vec<Entry> {
+        let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
+        let is_first = progress.open_steps.is_none();
+        let open = progress.open_steps.get_or_insert_default();
+        open.is_due = false;
+        let Some(steps) = found else { return Vec::new() };
+        if let Some(watch) = &mut progress.manual_step {
+            watch.due = true;
+        }
+
+        if is_first {
+            open.left_to_user.clone_from(&steps);
+        } else if open.latest == steps {
+            return Vec::new();
+        }
+        let before = std::mem::replace(&mut open.latest, steps.clone());
+        if !is_first && let Some(broken) = steps.difference(&before).next() {
+            self.return_to(node, *broken);
+        }
+        vec![Entry::new(RunEvent::Unknown, Detail::OpenSteps { node: node.clone(), steps })]
+    }
+
+    /// Reopens a finished step that the user has broken, unless the member has joined its cluster.
+    fn return_to(&mut self, node: &MemberName, step: Step) {
+        let Some(progress) = self.nodes.get_mut(node) else { return };
+        if step >= progress.step || progress.ended.contains_key(&Step::Start) {
+            return;
+        }
+
+        // quorate repeats the step only if the node is handed over right now.
+        if self.run_until.get(node).is_none_or(|last| *last < progress.step) {
+            self.run_until.insert(node.clone(), step_before(step));
+        }
+        progress.ended.retain(|ended, _| *ended < step);
+        progress.go_to(step_before(step));
+    }
+}
