@@ -108,6 +108,9 @@ impl MemberTracker {
                 self.set(ms, node.as_str(), MemberState::NotStarted);
             }
             RunEvent::StepEnded { node, step, outcome, .. } => {
+                if *step == Step::Start {
+                    self.forget_other_cluster(run, node);
+                }
                 self.end_step(ms, run, node, *step, *outcome);
             }
             RunEvent::Drill { what } => self.follow_drill(ms, run, what),
@@ -127,6 +130,7 @@ impl MemberTracker {
             }
             Observation::Member(seen) => self.observe_member(ms, run, seen),
             Observation::Quorum { node, answers, decided } => {
+                self.forget_other_cluster(run, node);
                 let state = match (answers, decided, self.state(node.as_str())) {
                     (true, true, _) => MemberState::Up,
                     (true, false, _) => MemberState::Waiting,
@@ -144,6 +148,18 @@ impl MemberTracker {
             }
             Observation::Existing { .. } => self.age = Age::Established,
             _ => {}
+        }
+    }
+
+    /// Before a member's first start, a survey can have met the package's etcd, which leads a
+    /// cluster of its own.
+    fn forget_other_cluster(&mut self, run: &RunState, node: &MemberName) {
+        let planned = run.node(node).map(|node| node.plan.id);
+        if !self.has_existed()
+            && let Some(last_seen) = self.by_name.get_mut(node.as_str())
+            && last_seen.id != planned
+        {
+            (last_seen.id, last_seen.leader) = (None, None);
         }
     }
 
