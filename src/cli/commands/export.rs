@@ -16,7 +16,8 @@ use crate::{
     app::{
         Exit,
         recordings::{
-            check_output_path, make_video, open_log, require_ffmpeg, shown_chapters, write_output,
+            check_output_path, make_video, open_log, open_narration, require_ffmpeg,
+            shown_chapters, write_output,
         },
     },
     cli::{
@@ -29,7 +30,7 @@ use crate::{
     runtime::history::{
         chapters::spans,
         excerpt::{ExcerptError, Moments, split_poster},
-        narration,
+        narration::{self, Narration},
         run_log_reader::{Chapter, RunLogReader},
     },
     ui::export::{
@@ -195,7 +196,15 @@ fn render(
             })?
         }
         Format::Md => transcript::markdown(&run.events, &run.chapters).into_bytes(),
-        Format::Captions => narration::template(&run.chapters).into_bytes(),
+        Format::Captions => {
+            // The presenter's own captions can contain names.
+            let captions = if args.anonymous {
+                Narration::default().with_defaults()
+            } else {
+                open_narration(&args.log, args.captions.as_deref())?
+            };
+            narration::template(&run.chapters, &captions).into_bytes()
+        }
     };
     Ok(bytes)
 }

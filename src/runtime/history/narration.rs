@@ -139,16 +139,26 @@ impl Narration {
         }
     }
 
-    /// Gives each chapter its title and caption, and drops those to skip or to cut.
-    pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
+    /// Pairs each chapter with the entry that applies to it.
+    fn entries<'a>(
+        &'a self,
+        chapters: &'a [Chapter],
+    ) -> impl Iterator<Item = (&'a Chapter, Option<&'a ChapterCaption>)> {
         let mut occurrences: HashMap<&str, usize> = HashMap::new();
-        let mut narrated: Vec<Chapter> = Vec::new();
-        for (index, chapter) in chapters.iter().enumerate() {
+        chapters.iter().map(move |chapter| {
             let nth = occurrences.entry(&chapter.key).and_modify(|nth| *nth += 1).or_insert(1);
             let entries = self.chapter.iter().filter(|entry| entry.at == chapter.key);
+            (chapter, entries.take(*nth).last())
+        })
+    }
+
+    /// Gives each chapter its title and caption, and drops those to skip or to cut.
+    pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
+        let mut narrated: Vec<Chapter> = Vec::new();
+        for (index, (chapter, entry)) in self.entries(chapters).enumerate() {
             let previous = narrated.last_mut().filter(|previous| previous.cut_ms.is_none());
 
-            match (entries.take(*nth).last(), previous) {
+            match (entry, previous) {
                 (None, _) => narrated.push(chapter.clone()),
                 (Some(entry), Some(previous)) if entry.cut => previous.cut_ms = Some(chapter.ms),
                 (Some(entry), Some(previous)) if entry.skip => previous.hold_ms += entry.hold_ms,
@@ -169,28 +179,39 @@ impl Narration {
     }
 }
 
-/// A narration file with an entry for each chapter, for a presenter to fill in.
-pub fn template(chapters: &[Chapter]) -> String {
+/// `narration` as a file with an entry for each chapter, for a presenter to edit.
+pub fn template(chapters: &[Chapter], narration: &Narration) -> String {
     let mut text = "# Captions for a recorded run. A chapter can also have:\n\
                     #   cut = true     removes it\n\
                     #   skip = true    makes it a part of the chapter before it\n\
                     #   hold = 3       shows its last frame for 3 more seconds\n"
         .to_owned();
-    for Chapter { ms, key, title, caption, .. } in
-        &Narration::default().with_defaults().annotate(chapters)
-    {
-        let [key, title, says] =
-            [key.as_str(), title, caption.as_deref().unwrap_or_default()].map(toml::Value::from);
-        let time = elapsed(*ms);
-        let _ =
-            write!(text, "\n# {time}\n[[chapter]]\nat = {key}\ntitle = {title}\nsays = {says}\n");
-        if let Some((.., ms)) =
-            DEFAULTS.iter().find(|(other, _, ms)| key.as_str() == Some(other) && *ms > 0)
-        {
-            let _ = writeln!(text, "hold = {}", Duration::from_millis(*ms).as_secs_f64());
+    if let Some(Poster { at, title, says }) = &narration.poster {
+        let _ = write!(text, "\n[poster]\n{}", caption_keys(at, title, says));
+    }
+
+    for (chapter, entry) in narration.entries(chapters) {
+        let title = entry.and_then(|entry| entry.title.as_ref()).unwrap_or(&chapter.title);
+        let keys = caption_keys(&chapter.key, title, entry.map_or("", |entry| &entry.says));
+        let _ = write!(text, "\n# {}\n[[chapter]]\n{keys}", elapsed(chapter.ms));
+
+        let Some(entry) = entry else { continue };
+        if entry.cut {
+            text.push_str("cut = true\n");
+        }
+        if entry.skip {
+            text.push_str("skip = true\n");
+        }
+        if entry.hold_ms > 0 {
+            let _ = writeln!(text, "hold = {}", Duration::from_millis(entry.hold_ms).as_secs_f64());
         }
     }
     text
+}
+
+fn caption_keys(at: &str, title: &str, says: &str) -> String {
+    let [at, title, says] = [at, title, says].map(toml::Value::from);
+    format!("at = {at}\ntitle = {title}\nsays = {says}\n")
 }
 
 #[cfg(test)]
@@ -226,8 +247,12 @@ mod tests {
     #[test]
     fn a_starter_changes_nothing_until_it_is_filled_in() {
         let chapters = ["ready", "Jo's \"mark\"", "ready"].map(chapter);
-        let by_default = Narration::default().with_defaults().annotate(&chapters);
+        let defaults = Narration::default().with_defaults();
+        let by_default = defaults.annotate(&chapters);
         assert!(by_default[0].caption.is_some() && by_default[0].hold_ms > 0);
-        assert_eq!(Narration::parse(&template(&chapters)).unwrap().annotate(&chapters), by_default);
+        assert_eq!(
+            Narration::parse(&template(&chapters, &defaults)).unwrap().annotate(&chapters),
+            by_default
+        );
     }
 }

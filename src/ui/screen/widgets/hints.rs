@@ -35,8 +35,11 @@ pub(crate) fn draw(
     parts: &Parts,
     buf: &mut Buffer,
 ) {
+    let chapter = model.replay.as_ref().and_then(|replay| replay.current_chapter());
+    let is_caption =
+        model.overlay.is_none() && chapter.is_some_and(|shown| shown.caption.is_some());
     // Not yellow, because a notice can be good news.
-    let style = if model.notice.is_some() { theme.strong } else { theme.dim };
+    let style = if model.notice.is_some() || is_caption { theme.strong } else { theme.dim };
     let rows = status.into_iter().map(|row| Span::styled(row, style));
     RowWriter::new(parts.status_line.inner(Margin::new(1, 0)), buf).lines(rows);
 
