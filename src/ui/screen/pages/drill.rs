@@ -218,6 +218,9 @@ impl Page for Drill {
         let Some(drill) = active_drill(cx) else {
             return match &cx.run.drill {
                 Some(_) => "The drill is over. All members are up again.".to_owned(),
+                None if self.selected(cx) == Some(DrillAction::Leave) => {
+                    "To begin, choose Stop. The member restarts by itself after 60 s.".to_owned()
+                }
                 None => {
                     "A stopped member restarts by itself after 60 s, even if you close this window."
                         .to_owned()

@@ -46,35 +46,52 @@ const CLIENT_ROWS: u16 = 7;
 const MIN_CLIENT_ROWS: u16 = 5;
 /// The height at which the picture has room for its lines, in rows.
 const MIN_PICTURE_ROWS: u16 = 7;
+/// From this height on, the picture takes the rows that the clients leave.
+const MIN_ROOMY_HEIGHT: u16 = 20;
+/// The height of the smallest useful journal, in rows.
+const MIN_BACKGROUND_ROWS: u16 = 5;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
-    let side_width = progress::side_width(area.width);
-    let is_tall = progress::is_tall(area);
-    let top_rows = if is_tall {
-        (member_rows + history::lane_rows(cx))
-            .max(cluster_panel::rows(side_width))
-            .min(area.height / 2)
-    } else {
+    let side_width = if area.width < 80 { 0 } else { progress::side_width(area.width) };
+    let is_roomy = area.height >= MIN_ROOMY_HEIGHT;
+
+    // Before the drill begins, its graphs would be empty.
+    let client_rows = if cx.run.drill.is_some() { CLIENT_ROWS } else { 0 };
+    let full_rows = (member_rows + history::lane_rows(cx)).max(cluster_panel::rows(side_width));
+    let top_rows = if !is_roomy {
         member_rows.max(MIN_PICTURE_ROWS).min(area.height.saturating_sub(MIN_CLIENT_ROWS))
+    } else if area.height >= full_rows + client_rows + MIN_BACKGROUND_ROWS {
+        full_rows
+    } else {
+        area.height - client_rows
     };
 
     let (top, rest) = split_top(area, top_rows);
-    let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
-    let has_lanes = is_tall && members.height >= member_rows + history::lane_rows(cx);
+    let (members, picture) = split_right(top, side_width);
+    let has_lanes = is_roomy && members.height >= 2 * member_rows;
     let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });
+    let (clients, background) = split_top(rest, client_rows);
 
     draw_members(cx, theme, members, buf);
     cluster_panel::draw(cx, theme, picture, buf);
-
-    // Before the drill begins, its graphs would be empty.
-    let Some(drill) = &cx.run.drill else { return };
-    history::draw_lanes(cx, theme, cx.run.drill_began_ms.unwrap_or(cx.run.ms), lanes, buf);
-    let (clients, rest) = split_top(rest, CLIENT_ROWS);
-    draw_clients(cx, drill, theme, clients, buf);
-    if is_tall {
-        draw_background(cx, theme, rest, buf);
+    if let Some(drill) = &cx.run.drill {
+        history::draw_lanes(cx, theme, cx.run.drill_began_ms.unwrap_or(cx.run.ms), lanes, buf);
+        draw_clients(cx, drill, theme, clients, buf);
+    } else if has_lanes {
+        draw_outline(theme, lanes, buf);
     }
+    if is_roomy && !background.is_empty() {
+        draw_background(cx, theme, background, buf);
+    }
+}
+
+/// What the drill will do, in words that answer no prediction.
+fn draw_outline(theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("The drill").draw(theme, area, buf);
+    writer.paragraph("1. Two clients start, and the leader's etcd is stopped.");
+    writer.paragraph("2. You see each member's role, and each answer to the clients.");
+    writer.paragraph("3. You restart the member, and every write is checked.");
 }
 
 /// etcd's journal, or else the history.
