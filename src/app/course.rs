@@ -1,5 +1,6 @@
 //! The course that a lab follows: the one that `--course` named last, or else the one that its
-//! practice machines were built for, or else the built-in one.
+//! practice machines were built for, or else the built-in one. On other machines, a lab without a
+//! course requires only the handout.
 
 pub mod folder;
 pub mod trial;
@@ -18,7 +19,10 @@ use crate::{
     cluster::ClusterName,
     logic::training::course::{Course, CourseError},
     runtime::{
-        history::lab_record::{self, CourseChoice},
+        history::{
+            lab_record::{self, CourseChoice},
+            last::last_run,
+        },
         practice::{self, CourseOptions},
     },
 };
@@ -118,9 +122,24 @@ impl ChosenCourse {
 pub(crate) fn of(loaded: &LoadedCluster) -> Result<&'static Course> {
     let built_for = || lab_dir(loaded).and_then(practice::course_folder).map(CourseChoice::Folder);
     match lab_record::read(&loaded.lab_key()).course.or_else(built_for) {
+        None if !loaded.practice && !has_begun_built_in(loaded) => Ok(Course::handout()),
         None | Some(CourseChoice::BuiltIn) => Ok(Course::built_in()),
         Some(CourseChoice::Folder(folder)) => load(&folder),
     }
+}
+
+/// Up to version 0.6, the built-in course was the default on all machines. A lab that has begun
+/// with it keeps it until a reset.
+fn has_begun_built_in(loaded: &LoadedCluster) -> bool {
+    let Some(run) = last_run(&loaded.cluster.name) else { return false };
+    let Some((started, course)) = run.started.as_ref().zip(run.course.as_ref()) else {
+        return false;
+    };
+
+    let is_member = |address| loaded.cluster.members.iter().any(|member| member.address == address);
+    started.members.iter().any(|member| is_member(member.address))
+        && !run.has_reset_cluster()
+        && course.title == Course::built_in().syllabus.title
 }
 
 /// Reads each folder once, so that a course does not change during a visit.

@@ -14,7 +14,7 @@ use super::{
     cluster_file::{self, CLUSTER_FILE, LoadedCluster, find_file},
     cluster_list::{self, Folder, ListedCluster},
     connector::status_reader,
-    course, keys,
+    course, disposable, keys,
     launch::open_vault,
     machines::options_if_all_off,
 };
@@ -23,6 +23,7 @@ use crate::{
     cluster::ClusterName,
     event::{Ended, Intent, RunState, Step},
     logic::{
+        machine_kind::MachineKind,
         run_view::RunView,
         status::{Health, MemberStatus, NoAnswerKind},
         training::exercise::Exercise,
@@ -43,8 +44,7 @@ const UNREADABLE: &str = "its cluster file cannot be read";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSummary {
     pub name: ClusterName,
-    /// Runs on practice machines.
-    pub practice: bool,
+    pub machines: MachineKind,
     /// The severity of the cluster's problems; `None` if its state is unknown.
     pub verdict: Option<Verdict>,
     /// A short description of the cluster's state.
@@ -55,7 +55,7 @@ pub struct ClusterSummary {
     pub folder: Folder,
     /// Names the cluster in a command.
     pub argument: String,
-    /// The setup is not finished; opening the cluster continues it.
+    /// The setup is not finished, or was reset; opening the cluster continues it.
     pub unfinished: bool,
     /// All of its practice machines are off.
     pub is_switched_off: bool,
@@ -72,9 +72,10 @@ impl ClusterSummary {
             Folder::New => (None, "not checked from this folder yet"),
             Folder::Deleted => (Some(Verdict::Look), "its cluster file is missing"),
         };
+        let is_practice = listed.file.parent().is_some_and(is_practice_dir);
         Self {
             name: listed.name.clone(),
-            practice: listed.file.parent().is_some_and(is_practice_dir),
+            machines: if is_practice { MachineKind::Practice } else { MachineKind::Live },
             verdict,
             summary: summary.to_owned(),
             time_label: String::new(),
@@ -257,7 +258,7 @@ fn recorded_status(
     let mut cluster = summarize_run(listed, run, now);
     let Some(loaded) = loaded else { return cluster.with_verdict(Verdict::Look, UNREADABLE) };
 
-    cluster.practice |= loaded.practice;
+    cluster.machines = disposable::machine_kind(loaded);
     if run.is_none() && loaded.practice {
         "machines without a cluster".clone_into(&mut cluster.summary);
         cluster.unfinished = true;
@@ -293,11 +294,11 @@ fn summarize_run(listed: &ListedCluster, run: Option<&RunView>, now: &Zoned) -> 
     };
 
     ClusterSummary {
-        practice: started.is_some_and(|started| started.practice),
+        machines: run.map_or(MachineKind::Live, RunView::machines),
         verdict: Some(Verdict::Ok),
         summary,
         time_label,
-        unfinished: run.is_some_and(|run| is_unfinished(run)),
+        unfinished: run.is_some_and(|run| is_unfinished(run) || run.has_reset_cluster()),
         ..ClusterSummary::placeholder(listed)
     }
 }
@@ -361,6 +362,16 @@ mod tests {
         run.state.started.as_mut().unwrap().intent = intent;
         (run.state.went, run.state.ended) = (went, ended);
         run
+    }
+
+    #[test]
+    fn after_a_reset_the_cluster_opens_as_a_new_setup() {
+        let listed = ListedCluster::new("lab".parse().unwrap(), "/gone/cluster.toml".into());
+        let now = Timestamp::UNIX_EPOCH.to_zoned(jiff::tz::TimeZone::UTC);
+        let opens_setup = |run: RunView| summarize_run(&listed, Some(&run), &now).unfinished;
+
+        assert!(opens_setup(run(Intent::Reset, true, Some(Ended::Well))));
+        assert!(!opens_setup(run(Intent::Reset, false, Some(Ended::Stopped))));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::{
-    Result, artifacts,
+    FailedTo, Result, artifacts,
     recordings::{RecordingError, write_output},
     submissions,
 };
@@ -20,6 +20,7 @@ pub struct SavedReport {
     pub path: PathBuf,
     /// How many of its questions have no answer; `None` if it has no questions.
     pub unanswered: Option<usize>,
+    pub lacks_name: bool,
 }
 
 /// Saves `text` under an unused name, and returns the path and what was written. Tries the current
@@ -70,6 +71,13 @@ fn earlier_reports(dir: &Path) -> impl Iterator<Item = String> {
         .collect();
     reports.sort_by_key(|report| Reverse(report.clone()));
     reports.into_iter().filter_map(|(_, path)| submissions::read(&path).ok())
+}
+
+/// Changes the text of a saved report, and returns what was written.
+pub(crate) fn edit(path: &Path, change: impl FnOnce(&str) -> String) -> Result<String> {
+    let text = change(&fs::read_to_string(path).failed_to(format!("read {}", path.display()))?);
+    write_output(path, text.as_bytes(), true)?;
+    Ok(text)
 }
 
 /// Renames a file that is about to be replaced, and returns its new path.

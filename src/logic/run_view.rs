@@ -433,6 +433,12 @@ impl RunView {
         self.started.as_ref().is_some_and(|started| started.intent == intent)
     }
 
+    /// Whether the run has removed the cluster.
+    pub fn has_reset_cluster(&self) -> bool {
+        self.has_intent(Intent::Reset)
+            && matches!(self.ended, Some(Ended::Well | Ended::WithFindings))
+    }
+
     /// Whether the run restores a snapshot, which `up` cannot continue.
     pub fn is_restore(&self) -> bool {
         self.operation == Some(OperationKind::Restore)

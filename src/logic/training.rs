@@ -6,6 +6,7 @@ pub mod course;
 pub mod drill;
 pub mod exercise;
 pub mod feedback;
+pub mod handout;
 pub mod lesson;
 pub mod manual;
 pub mod predictions;

@@ -219,7 +219,11 @@ fn a_report_is_written_and_where_is_said() {
     let mut model = result();
     super::select_entry(&mut model, "Report");
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
-    let saved = SavedReport { path: "/root/quorate-report-1.md".into(), unanswered: Some(7) };
+    let saved = SavedReport {
+        path: "/root/quorate-report-1.md".into(),
+        unanswered: Some(7),
+        lacks_name: false,
+    };
     update(&mut model, Msg::Done(JobResult::ReportWritten(Ok(saved))));
     assert!(
         draw(&model, 80, 24)

@@ -2,7 +2,7 @@
 
 use std::{
     fmt::Display,
-    io::Write,
+    io::{self, IsTerminal, Write},
     path::{Path, PathBuf},
 };
 
@@ -25,12 +25,17 @@ use crate::{
         stream,
     },
     event::words::count,
-    logic::record::Record,
+    logic::{record::Record, student::Student},
     runtime::history::runs,
-    ui::export::report::{
-        self, Detail, answers,
-        marks::{self, Row},
-        verify,
+    ui::{
+        export::report::{
+            self, Detail, answers,
+            marks::{self, Row},
+            name,
+            statement::StatedWork,
+            verify,
+        },
+        plain::ask,
     },
 };
 
@@ -120,14 +125,65 @@ fn save(
         }
     }
 
-    let exit = write_and_announce(global, out, text.as_bytes(), args.force)?;
-    if is_lab
-        && let Some(left) = answers::unanswered(&text, None)
-        && !left.is_empty()
+    let lacks_name = is_lab && !args.anonymous && name::is_missing(&text);
+    // A log that is named by its path may be someone else's.
+    let is_own = args.log != "demo" && !Path::new(&args.log).is_file();
+    if lacks_name
+        && is_own
+        && let Some(student) = ask_for_name(global)
     {
-        print_note(global, &format!("It has {} to answer.", count(left.len(), "question")))?;
+        text = name::fill_in(&text, &student);
+    }
+
+    let exit = write_and_announce(global, out, text.as_bytes(), args.force)?;
+    if lacks_name && name::is_missing(&text) {
+        print_note(global, "It has no name. Type yours into the row \"submitted by\".")?;
+    }
+    if is_lab {
+        print_open_work(global, &text)?;
     }
     Ok(exit)
+}
+
+/// `None` if the user leaves it empty, or is not at a terminal.
+fn ask_for_name(global: &GlobalArgs) -> Option<Student> {
+    if global.yes || global.quiet || global.json || !io::stdin().is_terminal() {
+        return None;
+    }
+
+    let mut question = "Your name, for the report: ".to_owned();
+    loop {
+        let typed = ask::line(&question).filter(|typed| !typed.trim().is_empty())?;
+        match typed.parse::<Student>() {
+            Ok(student) => return Some(student),
+            Err(error) => question = format!("Try again; {error}: "),
+        }
+    }
+}
+
+/// Prints what the student has to do before handing in `report`.
+fn print_open_work(global: &GlobalArgs, report: &str) -> io::Result<()> {
+    let StatedWork { course, totals, missing, .. } = StatedWork::of(report);
+    let are_optional = course.is_some() && totals.is_some_and(|totals| !totals.questions_required);
+
+    match missing.as_deref() {
+        Some([]) => print_note(global, "You have done all the required work on the machines.")?,
+        Some(missing) => {
+            print_note(
+                global,
+                &sanitize::text(&format!("Still missing: {}.", missing.join("; "))),
+            )?;
+        }
+        None => {}
+    }
+
+    match answers::unanswered(report, None).map_or(0, |left| left.len()) {
+        0 => Ok(()),
+        left if are_optional => {
+            print_note(global, &format!("It has {}.", count(left, "optional question")))
+        }
+        left => print_note(global, &format!("It has {} to answer.", count(left, "question"))),
+    }
 }
 
 fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {

@@ -15,6 +15,9 @@ pub struct Mistake {
     pub work: Work,
     /// What was wrong, in one line and without the node's name. Untrusted: it can quote the node.
     pub reason: String,
+    /// The handout has this mistake, so it does not count. Up to version 0.6, all counted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_handout: bool,
 }
 
 /// What the user was doing.

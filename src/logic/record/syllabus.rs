@@ -15,6 +15,9 @@ pub struct Syllabus {
     /// The report's questions, in their order.
     pub questions: Vec<ReportQuestion>,
     pub required: Requirements,
+    /// The exercises that the course would require, but that must not run on these machines.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waived: Vec<RequiredExercise>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

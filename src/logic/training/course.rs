@@ -28,7 +28,10 @@ use super::{exercise::Exercise, predictions::Question};
 use crate::{
     cluster::MemberName,
     event::Step,
-    logic::record::syllabus::{Requirements, Syllabus},
+    logic::{
+        machine_kind::MachineKind,
+        record::syllabus::{Requirements, Syllabus},
+    },
 };
 
 #[derive(Debug)]
@@ -55,14 +58,20 @@ struct PredictionsFile {
 /// `build/course.rs` writes this list of paths and contents.
 const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/course.rs"));
 
+const HANDOUT_MANIFEST: &str = r#"title = "The lab's handout"
+required.by_hand = ["certificates", "install", "configure", "start", "verify"]
+"#;
+
 static BUILT_IN_FILES: LazyLock<CourseFiles> = LazyLock::new(|| EMBEDDED.iter().copied().collect());
 
-// A test checks that the embedded files parse and keep the rules.
-static BUILT_IN: LazyLock<Course> = LazyLock::new(|| {
-    let course = Course::read(&BUILT_IN_FILES);
-    debug_assert_eq!(course.as_ref().err(), None);
-    course.unwrap_or_else(|_| Course::empty(&BUILT_IN_FILES))
+static BUILT_IN: LazyLock<Course> = LazyLock::new(|| Course::embedded(&BUILT_IN_FILES));
+
+static HANDOUT_FILES: LazyLock<CourseFiles> = LazyLock::new(|| {
+    let shared = EMBEDDED.iter().copied().filter(|(path, _)| *path != files::MANIFEST);
+    shared.chain([(files::MANIFEST, HANDOUT_MANIFEST)]).collect()
 });
+
+static HANDOUT: LazyLock<Course> = LazyLock::new(|| Course::embedded(&HANDOUT_FILES));
 
 impl Default for &'static Course {
     fn default() -> Self {
@@ -73,6 +82,18 @@ impl Default for &'static Course {
 impl Course {
     pub fn built_in() -> &'static Self {
         &BUILT_IN
+    }
+
+    /// For a university's machines: the built-in material, but only the setup by hand is required.
+    pub fn handout() -> &'static Self {
+        &HANDOUT
+    }
+
+    /// A test checks that these files parse, and keep the rules.
+    fn embedded(files: &'static CourseFiles) -> Self {
+        let course = Self::read(files);
+        debug_assert_eq!(course.as_ref().err(), None);
+        course.unwrap_or_else(|_| Self::empty(files))
     }
 
     /// Parses a course, which then lives as long as the program.
@@ -104,6 +125,7 @@ impl Course {
             criteria: None,
             questions: Vec::new(),
             required: Requirements::default(),
+            waived: Vec::new(),
         };
         Self {
             syllabus,
@@ -113,6 +135,16 @@ impl Course {
             predictions: Vec::new(),
             files,
         }
+    }
+
+    /// The syllabus, which requires no exercise that is locked on these machines.
+    pub fn syllabus_on(&self, machines: MachineKind) -> Syllabus {
+        let mut syllabus = self.syllabus.clone();
+        let locked = syllabus.required.exercises.extract_if(.., |required| {
+            self.exercise(&required.name).is_some_and(|exercise| exercise.is_locked_on(machines))
+        });
+        syllabus.waived = locked.collect();
+        syllabus
     }
 
     pub fn exercise(&self, name: &str) -> Option<&Exercise> {

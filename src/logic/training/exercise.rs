@@ -8,7 +8,10 @@ mod scripts;
 use serde::Deserialize;
 
 pub use self::{exam::Exam, placeholders::Placeholders};
-use crate::cluster::{EtcdVersion, MemberName};
+use crate::{
+    cluster::{EtcdVersion, MemberName},
+    logic::machine_kind::MachineKind,
+};
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -92,6 +95,11 @@ pub struct Progress {
 }
 
 impl Exercise {
+    /// Whether it breaks things, and these machines must not be broken.
+    pub fn is_locked_on(&self, machines: MachineKind) -> bool {
+        !self.harmless && !machines.may_break()
+    }
+
     /// The repair that guided mode teaches, if single commands on the broken node are not enough.
     pub fn guided_repair(&self) -> Option<Repair> {
         let lacks_command = self.steps.iter().any(|step| step.command.is_none());

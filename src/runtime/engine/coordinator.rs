@@ -198,7 +198,7 @@ impl Coordinator {
             installs_release: spec.etcd.version.is_some(),
             is_for_kubeadm: spec.used_for.is_some_and(Application::uses_kubeadm),
             student: config.student.clone(),
-            course: config.course.map(|course| Box::new(course.syllabus.clone())),
+            course: config.course.map(|course| Box::new(course.syllabus_on(config.machines))),
             argument: if is_cluster_name { None } else { Some(config.argument.clone()) },
         };
         Entry::new(RunEvent::RunStarted(started), operation)

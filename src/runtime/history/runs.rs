@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use super::run_log_reader::RunLogReader;
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::{Ended, Intent, RunEvent, RunStarted},
+    event::{Ended, RunEvent, RunStarted},
     logic::{record::Record, run_view::RunView},
 };
 
@@ -40,7 +40,7 @@ impl Run {
 
     /// Whether the run removed the cluster.
     pub fn is_reset(&self) -> bool {
-        self.started.intent == Intent::Reset && self.succeeded()
+        self.state.has_reset_cluster()
     }
 
     /// Compares tokens and addresses, because clusters can share a name, and IDs can change.
@@ -120,6 +120,7 @@ pub fn continued_lab(newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::event::Intent;
 
     const SETUP: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
     const CHECK: &str = include_str!("../../../tests/fixtures/screens/agrees.ndjson");

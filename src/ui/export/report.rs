@@ -11,6 +11,7 @@ mod help;
 mod ids;
 pub mod marks;
 mod mistakes;
+pub mod name;
 mod predictions;
 mod required;
 mod result;
@@ -83,11 +84,12 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let mut totals = count_totals(&runs, &work, &exercises, questions.len());
 
     let mut out = render_header(&first.started, &runs, latest, course);
-    if let Some(Syllabus { required, .. }) = course {
+    if let Some(Syllabus { required, waived, .. }) = course {
         let missing = required::missing(required, &work, &exercises);
         totals.missing = missing.len();
         totals.questions_required = required.questions;
         out.push_str(&required::render(&missing));
+        out.push_str(&required::render_waived(waived));
     }
 
     out.push_str(&render_summary(&runs, &work, &effort));
@@ -241,12 +243,13 @@ fn count_totals(
     let right = predictions.iter().filter(|prediction| prediction.is_right() == Some(true));
     let complete = work.procedures.iter().filter(|procedure| procedure.is_complete());
     let done = exercises.iter().filter(|exercise| exercise.is_done());
+    let own_mistakes = mistakes::list(runs).into_iter().filter(|mistake| !mistake.is_in_handout);
 
     Totals {
         steps_by_hand: work.steps.len(),
         procedures_by_hand: complete.count(),
         help_uses: work.help_uses,
-        mistakes: mistakes::are_logged(runs).then(|| mistakes::list(runs).len()),
+        mistakes: mistakes::are_logged(runs).then(|| own_mistakes.count()),
         predictions_right: right.count(),
         predictions_answered: work.predictions.len(),
         predictions_asked: predictions.len(),

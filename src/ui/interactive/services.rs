@@ -132,10 +132,7 @@ impl RunServices {
         let (path, text) = report_file::save_new(&self.log, &blank, |text, earlier| {
             verify::is_same_cluster(text, earlier).then(|| answers::carry_over(text, earlier))
         })?;
-        Ok(SavedReport {
-            path,
-            unanswered: answers::unanswered(&text, None).map(|left| left.len()),
-        })
+        Ok(saved_report(path, &text))
     }
 
     /// Returns the artifact's path, which is empty for certificates.
@@ -176,6 +173,11 @@ impl RunServices {
         let folders = written.iter().filter_map(|path| path.parent());
         Ok(folders.min().unwrap_or(folder).to_owned())
     }
+}
+
+fn saved_report(path: PathBuf, text: &str) -> SavedReport {
+    let unanswered = answers::unanswered(text, None).map(|left| left.len());
+    SavedReport { path, unanswered, lacks_name: report::name::is_missing(text) }
 }
 
 impl Services for RunServices {
@@ -251,6 +253,12 @@ impl Services for RunServices {
             ),
             Job::Connect(client) => {
                 JobResult::Connected(self.connect(client).map_err(JobError::new))
+            }
+            Job::SignReport { path, student } => {
+                let text = report_file::edit(&path, |text| report::name::fill_in(text, &student));
+                JobResult::ReportWritten(
+                    text.map(|text| saved_report(path, &text)).map_err(JobError::new),
+                )
             }
             Job::Report => JobResult::ReportWritten(self.save_report().map_err(JobError::new)),
             // Only the wizard starts these jobs.

@@ -129,7 +129,7 @@ fn open_menu_item(
             });
             Ok(NextAction::Back { is_up: false })
         }
-        MenuItem::NewCluster(path) => run_new_cluster(terminal, &path, login, model),
+        MenuItem::NewCluster(path) => run_new_cluster(terminal, &path, login, course, model),
         MenuItem::Imported(path) => {
             let import_login = services.importer.take_connector().map(|connector| SharedLogin {
                 connector: Arc::new(connector),
@@ -313,9 +313,13 @@ fn run_new_cluster(
     terminal: &mut terminal::Session,
     path: &Path,
     login: &SharedLogin,
+    course: Option<&ChosenCourse>,
     cx: &Context,
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
+    if let Some(chosen) = course.filter(|_| loaded.is_lab) {
+        chosen.assign_to(&loaded)?;
+    }
     let config = run_config(&loaded, Intent::Up)?;
     let origin = (OpenedFrom::Pages, Some(login));
     let answers = screen::replay::wizard::entries(cx);

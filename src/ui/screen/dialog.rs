@@ -3,6 +3,8 @@
 mod choice;
 mod text_input;
 
+use std::path::PathBuf;
+
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
@@ -71,10 +73,10 @@ pub enum DialogKind {
     UndoAll,
     /// A dangerous change that plain output asks about in the same words.
     Confirm(Confirmation),
-    /// Confirms resetting the practice machines.
+    /// Confirms resetting a lab's machines.
     StartOver,
-    /// Asks for the name that new practice machines are built for.
-    Student,
+    /// Asks for the name to put into this report, or else to build new practice machines for.
+    Student { report: Option<PathBuf> },
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
@@ -126,7 +128,7 @@ impl DialogKind {
             | Self::UndoAll
             | Self::Confirm(_)
             | Self::StartOver
-            | Self::Student
+            | Self::Student { .. }
             | Self::Bookmark => &[Choice::Cancel],
         }
     }
@@ -229,8 +231,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: Field::default() }
     }
 
-    pub fn student() -> Self {
-        Self::Input { kind: DialogKind::Student, name: String::new(), input: Field::default() }
+    pub fn student(report: Option<PathBuf>) -> Self {
+        Self::Input {
+            kind: DialogKind::Student { report },
+            name: String::new(),
+            input: Field::default(),
+        }
     }
 
     pub fn takes_text(&self) -> bool {
@@ -336,10 +342,10 @@ impl Dialog {
         };
 
         match self {
-            Self::Input { kind: DialogKind::Student, .. } if is_input_empty => {
+            Self::Input { kind: DialogKind::Student { .. }, .. } if is_input_empty => {
                 "continue without a name"
             }
-            Self::Input { kind: DialogKind::Student, .. } => "continue",
+            Self::Input { kind: DialogKind::Student { .. }, .. } => "continue",
             // An empty label hides the hint.
             _ if is_input_empty => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
@@ -440,7 +446,9 @@ fn submit(model: &mut Model) -> Vec<Effect> {
         Dialog::Input { kind: DialogKind::Bookmark, input, .. } => {
             add_bookmark(model, input.text())
         }
-        Dialog::Input { kind: DialogKind::Student, input, .. } => set_student(model, input),
+        Dialog::Input { kind: DialogKind::Student { report }, input, .. } => {
+            set_student(model, report, input)
+        }
         Dialog::Input { kind, name, input } => confirm_name(model, kind, name, input),
     }
 }
@@ -508,7 +516,7 @@ fn confirm_name(model: &mut Model, kind: DialogKind, name: String, input: Field)
 }
 
 /// Takes the typed name, if there is one. The dialog stays open until it is valid.
-fn set_student(model: &mut Model, input: Field) -> Vec<Effect> {
+fn set_student(model: &mut Model, report: Option<PathBuf>, input: Field) -> Vec<Effect> {
     let typed = input.text();
     if typed.is_empty() {
         model.student = None;
@@ -518,13 +526,18 @@ fn set_student(model: &mut Model, input: Field) -> Vec<Effect> {
         model.notice =
             Some("Use letters, digits, spaces and .,'- for the name; at most 60.".to_owned());
         model.dialogs.push_front(Dialog::Input {
-            kind: DialogKind::Student,
+            kind: DialogKind::Student { report },
             name: String::new(),
             input,
         });
         return Vec::new();
     }
-    forward_answer(model, DialogKind::Student, Choice::Submit)
+
+    match (report, model.student.clone()) {
+        (None, _) => forward_answer(model, DialogKind::Student { report: None }, Choice::Submit),
+        (Some(path), Some(student)) => vec![Effect::Job(Job::SignReport { path, student })],
+        (Some(_), None) => Vec::new(),
+    }
 }
 
 /// Saves a bookmark in the log, where it becomes a chapter of the replay.

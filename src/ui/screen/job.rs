@@ -29,6 +29,7 @@ use crate::{
         machine_list::Machine,
         script::Script,
         status::Status,
+        student::Student,
         survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
     },
     runtime::{
@@ -115,6 +116,8 @@ pub enum Job {
     Connect(Client),
     /// Write a report of this run; responds with [`JobResult::ReportWritten`].
     Report,
+    /// Put the name into a saved report; responds with [`JobResult::ReportWritten`].
+    SignReport { path: PathBuf, student: Student },
 }
 
 /// An update from a job that is still running.

@@ -57,7 +57,10 @@ pub(crate) fn fits(cx: &Context, message: &str) -> bool {
 /// The status line below a dialog.
 fn dialog_status(dialog: &Dialog) -> &'static str {
     match dialog {
-        Dialog::Input { kind: DialogKind::Student, .. } => {
+        Dialog::Input { kind: DialogKind::Student { report: Some(_) }, .. } => {
+            "The report is saved. Enter adds your name to it."
+        }
+        Dialog::Input { kind: DialogKind::Student { report: None }, .. } => {
             "The name goes into your run logs and your report. You can leave it empty."
         }
         Dialog::Choose { kind: DialogKind::Stop, .. } => "Still running. Ctrl-C stops it.",

@@ -58,7 +58,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::Edit(_) | Job::FindMembers(_) => "edit",
         Job::ReadFirewalls => "firewalls",
         Job::ListConnections | Job::CheckApplications | Job::Connect(_) => "connect",
-        Job::Report => "report",
+        Job::Report | Job::SignReport { .. } => "report",
     };
     name.to_owned()
 }

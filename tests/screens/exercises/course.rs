@@ -14,7 +14,8 @@ fn the_list_leads_from_the_setup_to_the_report() {
     lab.press(&[KeyCode::End]);
     let effects = update(&mut lab.model, Msg::Key(Enter.into()));
     assert!(matches!(effects[..], [Effect::Job(Job::Report)]));
-    let saved = SavedReport { path: "/home/ada/report.md".into(), unanswered: Some(7) };
+    let saved =
+        SavedReport { path: "/home/ada/report.md".into(), unanswered: Some(7), lacks_name: false };
     lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
     assert_snapshot!("course-report", lab.text());
     lab.press(&[Char('w')]);

@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::{cluster_list::Folder, known_clusters::ClusterSummary},
     cluster::Release,
-    logic::survey::Facts,
+    logic::{machine_kind::MachineKind, survey::Facts},
     runtime::{
         practice::{Check, Verdict},
         ssh::connect::{AuthMethod, RootAccess},
@@ -47,22 +47,29 @@ pub(crate) fn welcome() -> Model {
         remedy: way_out.to_owned(),
     };
     update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
-    for (name, practice, verdict, says, when, unfinished) in [
-        ("icc-etcd", false, Verdict::Wrong, "certificates are not valid now", "21 May", false),
+    for (name, machines, verdict, says, when, unfinished) in [
+        (
+            "icc-etcd",
+            MachineKind::Live,
+            Verdict::Wrong,
+            "certificates are not valid now",
+            "21 May",
+            false,
+        ),
         (
             "practice",
-            true,
+            MachineKind::Practice,
             Verdict::Look,
             "stopped in Install, 3 of 5 done",
             "yesterday 16:40",
             true,
         ),
-        ("old", false, Verdict::Ok, "5 of 5 up", "3 Mar 2025", false),
+        ("old", MachineKind::Live, Verdict::Ok, "5 of 5 up", "3 Mar 2025", false),
     ] {
         let known = ClusterSummary {
             is_switched_off: false,
             name: name.parse().expect("a name"),
-            practice,
+            machines,
             verdict: Some(verdict),
             summary: says.to_owned(),
             time_label: when.to_owned(),

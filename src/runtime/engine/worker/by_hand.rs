@@ -6,12 +6,9 @@ use crate::{
     logic::{
         diagnose,
         findings::Diagnosis,
-        record::{
-            Detail, Entry,
-            mistake::{Mistake, Work},
-        },
+        record::{Detail, Entry},
         script::{Task, task::probe_passed},
-        training::{feedback::Feedback, manual},
+        training::{feedback::Feedback, handout, manual},
     },
     runtime::{
         engine::{exec::output_lines, job::JobResult},
@@ -56,7 +53,7 @@ impl Worker {
                 first_open = Some(task.id.clone());
             }
             let probe_output = output_lines(answer);
-            self.report_manual_task(step, task, passed, &probe_output);
+            self.report_manual_task(task, passed, &probe_output);
             output.extend(probe_output);
         }
 
@@ -66,7 +63,7 @@ impl Worker {
     }
 
     /// Reports a probe's result, if it has changed since the last check.
-    fn report_manual_task(&mut self, step: Step, task: &Task, passed: bool, output: &[String]) {
+    fn report_manual_task(&mut self, task: &Task, passed: bool, output: &[String]) {
         let earlier_mistakes = Feedback(self.last_probe.output(&task.id)).mistakes();
         if !self.last_probe.update_task(&task.id, passed, output) {
             return;
@@ -80,11 +77,9 @@ impl Worker {
             says: output.to_vec(),
         });
 
-        // One edit is one mistake, however many lines it gets wrong.
-        let mut reasons = Feedback(output).mistakes().into_iter();
-        if let Some(reason) = reasons.find(|reason| !earlier_mistakes.contains(reason)) {
-            let work = Work::Step { step, task: Some(task.id.name.clone()) };
-            self.emit(Mistake { node: node.clone(), work, reason });
+        for mistake in handout::probed_mistakes(node, &task.id, Feedback(output), &earlier_mistakes)
+        {
+            self.emit(mistake);
         }
     }
 
@@ -105,8 +100,7 @@ impl Worker {
         // In the other steps, the probes themselves tell a mistake from a task that is still open.
         if step == Step::Start {
             for found in mistakes.iter().flatten().filter(|found| found.is_blocker()) {
-                let work = Work::Step { step, task: None };
-                self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
+                self.emit(handout::diagnosed_mistake(&node, step, found));
             }
         }
 

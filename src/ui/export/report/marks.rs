@@ -70,6 +70,9 @@ pub struct Row {
     /// The folder that has only this student's files; for Moodle, its name and ID.
     pub folder: Option<String>,
     pub name_in_report: Option<String>,
+    /// The required exercises that were locked on the student's machines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waived: Option<String>,
     #[serde(skip)]
     fingerprint: Option<String>,
     /// How many other files share this row.
@@ -128,7 +131,9 @@ impl Row {
         };
         let mut row = Self::from_verdict(file, report, &verdict);
 
-        let syllabus = course.unwrap_or(&Course::built_in().syllabus);
+        let handout = &Course::handout().syllabus;
+        let handout = follows(&verdict.stated_work, handout).then_some(handout);
+        let syllabus = course.or(handout).unwrap_or(&Course::built_in().syllabus);
         let is_followed = follows(&verdict.stated_work, syllabus);
         row.other_course = row.verified && course.is_some() && !is_followed;
 
@@ -186,6 +191,7 @@ impl Row {
             summary: text(&stated.summary),
             missing: stated.missing.as_deref().map(|missing| texts(missing, MAX_ITEMS)),
             unanswered: answers::unanswered(report, stated.totals.map(|totals| totals.questions)),
+            waived: text(&stated.waived),
             course: text(&stated.course),
             course_version: text(&stated.course_version),
             cluster_id: Some(verdict.cluster),

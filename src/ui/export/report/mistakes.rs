@@ -1,5 +1,7 @@
 //! The report's section on the mistakes that the checks caught in work by hand.
 
+use itertools::Itertools;
+
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{
     base::sanitize,
@@ -30,13 +32,38 @@ pub(super) fn are_logged(runs: &[Run]) -> bool {
     })
 }
 
-/// Renders nothing if there were none.
+/// Renders the student's mistakes, and then the handout's. An empty section is left out.
 pub(super) fn render(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> String {
+    let (in_handout, own): (Vec<&Mistake>, Vec<&Mistake>) =
+        mistakes.iter().copied().partition(|mistake| mistake.is_in_handout);
+    render_own(&own, exercises) + &render_handouts(&in_handout)
+}
+
+/// Every node has the same ones, so a task is listed only for its first node.
+fn render_handouts(mistakes: &[&Mistake]) -> String {
+    let Some(first) = mistakes.first() else { return String::new() };
+    let first_node =
+        |work: &Work| &mistakes.iter().find(|mistake| mistake.work == *work).unwrap_or(first).node;
+    let rows = mistakes.iter().filter_map(|Mistake { node, work, reason, .. }| {
+        let Work::Step { step, task } = work else { return None };
+        let reason = escape_markdown(&sanitize::truncated_line(reason, MAX_REASON_CHARS));
+        (task.is_none() || node == first_node(work)).then(|| row([step.title(), &reason]))
+    });
+
+    format!(
+        "## Mistakes in the handout\n\nThese come from typing the handout as it is written, and \
+         do not count.\n\n{}{}\n",
+        table_header(&["in", "mistake"]),
+        rows.unique().join("")
+    )
+}
+
+fn render_own(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> String {
     if mistakes.is_empty() {
         return String::new();
     }
     let mut out = format!("## Mistakes caught\n\n{}", table_header(&["node", "in", "mistake"]));
-    for Mistake { node, work, reason } in mistakes {
+    for Mistake { node, work, reason, .. } in mistakes {
         let place = match work {
             Work::Step { step, .. } => step.title().to_owned(),
             Work::Exercise { name, step } => {

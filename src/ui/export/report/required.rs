@@ -3,12 +3,17 @@
 use super::super::markdown::{escape_markdown, row};
 use crate::{
     event::words::count,
-    logic::{record::syllabus::Requirements, run_view::lab_work::LabWork},
+    logic::{
+        record::syllabus::{RequiredExercise, Requirements},
+        run_view::lab_work::LabWork,
+    },
     runtime::history::exercises::ExerciseRecord,
 };
 
 /// Begins the row of the requirements that are not met, which marking reads.
 pub(super) const MISSING_ROW: &str = "missing";
+/// Begins the row of the exercises that the course would require on other machines.
+pub(super) const WAIVED_ROW: &str = "not possible on these machines";
 
 pub(super) const SEPARATOR: &str = "; ";
 
@@ -28,6 +33,14 @@ pub(super) fn missing(
     };
     let open = required.exercises.iter().filter(|wanted| !is_done(&wanted.name));
     steps.chain(predictions).chain(open.map(|wanted| wanted.title.replace(';', ","))).collect()
+}
+
+pub(super) fn render_waived(waived: &[RequiredExercise]) -> String {
+    if waived.is_empty() {
+        return String::new();
+    }
+    let titles: Vec<_> = waived.iter().map(|exercise| exercise.title.as_str()).collect();
+    row([WAIVED_ROW, &escape_markdown(&titles.join(SEPARATOR))])
 }
 
 /// A row for the table at the top, if anything is missing.

@@ -4,8 +4,8 @@ use itertools::Itertools;
 
 use super::{
     cells::cells,
-    checksums::BLANK_ROW,
-    required::{MISSING_ROW, SEPARATOR},
+    checksums::{self, BLANK_ROW},
+    required::{MISSING_ROW, SEPARATOR, WAIVED_ROW},
     totals::Totals,
 };
 
@@ -31,11 +31,19 @@ pub struct StatedWork {
     pub totals: Option<Totals>,
     /// The requirements that are not met.
     pub missing: Option<Vec<String>>,
+    /// The required exercises that were locked on the student's machines.
+    pub waived: Option<String>,
     /// The summary in the report's own words, for a report without totals.
     pub summary: Option<String>,
 }
 
 impl StatedWork {
+    /// Reads a report without verifying its IDs.
+    pub fn of(report: &str) -> Self {
+        let comparison = checksums::compare(report);
+        Self::read(report, comparison.as_ref().map(|comparison| comparison.intact.as_slice()))
+    }
+
     /// `intact` has the lines that match their checksums, if the report has checksums.
     pub(super) fn read(report: &str, intact: Option<&[&str]>) -> Self {
         let intact = intact.unwrap_or_default();
@@ -66,6 +74,7 @@ impl StatedWork {
             fingerprint: anywhere(FINGERPRINT_ROW),
             totals,
             missing: is_listed.then_some(missing),
+            waived: values(WAIVED_ROW).next(),
             summary,
         }
     }

@@ -19,7 +19,7 @@ use self::{
 use crate::{
     app::report_file::SavedReport,
     event::{Step, words::count},
-    logic::findings::FixKind,
+    logic::{findings::FixKind, machine_kind::MachineKind},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
@@ -473,13 +473,18 @@ pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, JobError>) -> 
     }
 }
 
-/// Shows the report's path, or the error.
+/// Shows the report's path, or the error. Asks for the student's name, if the report lacks it.
 pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, JobError>) {
     cx.live.report = result.as_ref().ok().map(|saved| saved.path.clone());
     cx.notice = Some(match result {
-        Ok(SavedReport { path, unanswered }) => {
+        Ok(SavedReport { path, unanswered, lacks_name }) => {
+            // Practice machines have asked before they were built.
+            if lacks_name && matches!(cx.machines(), MachineKind::Lab | MachineKind::Disposable) {
+                cx.dialogs.push_back(Dialog::student(Some(path.clone())));
+            }
+
             let to_do = match unanswered {
-                Some(left) if left > 0 && cx.is_lab() => {
+                Some(left) if left > 0 && cx.is_lab() && cx.course.syllabus.required.questions => {
                     format!("{} to answer. ", count(left, "question"))
                 }
                 _ => String::new(),

@@ -103,9 +103,6 @@ fn idle_status(entry: Entry, cx: &Context) -> String {
     let line = match entry.section() {
         Section::Setup if entry.is_done(cx) => "This part is done.",
         Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
-        Section::Setup if !cx.machines().may_break() => {
-            return format!("To start over: quorate reset {} --packages", cx.cluster_arg());
-        }
         Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
         Section::Tutorials if entry == Entry::Drill => "A stopped member restarts by itself.",
         Section::Tutorials => "You work in a shell, and quorate checks each step.",
@@ -257,6 +254,9 @@ impl Page for Exercises {
             "",
             "Press h for a hint, and again for the command or the answer. The report lists each \
              exercise, and the help that you used.",
+            "",
+            "Exercises that break a cluster are never required on a university's machines. They \
+             run on this computer: quorate practice",
             "",
             "Your progress stays until you start over, or delete the machines.",
         ];

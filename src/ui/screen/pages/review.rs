@@ -97,7 +97,9 @@ impl Review {
             }
         } else {
             actions.extend([ReviewAction::RunAll, ReviewAction::Guided]);
-            if cx.can_save_plan() && !self.is_short(cx) {
+            // A student has no maintenance window to save a setup for.
+            let is_lab_setup = cx.is_lab() && setup::is_first(cx);
+            if cx.can_save_plan() && !self.is_short(cx) && !is_lab_setup {
                 actions.push(ReviewAction::Save);
             }
         }

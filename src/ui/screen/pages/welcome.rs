@@ -258,7 +258,7 @@ impl Page for Welcome {
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
         match choice {
             Choice::Install if !self.has_token && !self.has_machines() => {
-                cx.dialogs.push_front(Dialog::student());
+                cx.dialogs.push_front(Dialog::student(None));
                 Vec::new()
             }
             Choice::Install | Choice::Submit => start_practice(cx),

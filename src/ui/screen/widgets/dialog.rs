@@ -119,14 +119,18 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
             ("Break something", vec!["Then find out what is wrong, and repair it.".to_owned()])
         }
         DialogKind::Remedy { node, remedy } => remedy_text(node, remedy),
-        DialogKind::Student => student_text(),
+        DialogKind::Student { report: None } => student_text(),
+        DialogKind::Student { report: Some(_) } => (
+            "Your name",
+            vec!["Type your name, so that your teacher knows whose report this is.".to_owned()],
+        ),
         DialogKind::Bookmark => (
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
         ),
         DialogKind::UndoAll => reset_text(model, name),
         DialogKind::Confirm(asked) => confirmation_text(model, *asked, name),
-        DialogKind::StartOver => start_over_text(name),
+        DialogKind::StartOver => start_over_text(model, name),
         DialogKind::LoseQuorum { .. } => lose_quorum_text(name),
     }
 }
@@ -173,21 +177,25 @@ fn move_aside_text(file: &str) -> (&'static str, Vec<String>) {
     ("There is already a cluster file", paragraphs)
 }
 
-fn start_over_text(name: &str) -> (&'static str, Vec<String>) {
+fn start_over_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
     let effect = "This removes etcd from all machines, and renames its data, settings and \
                   certificates. A new report begins, so save this one first.";
-    ("Start the lab over?", vec![effect.to_owned(), instruction(name)])
+    ("Start the lab over?", reset_paragraphs(model, effect, name))
 }
 
 fn reset_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
     let effect = "This stops etcd on all machines, and renames its data, settings and certificates. \
                   The packages stay. You then return to the review.";
+    ("Undo everything?", reset_paragraphs(model, effect, name))
+}
+
+fn reset_paragraphs(model: &Model, effect: &str, name: &str) -> Vec<String> {
     let clients = applications::statuses(model).iter().map(|status| &status.client);
 
     let mut paragraphs = vec![effect.to_owned()];
     paragraphs.extend(reset_warning_for(clients));
     paragraphs.push(instruction(name));
-    ("Undo everything?", paragraphs)
+    paragraphs
 }
 
 fn install_text(packages: &str, replaces_sample: bool) -> (&'static str, Vec<String>) {

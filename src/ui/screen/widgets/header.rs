@@ -52,6 +52,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
             Span::styled("READ-ONLY", theme.strong)
         }
         RunMode::Live if wizard::is_open(model) => Span::default(),
+        RunMode::Live if model.is_lab() => theme.muted("lab"),
         RunMode::Live => Span::styled("LIVE", theme.strong),
         // The cluster's default name already shows that these are practice machines.
         RunMode::Disposable | RunMode::Practice if name == "practice" => Span::default(),

@@ -79,6 +79,7 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
         ("other_course", Some(yes_or_no(row.other_course))),
         ("folder", text(&row.folder)),
         ("name_in_report", text(&row.name_in_report)),
+        ("waived", text(&row.waived)),
     ]
 }
 

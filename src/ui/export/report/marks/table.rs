@@ -6,7 +6,7 @@ use itertools::Itertools;
 use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
-use super::{Relation, Row};
+use super::{super::required::WAIVED_ROW, Relation, Row, SkippedCheck};
 use crate::{base::columns::Columns, event::words::count};
 
 const COLUMNS: [&str; 9] = [
@@ -22,6 +22,8 @@ const COLUMNS: [&str; 9] = [
 ];
 const LIMITS: &str =
     "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.";
+const SHARED_TOKENS: &str =
+    "? Not checked: whose clusters these are. No token is derived from a name.";
 const UNKNOWN: &str = "?";
 /// A longer name shifts only its own row.
 const MAX_COLUMN_WIDTH: usize = 30;
@@ -32,6 +34,9 @@ pub fn table(rows: &[Row], max_width: usize) -> String {
     out.push_str(&paragraph("", &conclusion(rows), max_width));
     if let Ok(name) = courses(rows).iter().exactly_one() {
         out.push_str(&paragraph("", &format!("Course: {name}."), max_width));
+    }
+    if has_only_shared_tokens(rows) {
+        out.push_str(&paragraph("", SHARED_TOKENS, max_width));
     }
     out.push_str(&paragraph("", LIMITS, max_width));
     out
@@ -49,11 +54,17 @@ pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
     let shown = COLUMNS.len() - usize::from(!fits);
 
     let has_several_courses = courses(rows).len() > 1;
+    let is_token_shared = has_only_shared_tokens(rows);
     let mut out = columns.format(&COLUMNS[..shown]) + "\n";
     for (row, cells) in rows.iter().zip(&cells) {
         let _ = writeln!(out, "{}", columns.format(&cells[..shown]));
 
         let mut remarks = remarks(row);
+        let is_said_below = is_token_shared && row.not_checked == [SkippedCheck::Name];
+        if !is_said_below && !row.not_checked.is_empty() {
+            remarks.push(format!("not checked: {}", row.describe_unchecked().join(", and ")));
+        }
+        remarks.extend(row.summary.clone());
         if !fits {
             remarks.insert(0, format!("file: {}", row.file));
         }
@@ -67,6 +78,12 @@ pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
         }
     }
     out + "\n"
+}
+
+/// Whether no report's token has a name in it, as on a university's machines.
+fn has_only_shared_tokens(rows: &[Row]) -> bool {
+    rows.iter().all(|row| !row.has_own_token)
+        && rows.iter().any(|row| row.not_checked.contains(&SkippedCheck::Name))
 }
 
 /// Wraps only at spaces, so that a path can be copied.
@@ -120,8 +137,7 @@ fn remarks(row: &Row) -> Vec<String> {
         |label: &str, text: String| (!text.is_empty()).then(|| format!("{label}: {text}"));
     let mut remarks = row.doubts();
     remarks.extend(row.missing.as_ref().and_then(|missing| labeled("missing", missing.join("; "))));
-    remarks.extend(labeled("not checked", row.describe_unchecked().join(", and ")));
-    remarks.extend(row.summary.clone());
+    remarks.extend(row.waived.clone().and_then(|waived| labeled(WAIVED_ROW, waived)));
     remarks
 }
 

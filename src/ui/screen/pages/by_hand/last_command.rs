@@ -8,14 +8,12 @@ use crate::{
             Diagnosis, Tag,
             shell::{Correction, Prerequisite, ShellContext},
         },
-        record::{
-            Entry,
-            mistake::{Mistake, Work},
-        },
+        record::Entry,
         script::{
             layout::{CA, CERT, KEY},
             task_name,
         },
+        training::handout,
     },
     ui::screen::{Context, Effect, RunCommand, live::repair_shell},
 };
@@ -65,8 +63,7 @@ impl ByHand {
         if let (Some(node), Some(step)) = (self.node.clone(), self.step)
             && !found.has_tag(Tag::Symptom)
         {
-            let work = Work::Step { step, task: None };
-            entries.push(Mistake { node, work, reason: found.local_headline() }.into());
+            entries.push(handout::diagnosed_mistake(&node, step, found).into());
         }
         Effect::Send(RunCommand::Record(entries))
     }

@@ -45,7 +45,7 @@ pub enum ClusterAction {
     /// Show the charts, and all that a small page leaves out.
     Vitals,
     Leave,
-    /// Reset the practice machines, to do every step again.
+    /// Reset a lab's machines, to do every step again.
     StartOver,
 }
 
@@ -98,9 +98,10 @@ impl ClusterAction {
             Self::Log => return format!("Follow etcd's journal on {node}."),
             Self::Drill => "Stop the leader while a client writes, and watch the election.",
             Self::Exercises => "See the whole course: what you have done, and what comes next.",
-            Self::Report if cx.is_lab() && !cx.course.syllabus.questions.is_empty() => {
+            Self::Report if cx.is_lab() && cx.course.syllabus.required.questions => {
                 "Save your report as Markdown. The file has questions for you to answer."
             }
+            Self::Report if cx.is_lab() => "Save your report as Markdown, to hand it in.",
             Self::Report => "Save a report of this run as Markdown.",
             Self::InjectFault => {
                 "Cause a fault on the practice machines, then find it and repair it."
@@ -114,7 +115,7 @@ impl ClusterAction {
             Self::CheckAgain => "Check everything on every machine. Nothing is changed.",
             Self::Vitals => "See latency and writes over time, and each member's version and size.",
             Self::Leave => "Close quorate. Nothing changes on the machines.",
-            Self::StartOver => "Reset the practice machines, to do every step again.",
+            Self::StartOver => "Remove etcd from the machines, to do every step again.",
         };
         sentence.to_owned()
     }
@@ -188,7 +189,7 @@ fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (can.archive && !cx.is_lab(), Action::Report),
         (!cx.is_lab() && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
-        (may_break && can.rerun, Action::StartOver),
+        (cx.is_lab() && can.rerun, Action::StartOver),
         (true, Action::Leave),
     ];
 

@@ -2,7 +2,7 @@
 
 use crate::{
     event::Step,
-    logic::training::exercise::Exercise,
+    logic::training::{course::Course, exercise::Exercise},
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         Context,
@@ -44,6 +44,10 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
     }
     entries.push(Entry::Report);
 
+    // Without a course, nobody has asked for the locked exercises.
+    if cx.course.syllabus.digest == Course::handout().syllabus.digest {
+        entries.retain(|entry| !entry.needs_disposable(cx));
+    }
     entries.sort_by_key(|entry| entry.section());
     entries
 }
@@ -82,7 +86,7 @@ impl Entry {
 
     /// Whether this exercise breaks things, and these machines must not be broken.
     pub(super) fn needs_disposable(self, cx: &Context) -> bool {
-        !cx.machines().may_break() && self.exercise().is_some_and(|exercise| !exercise.harmless)
+        self.exercise().is_some_and(|exercise| exercise.is_locked_on(cx.machines()))
     }
 
     pub(super) fn section(self) -> Section {
@@ -114,6 +118,7 @@ impl Entry {
             Self::Predictions => required.predictions > 0,
             Self::Exercise(exercise) => {
                 required.exercises.iter().any(|listed| listed.name == exercise.name)
+                    && !self.needs_disposable(cx)
             }
             Self::Report => required.questions,
             Self::Drill | Self::Surprise => false,

@@ -197,9 +197,11 @@ fn state(
     }
     if entry.is_required(cx) {
         notes.push(requirement_note(entry, cx));
+    } else if is_next && entry != Entry::Report {
+        notes.push("optional".to_owned());
     }
     if entry.needs_disposable(cx) {
-        notes.push("needs disposable".to_owned());
+        notes.push("not on these machines".to_owned());
     }
 
     let style = if is_next { theme.busy } else { theme.plain };
@@ -258,8 +260,8 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
 
     let text = match entry {
         Entry::Setup(_) => {
-            "One step of the setup. In guided mode, you can do it by hand on one node, and let \
-             quorate do the others."
+            "One step of the setup. It counts once you have done it by hand on one node. The report \
+             shows who did it on each node."
         }
         Entry::Predictions if page.reason.is_some() || !entry.is_done(cx) => {
             let open = missing_predictions::describe(cx);
@@ -280,9 +282,9 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
             &exercise.conclusion
         }
         Entry::Exercise(_) if entry.needs_disposable(cx) => {
-            "This exercise can take members down, or destroy their data. If these machines may be \
-             broken, add `disposable = true` as the first line of cluster.toml, and open the \
-             cluster again. Your progress stays."
+            "This exercise can take members down, or destroy their data, so it is not required \
+             here. If your teacher allows that on these machines, add `disposable = true` as the \
+             first line of cluster.toml. Your progress stays."
         }
         Entry::Exercise(exercise) => &exercise.summary,
         Entry::Surprise => "One of these faults, on any member. You are not told which.",
@@ -296,7 +298,11 @@ fn describe_report(cx: &Context, width: usize) -> Vec<Line<'static>> {
     let intro = saved.as_deref().unwrap_or("Save a record of your work, as a Markdown file.");
     let mut rows = text::wrap_code(intro, width);
     if !cx.course.syllabus.questions.is_empty() {
-        let questions = "The file has questions for you. Answer them in an editor, and then hand it in. Press w to read them now.";
+        let questions = if cx.course.syllabus.required.questions {
+            "The file has questions for you. Answer them in an editor, and then hand it in. Press w to read them now."
+        } else {
+            "The file ends with optional questions. Press w to read them now."
+        };
         rows.extend(text::wrap(questions, width, "", ""));
     }
     rows.into_iter().map(Line::from).collect()

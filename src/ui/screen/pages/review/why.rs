@@ -40,7 +40,7 @@ pub(super) fn paragraphs(page: &Review, cx: &Context) -> Vec<String> {
         lines.extend(kubernetes::refusal(cx.version()));
     }
 
-    if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
+    if page.actions(cx).contains(&ReviewAction::Save) {
         lines.extend(saving_help(cx));
     } else if unchecked.is_empty() {
         lines.push(

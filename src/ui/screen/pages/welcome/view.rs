@@ -10,7 +10,7 @@ use crate::{
     base::sanitize,
     cluster::fault_tolerance,
     event::words::{capitalize, number},
-    logic::script::quote,
+    logic::{machine_kind::MachineKind, script::quote},
     pki::Verdict,
     runtime::practice::Check,
     ui::screen::{
@@ -220,7 +220,11 @@ fn cluster_spans(
     width: usize,
     theme: &Theme,
 ) -> Vec<Span<'static>> {
-    let mode = if known.practice { "PRACTICE" } else { "LIVE" };
+    let mode = match known.machines {
+        MachineKind::Live => "LIVE",
+        MachineKind::Lab => "LAB",
+        MachineKind::Disposable | MachineKind::Practice => "PRACTICE",
+    };
     let (name_width, available) = cluster_columns(page, width);
     let name = text::fit_end(known.name.as_str(), name_width - 1);
     let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));

@@ -1,0 +1,142 @@
+//! Tells the handout's own mistakes from the student's. Everyone who types the handout as it is
+//! written makes them, so a report does not count them.
+
+use itertools::Itertools;
+
+use super::feedback::{Feedback, WrongSetting};
+use crate::{
+    cluster::MemberName,
+    event::{Step, TaskId},
+    logic::{
+        findings::{Diagnosis, FindingId, Key},
+        record::mistake::{Mistake, Work},
+        script::task_name,
+    },
+};
+
+const TOKEN: &str = "etcd-cluster-0";
+/// The fourth lacks the colon before its port.
+const MEMBERS: [&str; 5] = [
+    "icc-etcd-1=https://141.22.30.32:2380",
+    "icc-etcd-2=https://141.22.30.33:2380",
+    "icc-etcd-3=https://141.22.30.34:2380",
+    "icc-etcd-4=https://141.22.30.352380",
+    "icc-etcd-5=https://141.22.30.36:2380",
+];
+
+/// The mistake that the shell's output or etcd's journal shows.
+pub fn diagnosed_mistake(node: &MemberName, step: Step, found: &Diagnosis) -> Mistake {
+    let ids = [
+        FindingId::PackageLists,
+        FindingId::PackageSplit,
+        FindingId::FacterMissing,
+        FindingId::KeyNotReadable,
+        FindingId::StartedTooEarly,
+        FindingId::RunsWithOlderSettings,
+        FindingId::EtcdctlOldFlags,
+    ];
+    // The other variants of these findings are the student's.
+    let keys: [Key; 4] = [
+        Key::NEEDS_ROOT_APT,
+        Key::TEMPLATE_NOT_FILLED_PUPPET,
+        Key::ETCDCTL_FILE_MISSING_RENAMED,
+        Key::ENDPOINT_NOT_A_MEMBER,
+    ];
+
+    Mistake {
+        node: node.clone(),
+        work: Work::Step { step, task: None },
+        reason: found.local_headline(),
+        is_in_handout: ids.into_iter().any(|id| found.id() == id)
+            || keys.into_iter().any(|key| found.key == key.as_str()),
+    }
+}
+
+/// The mistakes that a task's probe shows, apart from the `earlier` ones. However many lines an
+/// edit gets wrong, it is at most one mistake of the student's, and one of the handout's.
+pub fn probed_mistakes(
+    node: &MemberName,
+    task: &TaskId,
+    feedback: Feedback<'_>,
+    earlier: &[String],
+) -> Vec<Mistake> {
+    // These two probes complain only about the etcd that the package has started.
+    let is_about_package = matches!(
+        (task.step, task.name.as_str()),
+        (Step::Install, task_name::HOLD_BACK) | (Step::Start, task_name::STARTED)
+    );
+    let settings = feedback.wrong_settings();
+
+    // The reasons are in the order of the settings.
+    let mistakes = feedback.mistakes().into_iter().enumerate().map(|(index, reason)| Mistake {
+        node: node.clone(),
+        work: Work::Step { step: task.step, task: Some(task.name.clone()) },
+        reason,
+        is_in_handout: is_about_package || settings.get(index).is_some_and(is_copied),
+    });
+    let new = mistakes.filter(|mistake| !earlier.contains(&mistake.reason));
+    new.unique_by(|mistake| mistake.is_in_handout).collect()
+}
+
+/// Whether the handout has this wrong value.
+fn is_copied(setting: &WrongSetting<'_>) -> bool {
+    let Some((actual, expected)) = setting.actual.zip(setting.expected) else { return false };
+    let is_expected = |member: &str| expected.split(',').any(|other| other == member);
+    // A student who fills in their own addresses can keep the typo.
+    let has_typo = |member: &str| {
+        let start = member.strip_suffix("2380").filter(|start| start.starts_with("icc-etcd-4="));
+        start.is_some_and(|start| is_expected(&format!("{start}:2380")))
+    };
+
+    match setting.key {
+        "ETCD_INITIAL_CLUSTER_TOKEN" => actual == TOKEN,
+        "ETCD_INITIAL_CLUSTER" => {
+            let wrong: Vec<_> = actual.split(',').filter(|member| !is_expected(member)).collect();
+            !wrong.is_empty()
+                && wrong.into_iter().all(|member| MEMBERS.contains(&member) || has_typo(member))
+        }
+        _ => actual.contains("<%="),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Whether each mistake is the handout's. A setting is its key, its value and the right value.
+    fn blame(settings: &[(&str, &str, &str)]) -> Vec<bool> {
+        let mut output = vec!["the file has wrong lines".to_owned()];
+        for (key, actual, expected) in settings {
+            output.push(format!("is: ETCD_{key}={actual}"));
+            output.push(format!("should be: ETCD_{key}={expected}"));
+        }
+        output.push("[mistake]".to_owned());
+
+        let task = TaskId::new(Step::Configure, task_name::SETTINGS);
+        let mistakes = probed_mistakes(&"n1".parse().unwrap(), &task, Feedback(&output), &[]);
+        mistakes.iter().map(|mistake| mistake.is_in_handout).collect()
+    }
+
+    #[test]
+    fn a_students_typo_counts_even_among_the_handouts_tags() {
+        let tag = |key| (key, "https://<%=  %>:2380", "https://a:2380");
+        let tags = [tag("LISTEN_PEER_URLS"), tag("INITIAL_ADVERTISE_PEER_URLS")];
+        assert_eq!(blame(&tags), [true]);
+        assert_eq!(blame(&[tags[0], ("NAME", "n2", "n1"), tags[1]]), [true, false]);
+    }
+
+    #[test]
+    fn only_the_fourth_members_colon_is_missing_in_the_handout() {
+        let expected = "icc-etcd-3=https://c:2380,icc-etcd-4=https://d:2380";
+        for (actual, is_in_handout) in [
+            (MEMBERS.join(","), true),
+            (expected.replace("d:", "d"), true),
+            (expected.replace("c:", "c"), false),
+            (expected.replace("d:", "e:"), false),
+            ("icc-etcd-3=https://c:2380".to_owned(), false),
+        ] {
+            let blamed = blame(&[("INITIAL_CLUSTER", &actual, expected)]);
+            assert_eq!(blamed, [is_in_handout], "{actual}");
+        }
+    }
+}
