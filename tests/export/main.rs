@@ -315,7 +315,7 @@ fn a_report_tells_the_hints_and_the_drill() {
         " | a hint |",
         " | the full command |",
         // The log has 10 s between the step's start and its end, of which quorate's checks took 0.4.
-        "**by hand, done, 10.0 s**",
+        "**by you, done, 10.0 s**",
     ] {
         assert!(report.contains(words), "{words} in\n{report}");
     }
@@ -422,6 +422,6 @@ fn the_report_keeps_the_work_of_earlier_days() {
     {
         let report = report(query);
         assert!(report.contains(&format!("| runs | {runs}, ")), "{query}: {report}");
-        assert_eq!(report.contains("by hand, done"), by_hand, "{query}: {report}");
+        assert_eq!(report.contains("by you, done"), by_hand, "{query}: {report}");
     }
 }

@@ -39,7 +39,7 @@ fn an_edit_is_noticed_and_located() {
         format!("{from}{}", rest.split_once(to).expect("the end").0)
     };
     for (from, to, sentence) in [
-        ("by quorate, done", "by hand, done", "\"Who did what\" was edited"),
+        ("by quorate, done", "by you, done", "\"Who did what\" was edited"),
         ("10.0 s", "1.00 s", "\"Who did what\" was edited"),
         ("the full command", "a hint", "\"Help used\" was edited"),
         ("Ada Lovelace", "Bob", "The token is not that of Bob"),

@@ -299,7 +299,7 @@ fn a_new_report_from_the_old_logs_has_the_facts_of_the_stored_one() {
         for row in [
             &["student", STUDENT][..],
             &["1 step, in 4.7 s", "4 right, 1 wrong"],
-            &["icc-etcd-1", "by hand, done, 4.7 s"],
+            &["icc-etcd-1", "by you, done, 4.7 s"],
             &["Will etcd be running once it is installed?", "systemd calls it inactive", "wrong"],
             &["icc-etcd-1", "Copy ca.pem", "typed with F3"],
             &["Store and watch a key", "1 hint, 1 command", "by hand, after 11.8 s"],

@@ -170,7 +170,7 @@ fn assert_report_lists_the_work(lab: &Lab, state: &Path) {
     let file = files(state, "md").pop().expect("a report");
     let report = fs::read_to_string(&file).expect("a report");
     let row = |text: &str| report.lines().find(|line| line.contains(text)).unwrap_or_default();
-    assert_eq!(row("| icc-etcd-1 | by ").matches("by hand").count(), 5, "{report}");
+    assert_eq!(row("| icc-etcd-1 | by ").matches("by you").count(), 5, "{report}");
     for fault in faults() {
         let expected = match fault.repair() {
             Some(Repair::Up) => "| none | by quorate, after",

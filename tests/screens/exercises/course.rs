@@ -29,7 +29,7 @@ fn the_list_keeps_what_an_earlier_visit_did_by_hand() {
     let step = node.expect("work by hand").by_hand[0].title();
     let mut next = Lab::resume(&in_use(AGREES), &first.log);
     next.choose(ClusterAction::Exercises);
-    assert!(words(&next.text()).contains(&format!("✓ {step} by hand")), "{}", next.text());
+    assert!(words(&next.text()).contains(&format!("✓ {step} by you")), "{}", next.text());
 }
 
 fn in_exam() -> Lab {

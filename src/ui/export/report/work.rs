@@ -21,6 +21,7 @@ use crate::{
     },
     logic::run_view::{
         changes::{ChangeRow, ChangeStatus},
+        credits::Credit,
         lab_work::LabWork,
     },
     runtime::history::{
@@ -80,13 +81,22 @@ fn step_cell(
     effort: &Effort,
 ) -> String {
     let step = place.1;
-    let first = if work.steps.contains(place) {
-        let hidden = if work.had_hidden_commands(place) { " with hidden commands" } else { "" };
-        let time = effort.get(place).map(|ms| format!(", {}", precise_duration(*ms)));
-        let outcome = step_outcome_label(step, StepOutcome::Done);
-        Some(format!("**by hand{hidden}, {outcome}{}**", time.unwrap_or_default()))
-    } else {
-        by_quorate(history, step)
+    let first = match work.credit(&place.0, step) {
+        Some(Credit::User) => Some(by_user(place, work, effort)),
+        // The student verifies the whole cluster from one node.
+        Some(_) if step == Step::Verify && work.has_step(step) => Some("checked".to_owned()),
+        Some(credit @ Credit::InPlace) => Some(credit.label().to_owned()),
+        Some(credit @ Credit::Quorate) => {
+            let done = quorates_attempt(history, step)
+                .filter(|(outcome, _)| *outcome == StepOutcome::Done || step == Step::Verify);
+            Some(done.map_or_else(|| credit.label().to_owned(), |done| by_quorate(step, done)))
+        }
+        None => quorates_attempt(history, step).map(|attempt| match attempt.0 {
+            StepOutcome::Done if (Step::Certificates..=Step::Start).contains(&step) => {
+                "undone".to_owned()
+            }
+            _ => by_quorate(step, attempt),
+        }),
     };
 
     match (first, by_hand_in_procedures(place, work)) {
@@ -103,6 +113,18 @@ fn step_cell(
     }
 }
 
+fn by_user(place: &(MemberName, Step), work: &LabWork, effort: &Effort) -> String {
+    let hidden = if work.had_hidden_commands(place) { " with hidden commands" } else { "" };
+    let time = effort.get(place).map(|ms| format!(", {}", precise_duration(*ms)));
+    let outcome = step_outcome_label(place.1, StepOutcome::Done);
+    format!("**{}{hidden}, {outcome}{}**", Credit::User.label(), time.unwrap_or_default())
+}
+
+fn by_quorate(step: Step, (outcome, took_ms): (StepOutcome, u64)) -> String {
+    let outcome = step_outcome_label(step, outcome);
+    format!("{}, {outcome}, {}", Credit::Quorate.label(), precise_duration(took_ms))
+}
+
 /// Lists the procedures in which the user did a step on a node; `None` if there are none.
 fn by_hand_in_procedures(place: &(MemberName, Step), work: &LabWork) -> Option<String> {
     let mut phrases = Vec::new();
@@ -112,18 +134,18 @@ fn by_hand_in_procedures(place: &(MemberName, Step), work: &LabWork) -> Option<S
             phrases.push(phrase);
         }
     }
-    (!phrases.is_empty()).then(|| format!("**by hand in {}**", list(&phrases)))
+    (!phrases.is_empty()).then(|| format!("**by you in {}**", list(&phrases)))
 }
 
-/// Describes the first run in which quorate did the step on a node, or else the last that tried.
-fn by_quorate(history: &[&NodeState], step: Step) -> Option<String> {
+/// The outcome and the milliseconds of the first run in which quorate did the step on a node, or
+/// else of the last that tried.
+fn quorates_attempt(history: &[&NodeState], step: Step) -> Option<(StepOutcome, u64)> {
     let attempts = history.iter().filter(|node| !node.by_hand.contains(&step));
     let attempts: Vec<_> =
         attempts.filter_map(|node| node.ended.iter().rfind(|(ended, ..)| *ended == step)).collect();
     let done = attempts.iter().find(|(_, outcome, _)| *outcome == StepOutcome::Done);
     let (_, outcome, took_ms) = done.or(attempts.last())?;
-    let outcome = step_outcome_label(step, *outcome);
-    Some(format!("by quorate, {outcome}, {}", precise_duration(*took_ms)))
+    Some((*outcome, *took_ms))
 }
 
 /// Renders a table of the exercises; nothing if there were none.
@@ -185,9 +207,9 @@ fn change_result(run: &Run, change: &ChangeRow) -> String {
     match (change.is_done() || run.succeeded(), nodes.is_empty()) {
         _ if change.status == ChangeStatus::NotNeeded => "not needed".to_owned(),
         (true, true) => "done by quorate".to_owned(),
-        (true, false) => format!("**done by hand on {nodes}**"),
+        (true, false) => format!("**done by you on {nodes}**"),
         (false, true) => "not finished".to_owned(),
-        (false, false) => format!("**begun by hand on {nodes}**, not finished"),
+        (false, false) => format!("**begun by you on {nodes}**, not finished"),
     }
 }
 

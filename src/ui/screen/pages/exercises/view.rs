@@ -10,7 +10,7 @@ use super::{
 use crate::{
     base::units::TimeStyle,
     event::Step,
-    logic::training::lesson::Block,
+    logic::{run_view::credits::Credit, training::lesson::Block},
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         Context,
@@ -211,12 +211,21 @@ fn state(
 /// What the student has done for an entry so far.
 fn result_note(entry: Entry, cx: &Context) -> Option<String> {
     match entry {
-        Entry::Setup(step) if cx.lab_work().has_step(step) => Some("by hand".to_owned()),
-        Entry::Setup(_) => Some("by quorate".to_owned()),
+        Entry::Setup(step) => step_credit(step, cx).map(|credit| credit.label().to_owned()),
         Entry::Predictions => Some(format!("{} answered", cx.lab_work().predictions.len())),
         Entry::Report => cx.live.report.as_ref().map(|_| "saved".to_owned()),
         _ => entry.result(cx).map(|record| describe_result(record, entry, cx)),
     }
+}
+
+/// Who has done a step of the setup. One node is enough to make it the student's.
+fn step_credit(step: Step, cx: &Context) -> Option<Credit> {
+    let work = cx.lab_work();
+    if work.has_step(step) {
+        return Some(Credit::User);
+    }
+    let credits = cx.run.nodes.iter().filter_map(|node| work.credit(&node.plan.name, step));
+    credits.min_by_key(|credit| *credit == Credit::InPlace)
 }
 
 fn requirement_note(entry: Entry, cx: &Context) -> String {
