@@ -2,7 +2,7 @@
 
 use super::{
     change::{Change, ChangeKind},
-    observed::{Access, InstallSource, Node, NodeIndex, Unit},
+    observed::{Access, InitialState, InstallSource, Node, NodeIndex, Unit},
     reason::Reason,
     rules::Rule,
     situation::Situation,
@@ -64,11 +64,26 @@ fn release(
 
     // If the package's version is unknown, it is checked after the installation, before the member
     // is added.
-    if node.installed_version.or(node.candidate_version).is_none_or(fits) {
+    if node.installed_version.or(node.candidate_version).is_none_or(fits)
+        || is_in_distribution_upgrade(situation, node, cluster)
+    {
         Ok(None)
     } else {
         refusal
     }
+}
+
+/// Whether the node's package is of the next minor version, which etcd lets join, and the user has
+/// begun that upgrade: on another member, or on this node while it was one.
+fn is_in_distribution_upgrade(situation: Situation<'_>, node: &Node, cluster: EtcdVersion) -> bool {
+    let is_next = |version: EtcdVersion| version.minor == cluster.minor + 1;
+    let has_begun = node.settings.initial != InitialState::Unwritten
+        || situation.reports().filter_map(|report| report.version).any(is_next);
+    let is_allowed =
+        |package| is_next(package) && check_minor_upgrade(situation, cluster, package).is_ok();
+    situation.observed.target_version.is_none()
+        && has_begun
+        && node.installed_version.or(node.candidate_version).is_some_and(is_allowed)
 }
 
 pub(super) fn needs_upgrade(situation: Situation<'_>, node: &Node) -> bool {

@@ -587,6 +587,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
         for facts in world.nodes() {
             facts.installed = "3.5.36".parse().ok();
         }
+        world.node(5).settings_lines.clear();
         world.node(5).installed = version.parse().ok();
         world.findings(true)
     };

@@ -80,14 +80,18 @@ pub fn tls_move_finding(recorded: RecordedState, was_plain: bool) -> Option<Diag
     (recorded.is_managed && was_plain).then(|| found(Key::OLDER_FILE_HAS_TLS, None, values!()))
 }
 
-/// Reports members that run different versions, if the file names a release. Without one, the
-/// members use their distributions' packages, whose versions may differ permanently.
+/// Reports members that run different versions. Without a release in the file, the
+/// members use their distributions' packages, whose patch releases may differ permanently.
 pub fn unfinished_upgrade(
     target: Option<EtcdVersion>,
     running: impl Iterator<Item = EtcdVersion>,
 ) -> Option<Diagnosis> {
     let versions: BTreeSet<_> = running.collect();
+    let key = match target {
+        Some(_) if versions.len() > 1 => Key::UPGRADE_UNFINISHED,
+        None if versions.first()?.minor != versions.last()?.minor => Key::DISTRIBUTION_UPGRADE,
+        _ => return None,
+    };
     let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
-    (target.is_some() && versions.len() > 1)
-        .then(|| found(Key::UPGRADE_UNFINISHED, None, values!(versions = versions.join(" and "))))
+    Some(found(key, None, values!(versions = versions.join(" and "))))
 }

@@ -9,7 +9,7 @@ use crate::{
     event::{Severity, words},
     logic::{
         findings::{self, Diagnosis, Key, values},
-        steps::{SurveyedNode, firewall},
+        steps::{Operation, SurveyedNode, firewall},
         survey::Facts,
     },
 };
@@ -192,6 +192,16 @@ impl Machine<'_> {
 fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
     // With a version in the cluster file, each node is checked against that instead.
     if nodes.values().any(|node| node.inputs.etcd.version.is_some()) {
+        return Vec::new();
+    }
+
+    // The planner checks each member that starts or joins, unless all are set up again.
+    let keeps_members = |SurveyedNode { inputs, .. }: &SurveyedNode| {
+        let rebuilds =
+            matches!(inputs.request.operation, Operation::Restore(_) | Operation::EnableTls);
+        inputs.existing.is_some() && !rebuilds
+    };
+    if nodes.values().any(keeps_members) {
         return Vec::new();
     }
 
