@@ -106,7 +106,12 @@ fn finding(
 /// the other string fields.
 pub fn message(line: &str) -> String {
     let json = line.find('{').and_then(|start| line.get(start..));
-    let text = match json.and_then(|json| serde_json::from_str::<Value>(json).ok()) {
+    // A long line is cut off in its stack trace, which is the last field.
+    let json = json.map(|json| match json.split_once(r#","stacktrace":"#) {
+        Some((fields, _)) => format!("{fields}}}"),
+        None => json.to_owned(),
+    });
+    let text = match json.and_then(|json| serde_json::from_str::<Value>(&json).ok()) {
         Some(Value::Object(fields)) => {
             let first = fields.get("msg").and_then(Value::as_str);
             let details = fields

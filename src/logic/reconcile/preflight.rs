@@ -9,7 +9,7 @@ use super::{address::old_address, obstacle, quota::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, found, journal, values},
         plan::Access,
         script::layout::MIN_FREE_KIB,
         steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
@@ -80,7 +80,7 @@ fn rejected_settings<'a>(
         let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
         let key = if is_ignored { Key::IGNORED_SETTING } else { Key::REJECTED_SETTING };
         let values = values!(flag = flag, value = value, version = version);
-        Some(Diagnosis { evidence: vec![message.clone()], ..found(key, None, values) })
+        Some(Diagnosis { evidence: vec![journal::message(message)], ..found(key, None, values) })
     };
     facts.inspection.rejected.iter().filter_map(finding).collect()
 }

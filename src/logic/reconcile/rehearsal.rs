@@ -14,25 +14,12 @@ use crate::{
             task_name,
         },
         steps::{Assignment, NodeContext, configure::env_file, files::DURABLE, install::tarball},
-        survey::{inspect, settings},
+        survey::{
+            inspect::{self, EXCLUDED_FLAGS},
+            settings,
+        },
     },
 };
-
-/// Settings that name real paths or addresses, which a rehearsal must not touch.
-const EXCLUDED_FLAGS: [&str; 12] = [
-    "wal-dir",
-    "log-output",
-    "log-outputs",
-    "enable-log-rotation",
-    "listen-metrics-urls",
-    "listen-client-http-urls",
-    "client-cert-file",
-    "client-key-file",
-    "peer-client-cert-file",
-    "peer-client-key-file",
-    "discovery",
-    "discovery-srv",
-];
 
 /// Builds the rehearsal task. Returns `None` if a stopped member starts with its previous etcd and
 /// settings.

@@ -6,7 +6,7 @@ use itertools::Itertools;
 use openssl::base64::decode_block;
 
 use crate::{
-    cluster::{Cluster, Etcd, EtcdVersion, releases::Feature},
+    cluster::{Cluster, Etcd, EtcdVersion, etcd::variable, releases::Feature},
     logic::{
         script::{
             Script, ScriptBuilder,
@@ -16,6 +16,22 @@ use crate::{
         survey::{Facts, process::Process},
     },
 };
+
+/// Settings that name real paths or addresses, which a trial start must not touch.
+pub(crate) const EXCLUDED_FLAGS: [&str; 12] = [
+    "wal-dir",
+    "log-output",
+    "log-outputs",
+    "enable-log-rotation",
+    "listen-metrics-urls",
+    "listen-client-http-urls",
+    "client-cert-file",
+    "client-key-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "discovery",
+    "discovery-srv",
+];
 
 /// Defines the shell functions `start_log`, `fatal` and `why_ended`.
 pub const FATAL: &str = concat!(include_str!("start_log.sh"), include_str!("fatal.sh"));
@@ -91,6 +107,9 @@ pub fn script(
     if has_flags_to_check(facts, etcd) {
         let program = layout::program_path(facts.upstream, "etcd");
         calls.push(format!("flags {program} {}", flags(etcd.settings.iter())));
+        if let Some(settings) = untried_settings(facts, etcd) {
+            calls.push(format!("values {program} {}", flags(settings.iter())));
+        }
     }
 
     let functions = Script::builder()
@@ -100,6 +119,30 @@ pub fn script(
         .include(super::STARTED_AT)
         .include(include_str!("inspect.sh"));
     calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
+}
+
+/// The settings whose values etcd has to check. `None` if the node has all of them already.
+fn untried_settings(facts: &Facts, etcd: &Etcd) -> Option<BTreeMap<String, String>> {
+    let on_node = |flag: &str| {
+        let start = format!("{}=", variable(flag));
+        facts.settings_lines.iter().find_map(|line| line.strip_prefix(&start))
+    };
+    let mut settings = etcd.settings.clone();
+    settings.retain(|flag, _| !EXCLUDED_FLAGS.contains(&flag.as_str()));
+    if facts.is_foreign()
+        || settings.iter().all(|(flag, value)| on_node(flag) == Some(value.as_str()))
+    {
+        return None;
+    }
+
+    // etcd checks these against each other, and one may be among the user's own lines.
+    for flag in ["heartbeat-interval", "election-timeout"] {
+        if let Some(value) = on_node(flag).filter(|_| !facts.set_by_file.contains(&variable(flag)))
+        {
+            settings.entry(flag.to_owned()).or_insert_with(|| value.to_owned());
+        }
+    }
+    Some(settings)
 }
 
 /// The calls that print the node's certificates. Someone else's etcd has its own paths, and may

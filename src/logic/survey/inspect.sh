@@ -54,3 +54,30 @@ flags() {
     env -i "$program" "$flag" --version 2>&1 | fatal | sed "s/^/rejected ${flag%%=*} /"
   done
 }
+
+# refusal SKIPPED FLAG…: why $program does not start with the other flags. It gets a network of its own, and a
+# data directory that cannot be created, so it checks its settings and ends without a trace.
+refusal() {
+  skipped=$1
+  shift
+  for kept; do
+    shift
+    [ "$kept" = "$skipped" ] || set -- "$@" "$kept"
+  done
+  url=http://0.0.0.0:2379
+  timeout 5 unshare --net env -i "$program" "$@" --data-dir /proc/quorate-trial --listen-client-urls $url \
+    --advertise-client-urls $url --listen-peer-urls http://0.0.0.0:2380 2>&1 | fatal | grep -v /proc/quorate-trial |
+    sed 's/"msg":"discovery failed",//; s/"ts":[^,]*,//; s/^[0-9-]* [0-9:.]* . | //'
+}
+
+# values PROGRAM FLAG…: etcd checks most values only when it starts. A flag is at fault if the error depends on it.
+values() {
+  program=$1
+  shift
+  env -i "$program" "$@" --version >/dev/null 2>&1 || return 0
+  reason=$(refusal '' "$@")
+  [ -n "$reason" ] || return 0
+  for flag; do
+    [ "$(refusal "$flag" "$@")" = "$reason" ] || printf 'rejected %s %s\n' "${flag%%=*}" "$reason"
+  done
+}
