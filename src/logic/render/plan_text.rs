@@ -406,6 +406,9 @@ impl<'a> PlanText<'a> {
         if self.changes.is_none() && !self.package_removal_nodes.is_empty() {
             deleted.push(format!("etcd's package, on {}", self.package_removal_nodes.join(", ")));
         }
+        if self.changes.as_ref().is_some_and(|changes| changes.plan.has(ChangeKind::Compact)) {
+            deleted.push("old revisions".to_owned());
+        }
         if !self.cache_cleanup_nodes.is_empty() {
             let nodes = self.cache_cleanup_nodes.join(", ");
             deleted.push(format!("packages in apt's cache, on {nodes}"));

@@ -92,6 +92,12 @@ impl Welcome {
         self.cluster(&file)
     }
 
+    /// Whether the selected choice is a real cluster, whose operator needs no lesson.
+    pub(crate) fn is_about_production(&self, cx: &Context) -> bool {
+        self.selected(cx) == Some(MenuItem::Import)
+            || self.selected_cluster(cx).is_some_and(|cluster| !cluster.practice)
+    }
+
     /// The first check that keeps practice from starting.
     pub fn blocking_check(&self) -> Option<&Check> {
         self.checks.iter().find(|check| check.verdict == Verdict::Wrong)
@@ -247,12 +253,18 @@ impl Page for Welcome {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
-        "Why an odd number?".to_owned()
+    fn sidebar_title(&self, cx: &Context) -> String {
+        if self.is_about_production(cx) { "Why" } else { "Why an odd number?" }.to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &sidebar::quorum_help());
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        if self.is_about_production(cx) {
+            writer.paragraph(
+                "A cluster's page shows its health, and offers repairs, changes and backups.",
+            );
+        } else {
+            sidebar::paragraphs(writer, &sidebar::quorum_help());
+        }
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {

@@ -138,9 +138,7 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
 fn start_run_text(model: &Model) -> (&'static str, Vec<String>) {
     let command = operations::command(model);
     let paragraphs = vec![
-        "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
-         the date added."
-            .to_owned(),
+        "These are your own machines. quorate makes only the changes in this plan.".to_owned(),
         format!("q stops safely at any time. `{command}` continues."),
     ];
     ("Change these machines now?", paragraphs)

@@ -39,7 +39,12 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
     }
     draw(model, theme, RowWriter::new(text, buf));
 
-    if spare.height < MIN_SPARE_ROWS {
+    let is_production = match model.page {
+        PageId::Welcome => model.pages.welcome.is_about_production(model),
+        PageId::Review => !model.is_lab(),
+        _ => false,
+    };
+    if spare.height < MIN_SPARE_ROWS || is_production {
         return;
     }
     let (picture, _) = split_top(spare, cluster_panel::rows(area.width));

@@ -211,7 +211,8 @@ fn optional_notes(cx: &Context, theme: &Theme, width: usize) -> Vec<Vec<Line<'st
         }
     }
 
-    if !cx.run.has_nothing_to_do() {
+    // The changes to an existing cluster name what they remove.
+    if !cx.run.has_nothing_to_do() && !cx.run.has_existing_cluster() {
         notes.push(muted_lines(&deletion_note(cx), theme, width));
     }
     notes
@@ -312,10 +313,10 @@ fn unknown_id(cx: &Context) -> Option<&'static str> {
     replaces_ids(cx).then_some(if is_new { "new" } else { "not known yet" })
 }
 
-/// A setup predicts the IDs, a restore replaces them, and a lab teaches them. In other plans, they
+/// A restore replaces the IDs, and a lab teaches them. In other plans, they
 /// help no decision.
 fn shows_ids(cx: &Context) -> bool {
-    !cx.run.has_existing_cluster() || replaces_ids(cx) || cx.run.course.is_some()
+    (cx.is_lab() && !cx.run.has_existing_cluster()) || replaces_ids(cx) || cx.run.course.is_some()
 }
 
 fn is_added(cx: &Context, peer_url: &str) -> bool {
@@ -367,7 +368,9 @@ fn id_cell(cx: &Context, node: &NodeState) -> String {
     match unknown_id {
         Some(word) => word.to_owned(),
         None if shows_ids(cx) => node.plan.id.to_string(),
-        None if is_added(cx, &node.plan.address.peer_url()) => "new".to_owned(),
+        None if !cx.run.has_existing_cluster() || is_added(cx, &node.plan.address.peer_url()) => {
+            "new".to_owned()
+        }
         None => "stays".to_owned(),
     }
 }

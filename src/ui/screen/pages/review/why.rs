@@ -5,6 +5,8 @@ use crate::ui::screen::{
     Context, Overlay, kubernetes, problems::unchecked_nodes, widgets::warnings,
 };
 
+const ID_LESSON: &str = "quorate calculates the IDs from the addresses and the token, a word that keeps clusters apart.";
+
 /// What saving the plan is for, and how to start over.
 pub(super) fn paragraphs(page: &Review, cx: &Context) -> Vec<String> {
     if setup::is_first(cx) && cx.overlay != Some(Overlay::Why) {
@@ -27,10 +29,10 @@ pub(super) fn paragraphs(page: &Review, cx: &Context) -> Vec<String> {
     for problem in &unchecked {
         lines.extend([format!("{} {}", problem.message, problem.remedy), String::new()]);
     }
-    lines.extend(warnings::paragraphs(&cx.run.findings));
 
     // List the details only in the overlay. A sidebar is beside the page, which already shows them.
     if cx.overlay == Some(Overlay::Why) {
+        lines.extend(warnings::paragraphs(&cx.run.findings));
         lines.extend(plan_details(cx));
         if setup::is_first(cx) {
             lines.extend(setup::details(cx));
@@ -52,6 +54,9 @@ pub(super) fn paragraphs(page: &Review, cx: &Context) -> Vec<String> {
     // A script and a reset make sense only for the first setup.
     if !cx.run.has_existing_cluster() {
         lines.extend(first_setup_help(cx));
+        if cx.is_lab() {
+            lines.extend([String::new(), ID_LESSON.to_owned()]);
+        }
     }
     lines
 }
@@ -114,9 +119,6 @@ fn first_setup_help(cx: &Context) -> Vec<String> {
         "The same plan as a shell script:".to_owned(),
         "  quorate plan --live --as sh \\".to_owned(),
         format!("    {cluster}"),
-        String::new(),
-        "quorate calculates the IDs from the addresses and the token, a word that keeps clusters apart."
-            .to_owned(),
         String::new(),
         format!(
             "To start over: `quorate reset {cluster}` moves data and files aside, and keeps the packages."
