@@ -19,7 +19,7 @@ use super::{
 use crate::{
     cluster::{Cluster, MemberName},
     event::{
-        Step, TaskOutcome,
+        Step, TaskId, TaskOutcome,
         state::{Link, NodeState},
         words::list,
     },
@@ -89,11 +89,14 @@ fn has_problem(findings: &[Diagnosis], node: &NodeState) -> bool {
     findings.iter().any(|f| f.is_blocker() && f.node.as_ref() == name)
 }
 
+/// Whether the task starts etcd or waits for it, so that its failure needs evidence from all nodes.
+pub fn is_start(task: &TaskId) -> bool {
+    task.step == Step::Start && [task_name::STARTED, task_name::READY].contains(&task.name.as_str())
+}
+
 fn failed_to_start(node: &NodeState) -> bool {
     node.tasks.iter().any(|task| {
-        task.plan.id.step == Step::Start
-            && [task_name::STARTED, task_name::READY].contains(&task.plan.id.name.as_str())
-            && matches!(task.outcome, Some((TaskOutcome::Failed { .. }, _)))
+        is_start(&task.plan.id) && matches!(task.outcome, Some((TaskOutcome::Failed { .. }, _)))
     })
 }
 

@@ -91,7 +91,7 @@ impl Worker {
             Err(error @ HostError::TimedOut { .. }) => {
                 tracing::info!(%node, task = %id, "task: timed out");
                 // A failed start is explained once all nodes can be compared.
-                if id.step != Step::Start {
+                if !diagnose::case::is_start(&id) {
                     let values = values!(task = task.title);
                     self.emit(findings::found(Key::CONNECTION_LOST_TIMEOUT, Some(&node), values));
                 }
