@@ -125,7 +125,9 @@ enum Command {
 /// If the command fails. The message is written for the user.
 pub fn run(cli: Cli) -> Result<Exit> {
     logging::init()?;
-    dispatch(cli).map_err(error::with_findings).map_err(error::with_hint)
+    let result = dispatch(cli);
+    crate::ui::plain::ask::abandon();
+    result.map_err(error::with_findings).map_err(error::with_hint)
 }
 
 fn dispatch(Cli { global, command, cluster }: Cli) -> Result<Exit> {

@@ -3,6 +3,7 @@
 
 mod certificate;
 pub(crate) mod client_status;
+mod folder_owner;
 mod hosts;
 mod old_ca;
 mod proof;
@@ -25,7 +26,7 @@ use super::{
     machines::ensure_readable,
 };
 use crate::{
-    cluster::{EtcdVersion, MemberName},
+    cluster::{ClusterName, EtcdVersion, MemberName},
     logic::{
         connect::{
             Client, ClientAccess, Connection, client_network,
@@ -62,6 +63,8 @@ pub(crate) enum ApplicationError {
     NotAFolder(PathBuf),
     #[error("{} has the files of {owner}; name another folder with --into", folder.display())]
     FolderInUse { folder: PathBuf, owner: Client },
+    #[error("nothing was written: {} has files for the cluster {owner}; name another folder with --into", folder.display())]
+    FolderOfOtherCluster { folder: PathBuf, owner: ClusterName },
     #[error(
         "nothing was written: no certificate for {client}: {error}{}",
         ca_key::advice_for_own(error, cluster).unwrap_or_else(|| key_advice(client, folder, error))
@@ -144,6 +147,9 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     let earlier = client_status::known(loaded).map_err(ApplicationError::UnreadableList)?;
     let before = earlier.iter().find(|earlier| earlier.client == client);
     let folder = choose_folder(&request, &earlier)?;
+    if let Some(owner) = folder_owner::find(loaded, &folder).filter(|_| folder.exists()) {
+        return Err(ApplicationError::FolderOfOtherCluster { folder, owner }.into());
+    }
     let server_name = if client.profile().needs_server_name {
         Some(shared_name(loaded, client.kind)?)
     } else {

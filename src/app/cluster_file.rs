@@ -47,6 +47,11 @@ pub(crate) enum ClusterFileError {
     AllGone,
     #[error("{name} is not a member; the members are {}", members.join(", "))]
     NotAMember { name: MemberName, members: Vec<String> },
+    #[error(
+        "{name} is not in the cluster file, and no new member has taken its place; add one, or \
+             remove it from the cluster: quorate up {cluster} --remove {name}"
+    )]
+    NoSuccessor { name: MemberName, cluster: String },
 }
 
 pub(crate) const CLUSTER_FILE: &str = "cluster.toml";
@@ -79,6 +84,7 @@ pub(crate) fn find(argument: Option<&str>) -> Result<LoadedCluster> {
     let practice = is_practice(&file, &default_practice_file());
     let loaded =
         LoadedCluster { practice, note, typed: argument.map(str::to_owned), ..read(&file)? };
+    super::copied_folder::check(&loaded)?;
     super::keys::ignore::complete(&loaded);
     Ok(loaded)
 }

@@ -17,6 +17,7 @@ use super::{
     kept_cluster,
     launch::{LaunchError, needed_certificates, open_renewed_vault},
     releases::missing_archive,
+    replacement,
 };
 use crate::{
     base::{
@@ -24,7 +25,7 @@ use crate::{
         input_file::{FileKind, read_text},
     },
     cluster::MemberName,
-    logic::spec::Spec,
+    logic::{spec::Spec, steps::Operation},
     runtime::engine::{RunConfig, Vault},
 };
 
@@ -148,11 +149,28 @@ impl PendingEdits {
         loaded: &LoadedCluster,
         config: &mut RunConfig,
     ) -> Result<()> {
+        if self.certify_new_machines(loaded, &config.request.operation) {
+            config.vault = self.open_vault(loaded)?;
+        }
         if let Some(renewal) = needed_certificates(loaded, config)? {
             self.lock().renewals.push(renewal);
             config.vault = self.open_vault(loaded)?;
         }
         Ok(())
+    }
+
+    /// Returns whether a replacement has needed a new certificate.
+    pub(crate) fn certify_new_machines(
+        &self,
+        loaded: &LoadedCluster,
+        operation: &Operation,
+    ) -> bool {
+        let mut edits = self.lock();
+        let Some(renewal) = replacement::certificates(loaded, operation, &edits.renewals) else {
+            return false;
+        };
+        edits.renewals.push(renewal);
+        true
     }
 
     /// The cluster as it is with the edits.

@@ -5,9 +5,9 @@ use std::{error, io};
 use super::{
     Exit, applications::ApplicationError, artifacts::ArtifactError, backups::BackupRequestError,
     certificates::CertificateError, cluster_file::ClusterFileError,
-    confirmation::ConfirmationError, course::CourseRequestError, edits::EditError, keys::KeyError,
-    launch::LaunchError, machines::MachinesError, plan::PlanError, recordings::RecordingError,
-    releases::NoReleaseFolder, shell::ShellError,
+    confirmation::ConfirmationError, copied_folder::CopiedFolder, course::CourseRequestError,
+    edits::EditError, keys::KeyError, launch::LaunchError, machines::MachinesError,
+    plan::PlanError, recordings::RecordingError, releases::NoReleaseFolder, shell::ShellError,
 };
 use crate::{
     logic::findings::Diagnosis,
@@ -31,6 +31,8 @@ pub(crate) enum Error {
     ClusterFile(#[from] ClusterFileError),
     #[error(transparent)]
     Confirmation(#[from] ConfirmationError),
+    #[error(transparent)]
+    CopiedFolder(#[from] CopiedFolder),
     #[error(transparent)]
     Course(#[from] CourseRequestError),
     #[error(transparent)]
@@ -75,6 +77,7 @@ impl Error {
             | Self::Shell(_) => Exit::Usage,
             Self::Artifact(_)
             | Self::Confirmation(_)
+            | Self::CopiedFolder(_)
             | Self::Findings { .. }
             | Self::Import(_)
             | Self::Machines(_)

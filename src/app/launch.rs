@@ -13,14 +13,15 @@ use super::{
     keys::{self, MissingKey},
     lock_file,
     machines::{ensure_readable, student},
+    replacement,
 };
 use crate::{
     base::units::{TimeStyle, utc_time},
     event::Intent,
     logic::{
-        findings::{Key, found, values},
+        findings::{Fix, Key, found, values},
         machine_kind::MachineKind,
-        steps::Request,
+        steps::{Operation, Request},
     },
     pki::{files, inspect::SOON},
     runtime::{
@@ -120,6 +121,15 @@ fn explain_vault_error(
         LaunchError::MissingFile { error, remedy: problem.remedy_for(&loaded.argument()) }
     } else if is_of_member && ca_key::is_missing(ca) {
         LaunchError::CannotIssue { error, advice: ca_key::advice(ca, &loaded.argument()) }
+    } else if let Some((old, new)) = replacement::in_file(loaded).filter(|_| is_of_member)
+        && replacement::certificates(loaded, &Operation::Replace(old.clone()), &[]).is_some()
+    {
+        let problem = found(Key::REPLACEMENT_PENDING, Some(&new.name), values!(member = old));
+        let remedy = problem
+            .with_fix(Fix::Replace { node: old })
+            .for_cluster(&loaded.argument())
+            .with_remedy();
+        LaunchError::MissingFile { error, remedy }
     } else if ca.exists() {
         let folder = loaded.ca_folder_argument();
         let problem = found(Key::NO_CERTIFICATES_SOME, None, values!(folder = folder));
@@ -131,7 +141,14 @@ fn explain_vault_error(
 }
 
 pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {
-    let vault = open_vault(loaded)?;
+    config_with_vault(loaded, intent, open_vault(loaded)?)
+}
+
+fn config_with_vault(
+    loaded: &LoadedCluster,
+    intent: Intent,
+    vault: Arc<Vault>,
+) -> Result<RunConfig> {
     let mut config = RunConfig {
         cluster: Arc::clone(&loaded.cluster),
         argument: loaded.argument(),
@@ -174,10 +191,18 @@ pub(crate) fn configure(
     request: Request,
 ) -> Result<(LoadedCluster, RunConfig)> {
     loaded.leave_out(&request.consents.gone)?;
-    for node in request.consents.move_aside.iter().chain(request.operation.replaced()) {
+    for node in &request.consents.move_aside {
         loaded.member(node)?;
     }
-    let config = RunConfig { request: Arc::new(request), ..run_config(&loaded, Intent::Up)? };
+    if let Some(name) = request.operation.replaced() {
+        replacement::check_name(&loaded, name)?;
+    }
+
+    // The vault needs a certificate for each member. The run's pending edits issue the one that is kept.
+    let provisional = replacement::certificates(&loaded, &request.operation, &[]);
+    let vault = open_renewed_vault(&loaded, provisional.as_slice())?;
+    let config =
+        RunConfig { request: Arc::new(request), ..config_with_vault(&loaded, Intent::Up, vault)? };
     Ok((loaded, config))
 }
 

@@ -16,12 +16,13 @@ use crate::{
     logic::{reconcile::KnownCluster, survey::records::FileVersion},
     runtime::{
         engine::{config::LockFile, status::StatusReader, vault::Listing},
-        history::cluster_lock::{self, ClusterLock, LockedMember},
+        history::cluster_lock::{self, ClusterLock, LockOwner, LockedMember},
     },
 };
 
 struct StoredLock {
     cluster_file: PathBuf,
+    owner: LockOwner,
     content: Mutex<Option<ClusterLock>>,
 }
 
@@ -33,7 +34,11 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
     let lock = cluster_lock::read(&loaded.file).map_err(|error| {
         ClusterFileError::UnreadableLock { path: cluster_lock::lock_path(&loaded.file), error }
     })?;
-    Ok(Some(Arc::new(StoredLock { cluster_file: loaded.file.clone(), content: Mutex::new(lock) })))
+    Ok(Some(Arc::new(StoredLock {
+        cluster_file: loaded.file.clone(),
+        owner: LockOwner::from(&*loaded.cluster),
+        content: Mutex::new(lock),
+    })))
 }
 
 /// How the members are reached. Commands that need the lock itself report one that is unreadable.
@@ -72,6 +77,7 @@ fn updated_lock(known: KnownCluster, old: Option<&ClusterLock>) -> ClusterLock {
 
     if let Some(old) = old {
         lock.index = old.index;
+        lock.owner.clone_from(&old.owner);
         lock.has_unknown_clients = old.has_unknown_clients;
         lock.former_cas.clone_from(&old.former_cas);
     }
@@ -100,13 +106,16 @@ impl LockFile for StoredLock {
         let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
         let index = known.as_ref().and_then(|known| known.index);
         let mut new = known.map(|known| updated_lock(known, content.as_ref()));
+        let owner = content.as_ref().and_then(|lock| lock.owner.as_ref());
         // The index grows with every write, which alone should not change a file in version control.
-        if new == *content {
+        // Nor should the owner that an older lock lacks.
+        if new == *content && owner.is_none_or(|owner| *owner == self.owner) {
             return Ok(());
         }
 
         if let Some(lock) = &mut new {
             lock.index = index;
+            lock.owner = Some(self.owner.clone());
         }
         *content = new;
 
@@ -144,7 +153,11 @@ mod tests {
     /// The lock of the test cluster, as a run has read it from `dir`.
     fn stored_lock(dir: &Path) -> StoredLock {
         let lock = ClusterLock::new(Identity::predict(&lab()).cluster, Vec::new());
-        StoredLock { cluster_file: dir.join("cluster.toml"), content: Mutex::new(Some(lock)) }
+        StoredLock {
+            cluster_file: dir.join("cluster.toml"),
+            owner: LockOwner::from(&lab()),
+            content: Mutex::new(Some(lock)),
+        }
     }
 
     #[test]

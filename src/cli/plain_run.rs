@@ -30,6 +30,7 @@ use crate::{
         confirmation::{Confirmation, ConfirmationError},
         connector::ssh_connector,
         edits::PendingEdits,
+        replacement::new_machine,
         run::{Claim, Run},
     },
     cluster::ClusterName,
@@ -64,7 +65,7 @@ pub(crate) fn run_plain(
     connector: SshConnector,
 ) -> Result<Exit> {
     let mut reporter = Reporter::new(stream::stdout(), global.output_options());
-    let connector = connector.with_replaced(config.request.operation.replaced().cloned());
+    let connector = connector.with_replaced(new_machine(loaded, &config.request.operation));
     let ended = run_engine(global, loaded, config, Arc::new(connector), &mut reporter)?;
     reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(ended.into())
@@ -113,7 +114,7 @@ pub(crate) fn run_engine<W: Write>(
     }
 
     let finished = run.finish();
-    ask::restore_echo();
+    ask::abandon();
     let finished = finished?;
     first_error?;
     match finished.write_failure {

@@ -5,12 +5,14 @@
 
 use std::io::{self, Write};
 
+use crate::ui::plain::held_output::Stream;
+
 pub(crate) fn stdout() -> impl Write {
-    IgnoreBrokenPipe(io::stdout())
+    IgnoreBrokenPipe(Stream::Stdout)
 }
 
 pub(crate) fn stderr() -> impl Write {
-    IgnoreBrokenPipe(io::stderr())
+    IgnoreBrokenPipe(Stream::Stderr)
 }
 
 struct IgnoreBrokenPipe<W>(W);

@@ -24,6 +24,7 @@ mod restart_member;
 mod restore;
 mod round;
 pub mod start_over;
+mod succession;
 mod takeover;
 mod tasks;
 mod tls_move;

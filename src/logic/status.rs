@@ -10,6 +10,7 @@ pub mod verdict;
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use self::verdict::{ClusterHealth, Tally};
@@ -387,7 +388,9 @@ impl Status {
 
     /// A sentence that names the members that are not up.
     fn describe_unavailable(&self, if_isolated: &str) -> String {
-        let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
+        let unavailable = self.members.iter().filter(|member| !member.is_up());
+        // A member and its successor can have the same name.
+        let unavailable: Vec<_> = unavailable.unique_by(|member| member.name.clone()).collect();
         let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
         let predicate = describe_fault(&unavailable, if_isolated);
         let expired = unavailable.iter().all(|member| member.has_expired());

@@ -28,7 +28,7 @@ pub enum BadAuthority {
     #[error("{} {source}", .path.display())]
     Pem { path: PathBuf, source: BadPem },
     /// The CA's key is not on this computer, as is usual when another team runs the CA.
-    #[error("the key of the CA {} is not on this computer; it would be {}", .ca.display(), .key.display())]
+    #[error("the key of the CA {} is not on this computer; {}", .ca.display(), describe_key_file(.key))]
     NoKey {
         /// The CA certificate.
         ca: PathBuf,
@@ -48,6 +48,15 @@ pub enum BadAuthority {
     Expired(PathBuf),
     #[error(transparent)]
     Issue(#[from] IssueError),
+}
+
+/// After a change of CA, a pull brings the new certificate, and leaves the previous key.
+fn describe_key_file(key: &Path) -> String {
+    if key.exists() {
+        format!("{} is the key of another CA, such as the previous one", key.display())
+    } else {
+        format!("it would be {}", key.display())
+    }
 }
 
 /// Returns the default path of a CA's key: `ca-key.pem` for `ca.pem`.

@@ -29,6 +29,7 @@ use crate::{
         edits::PendingEdits,
         keys::missing as missing_keys,
         launch::{run_config, set_course, set_start_time},
+        replacement::new_machine,
         run::{Claim, Run},
     },
     event::Intent,
@@ -142,12 +143,14 @@ pub(crate) fn run_loop(
             return Ok(action);
         }
 
+        let continues =
+            next.intent == Intent::Up && next.request.operation == config.request.operation;
         configure_next_run(&mut config, &next);
         if next.starts_over {
             log = None;
         }
-        // Only a plan that applies the file shows what an edit does.
-        if !config.applies_file() {
+        // Only a plan that applies the file shows what an edit does, unless it repairs the same operation.
+        if !config.applies_file() && !continues {
             edits.discard();
         }
         let gone = [&first.request, &config.request].map(|request| request.consents.gone.clone());
@@ -230,7 +233,8 @@ fn run_once(
     let (prompter, questions) = terminal::prompter();
     login.relay.set(Some(Arc::new(prompter)));
     let connector = for_cluster(&login.connector, loaded);
-    let connector = Arc::new(connector.with_replaced(config.request.operation.replaced().cloned()));
+    let connector =
+        Arc::new(connector.with_replaced(new_machine(loaded, &config.request.operation)));
 
     let mode = RunMode::from(config.machines);
     let RunConfig { intent, approved: is_approved, .. } = config;

@@ -4,6 +4,8 @@
 #[expect(clippy::disallowed_methods, reason = "opens the terminal")]
 pub mod ask;
 pub mod check;
+#[expect(clippy::disallowed_methods, reason = "writes to the standard streams")]
+pub(crate) mod held_output;
 pub mod lines;
 pub(crate) mod prometheus;
 pub mod summary;

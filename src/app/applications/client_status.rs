@@ -42,6 +42,7 @@ pub(crate) fn with_files(
 /// still there.
 pub(super) fn known(loaded: &LoadedCluster) -> io::Result<Vec<Connection>> {
     let mut connections = connections::read(&loaded.file)?;
+    connections.retain(|connection| !super::folder_owner::is_inherited(loaded, connection));
     for connection in connections.iter_mut().filter(|connection| connection.expires_unix.is_some())
     {
         if connection.way_in.trusted_cas.is_empty() {

@@ -45,6 +45,7 @@ pub(crate) fn issue(
     days: u32,
     replaces_members_ca: bool,
 ) -> Result<Renewal, RenewalError> {
+    super::renewal::require_own_files(loaded)?;
     let ca = &*loaded.cluster.tls.ca;
     let client_ca = loaded.etcd.client_ca.as_deref();
     let folder = ca.parent().unwrap_or(Path::new("."));

@@ -6,8 +6,8 @@ use std::{
 };
 
 use crate::{
-    app::{artifacts::move_aside, cluster_file::LoadedCluster},
-    cluster::{Cluster, Member, MemberName, Secret},
+    app::{artifacts::move_aside, cluster_file::LoadedCluster, copied_folder},
+    cluster::{Cluster, ClusterName, Member, MemberName, Secret},
     pki::{
         Authority, BadAuthority, Bundle, Set, WriteError,
         client::Client,
@@ -24,6 +24,10 @@ pub(crate) enum RenewalError {
     Authority(#[from] BadAuthority),
     #[error("they are not in the folder of their CA")]
     OtherFolder,
+    #[error(
+        "they are the files of the cluster {0}; name files in a folder of their own under [tls]"
+    )]
+    OtherCluster(ClusterName),
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error(transparent)]
@@ -185,7 +189,18 @@ pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<R
     reissue(loaded, default_days(loaded), |path| lacking.iter().any(|file| file == path)).ok()
 }
 
-fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {
+/// A copied cluster file may still name the certificates of its original.
+pub(super) fn require_own_files(loaded: &LoadedCluster) -> Result<()> {
+    copied_folder::certificate_owner(loaded)
+        .map_or(Ok(()), |owner| Err(RenewalError::OtherCluster(owner)))
+}
+
+pub(crate) fn reissue(
+    loaded: &LoadedCluster,
+    days: u32,
+    replaces: impl Fn(&Path) -> bool,
+) -> Result<Renewal> {
+    require_own_files(loaded)?;
     let ca = &loaded.cluster.tls.ca;
     let client_ca = loaded.etcd.client_ca.as_deref();
     let folder = ca.parent().unwrap_or(Path::new("."));

@@ -57,7 +57,7 @@ pub(crate) struct UpArgs {
     pub confirm: Option<String>,
 }
 
-// The consents of `up`, `recover`, `restore` and `enable-tls`. A doc comment would replace each command's summary.
+// The consents of `up`, `replace`, `recover`, `restore` and `enable-tls`. A doc comment would replace each command's summary.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct ConsentArgs {
     /// Move aside whatever is in the way on this node; can be repeated
@@ -89,13 +89,15 @@ impl ConsentArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArgs {
-    /// The member's name
+    /// The member's name, or that of its successor in the cluster file
     pub node: MemberName,
     #[command(flatten)]
     pub target: Target,
     /// Accept the new machine's host key without asking
     #[arg(long)]
     pub accept_new_host_keys: bool,
+    #[command(flatten)]
+    pub consents: ConsentArgs,
 }
 
 #[derive(Debug, Args)]
@@ -231,9 +233,9 @@ pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {
 }
 
 pub(crate) fn replace(global: &GlobalArgs, args: ReplaceArgs) -> Result<Exit> {
-    let ReplaceArgs { node, target, accept_new_host_keys } = args;
+    let ReplaceArgs { node, target, accept_new_host_keys, consents } = args;
     let request = Operation::Replace(node).into();
-    up(global, &UpArgs { target, accept_new_host_keys, ..UpArgs::default() }, request)
+    up(global, &UpArgs { target, consents, accept_new_host_keys, ..UpArgs::default() }, request)
 }
 
 pub(crate) fn recover(

@@ -1,14 +1,17 @@
 //! What a plan does to the cluster's clients.
 
 use super::Assessment;
-use crate::logic::{
-    findings::{Diagnosis, Key, found, values},
-    plan::{CertificateState, ChangeKind, Node, Observed, Plan, Trust},
-    record::change::Subject,
+use crate::{
+    cluster::application::Application,
+    logic::{
+        findings::{Diagnosis, Key, found, values},
+        plan::{CertificateState, ChangeKind, Node, Observed, Plan, Trust},
+        record::change::Subject,
+    },
 };
 
 /// Warns about each connected application that the plan would lock out, by changing the CA or the
-/// members' addresses. A CA rotation also gets a general warning for all clients.
+/// members' addresses. A restore names those that it interrupts. A CA rotation also gets a general warning for all clients.
 pub(super) fn costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let changes_cas = changes_cas(assessment, plan);
     let changes_hosts = changes_hosts(assessment, plan);
@@ -16,6 +19,19 @@ pub(super) fn costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let mut costs: Vec<_> = applications
         .filter_map(|application| application.cost(changes_cas, changes_hosts))
         .collect();
+
+    if plan.has(ChangeKind::Restore) {
+        let clients = assessment.applications.iter().map(|application| &application.client);
+        let with_data = clients.filter(|client| client.kind.keeps_data());
+        costs.extend(with_data.map(|client| {
+            let key = if client.kind == Application::Patroni {
+                Key::APPLICATION_INTERRUPTED_PATRONI
+            } else {
+                Key::APPLICATION_INTERRUPTED
+            };
+            found(key, None, values!(client = client))
+        }));
+    }
 
     let observed = &assessment.observed;
     if trusts_old_ca(observed) && (plan.has(ChangeKind::Restart) || plan.has(ChangeKind::Restore)) {

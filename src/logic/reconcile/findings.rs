@@ -11,7 +11,7 @@ use super::{
     Assessment, Inputs, KnownCluster, divergence, file_version,
     observe::{Observer, damage},
     refusal::{needs_version, refusal},
-    restore, start_over, unfinished,
+    restore, start_over, succession, unfinished,
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature, url::host_of},
@@ -72,13 +72,21 @@ pub fn findings(
     };
 
     findings.extend(role_findings(cluster, surveys, existing, changes));
+    if inputs.request.operation.replaced().is_some() {
+        // Adding the new machine is what the user has asked for.
+        findings.retain(|finding| !finding.is(Key::NOT_A_MEMBER));
+    }
     advise_backup_of_deleted_data(&mut findings, members);
     // A copy has the ID of another member, so the entry of its own node would look unlisted.
     if duplicate_member(cluster, existing).is_none() {
         let removed = &assessment.request.remove;
         let staying = existing.extra_members().filter(|extra| !removed.contains(&extra.id));
-        findings.extend(staying.map(|extra| unlisted_member(extra, members)));
-        findings.extend(unclear_removals(Observer { inputs, surveys, existing: Some(existing) }));
+        let observer = Observer { inputs, surveys, existing: Some(existing) };
+        findings.extend(staying.map(|extra| match succession::pending(observer) {
+            Some((id, replacement)) if id == extra.id => replacement,
+            _ => unlisted_member(extra, members),
+        }));
+        findings.extend(unclear_removals(observer));
     }
     findings
 }
@@ -196,6 +204,15 @@ fn detailed_reason(
         Reason::NeedsVersion { node: index, cluster: version } => {
             let (node, SurveyedNode { facts, inputs: node_inputs }) = node(index)?;
             let gets = node_inputs.etcd.version.or(facts.installed).or(facts.offered)?;
+            if node_inputs.etcd.version.is_none() && gets.minor < version.minor {
+                let values = values!(
+                    subject = node,
+                    version = version,
+                    gets = gets,
+                    release = version.latest_patch().unwrap_or(version)
+                );
+                return Some(found(Key::NODE_NEEDS_VERSION_PACKAGE, None, values));
+            }
             (gets != version).then(|| needs_version(node.as_str(), version, &gets))
         }
         Reason::NotMounted(index) => {

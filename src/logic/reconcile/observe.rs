@@ -7,6 +7,7 @@ use super::{
     existing::{local_member_list, responding_members},
     file_version, firewall,
     quota::{QUOTA_VARIABLE, fits_quota, leaves_room},
+    succession,
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
@@ -117,7 +118,7 @@ impl<'a> Observer<'a> {
                 Operation::Restart { .. } | Operation::Recover | Operation::Defragment(_)
             ),
             replace: replaced.map(|entry| entry.id).collect(),
-            remove: remove.collect(),
+            remove: remove.chain(succession::predecessor(self)).collect(),
             move_aside: self.indexes(|member| asked.consents.move_aside.contains(&member.name)),
             gone: self.gone_members(),
             recover: asked.operation == Operation::Recover,

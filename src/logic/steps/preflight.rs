@@ -16,7 +16,7 @@ use super::{
     install::{apt_cache, tarball},
 };
 use crate::{
-    cluster::{Address, Cluster, Digest, Member, MemberName, kubeadm, releases::Feature},
+    cluster::{Address, Cluster, Digest, Member, MemberName, Release, kubeadm, releases::Feature},
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values},
@@ -235,10 +235,17 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let version = node.facts.installed.or(node.facts.offered)?;
-    let is_unsupported =
-        node.inputs.etcd.client_ca.is_some() && version.lacks(Feature::SeparateClientCa);
-    is_unsupported
+    node.inputs.etcd.client_ca.as_ref()?;
+    // A fresh machine has no package lists.
+    let debian = Release::ALL.into_iter().find(|release| release.title() == node.facts.system());
+    let Some(version) = node.facts.installed.or(node.facts.offered).or(debian.map(Release::etcd))
+    else {
+        let awaits_lists = !node.facts.has_apt_lists && !node.is_member();
+        return awaits_lists
+            .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED_UNKNOWN, values!()));
+    };
+    version
+        .lacks(Feature::SeparateClientCa)
         .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED, values!(version = version)))
 }
 

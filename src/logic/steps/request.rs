@@ -31,7 +31,7 @@ pub enum Operation {
         before_ms: i64,
     },
     /// Move a member to a new machine, which may have another host key. If its address is new, too,
-    /// the old entry leaves the cluster.
+    /// the old entry leaves the cluster. If its name is new, this is either name.
     Replace(MemberName),
     /// If too few members have their data, continue with the newest that is left.
     Recover,
@@ -155,7 +155,10 @@ impl Request {
 impl Operation {
     /// Whether its command has the flags `--move-aside`, `--adopt` and `--accept-older-file`.
     pub fn takes_consents(&self) -> bool {
-        matches!(self, Self::Apply | Self::Recover | Self::Restore(_) | Self::EnableTls)
+        matches!(
+            self,
+            Self::Apply | Self::Replace(_) | Self::Recover | Self::Restore(_) | Self::EnableTls
+        )
     }
 
     /// Whether members get the file's version of etcd. A restore and a move to TLS set all of them

@@ -624,7 +624,7 @@ impl Coordinator {
     fn emit(&mut self, entry: impl Into<Entry>) {
         let mut entry = entry.into();
         if let Some(Detail::Diagnosis(diagnosis)) = entry.detail.as_deref() {
-            entry = self.advice().adapt(diagnosis.clone()).into();
+            entry = self.advice().adapt(self.with_replace_advice(diagnosis.clone())).into();
         }
 
         // A warning about the lock has to come before the run's last event.

@@ -3,6 +3,7 @@
 mod certificates;
 mod missing_keys;
 mod root_user;
+mod shared_ca;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -216,6 +217,7 @@ fn preflight_findings(
 
     complete_consents(&mut found);
     found.extend(unconfirmed_end(config, plan));
+    found.extend(shared_ca::finding(config, plan));
     // A refusal already names what is in the way.
     if found.iter().any(|f| f.severity == Severity::Stop) {
         found.retain(|f| !f.is(Key::REPLACES_ETCD));
@@ -278,6 +280,20 @@ fn remove_symptoms(found: &mut Vec<Diagnosis>, plan: &Plan) {
         )
     };
     found.retain(|f| !(missed_restore.contains(&f.node) && looks_foreign(f)));
+
+    // `replace` adds the successor, and issues its certificate.
+    let successors = nodes_with(found, FindingId::ReplacementPending);
+    let is_uncertified = |f: &Diagnosis| f.id() == FindingId::CertificateNames && f.is_blocker();
+    let needs_certificate = found.iter().any(|f| successors.contains(&f.node) && is_uncertified(f));
+    found.retain(|f| {
+        let is_covered = f.id() == FindingId::NotAMember || f.id() == FindingId::CertificateNames;
+        !(successors.contains(&f.node) && is_covered)
+    });
+    for pending in
+        found.iter_mut().filter(|f| needs_certificate && f.id() == FindingId::ReplacementPending)
+    {
+        pending.severity = Severity::Stop;
+    }
 
     // Whatever else is unusual on such a node belongs to the other cluster.
     let in_other_cluster = nodes_with(found, FindingId::ForeignEtcd);

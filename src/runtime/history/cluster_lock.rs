@@ -19,7 +19,7 @@ use crate::{
         input_file::{self, FileKind},
         sanitize,
     },
-    cluster::{Address, ClusterId, MemberId, MemberName},
+    cluster::{Address, Cluster, ClusterId, ClusterName, Member, MemberId, MemberName, Token},
     event::observation::KnownMember,
 };
 
@@ -53,7 +53,22 @@ pub struct ClusterLock {
     /// taken over.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub client_listeners: BTreeMap<MemberName, IpAddr>,
+    /// Older locks lack it.
+    pub owner: Option<LockOwner>,
     pub members: Vec<LockedMember>,
+}
+
+/// The name and the token in the cluster file that the lock was written for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LockOwner {
+    pub name: ClusterName,
+    pub token: Token,
+}
+
+impl From<&Cluster> for LockOwner {
+    fn from(cluster: &Cluster) -> Self {
+        Self { name: cluster.name.clone(), token: cluster.token.clone() }
+    }
 }
 
 impl ClusterLock {
@@ -70,6 +85,7 @@ impl ClusterLock {
             has_unknown_clients: false,
             former_cas: BTreeSet::new(),
             client_listeners: BTreeMap::new(),
+            owner: None,
             members,
         }
     }
@@ -86,6 +102,19 @@ pub struct LockedMember {
     pub client_urls: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learner: bool,
+}
+
+impl LockedMember {
+    /// Whether this is the entry of `member`'s machine. An entry with host names has only its name to go by.
+    pub fn is_at(&self, member: &Member) -> bool {
+        let addresses: Vec<_> =
+            self.peer_urls.iter().filter_map(|url| Address::in_url(url)).collect();
+        if addresses.is_empty() {
+            self.name == member.name.as_str()
+        } else {
+            addresses.contains(&member.address)
+        }
+    }
 }
 
 impl From<KnownMember> for LockedMember {

@@ -15,7 +15,7 @@ use crate::{
     runtime::{
         engine::Connector,
         fetch,
-        history::cluster_lock::{self, ClusterLock, LockedMember},
+        history::cluster_lock::{self, ClusterLock, LockOwner, LockedMember},
     },
 };
 
@@ -65,6 +65,7 @@ pub fn save(
 fn new_lock(found: &Discovery) -> ClusterLock {
     let members = found.running.members.iter().cloned().map(LockedMember::from).collect();
     let mut lock = ClusterLock::new(found.running.cluster, members);
+    lock.owner = Some(LockOwner::from(&found.cluster));
     lock.index = found.running.quorum.then_some(found.running.index);
     lock.lacks_certificates = found.certificates.is_empty();
     lock.has_unknown_clients = !lock.lacks_certificates;

@@ -65,6 +65,7 @@ fn read_files(
     };
     loaded.leave_out(gone)?;
     config.cluster = Arc::clone(&loaded.cluster);
+    edits.certify_new_machines(loaded, &config.request.operation);
     config.vault = edits.open_vault(loaded)?;
     edits.adapt_to_kept_cluster(loaded, config)?;
     edits.add_certificates(loaded, config)?;

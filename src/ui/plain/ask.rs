@@ -9,6 +9,7 @@ use std::{
 
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
 
+use super::held_output;
 use crate::{
     base::platform,
     cluster::Secret,
@@ -101,7 +102,9 @@ fn confirm_host_key(
 fn read_secret(is_retry: bool, text: &str) -> Option<Reply> {
     let saved = terminal().and_then(|terminal| tcgetattr(terminal).ok());
     *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = saved;
-    let secret = rpassword::prompt_password(format!("{}{text}", retry_prefix(is_retry)));
+    let secret = held_output::during(|| {
+        rpassword::prompt_password(format!("{}{text}", retry_prefix(is_retry)))
+    });
     *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = None;
     secret.ok().map(|secret| Reply::Secret(Secret::from(secret)))
 }
@@ -109,8 +112,9 @@ fn read_secret(is_retry: bool, text: &str) -> Option<Reply> {
 /// The terminal settings to restore, while a password prompt has echo turned off.
 static SAVED_TERMIOS: Mutex<Option<Termios>> = Mutex::new(None);
 
-/// Turns echo back on if the program exits during a password prompt.
-pub fn restore_echo() {
+/// Gives up a question that is still open: prints the held output, and turns echo back on.
+pub fn abandon() {
+    held_output::release();
     let saved = SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner).take();
     if let (Some(saved), Some(terminal)) = (saved, terminal()) {
         // This fails if the terminal has hung up, which leaves nothing to restore.
@@ -141,10 +145,12 @@ pub fn confirm(question: &str, word: &str) -> Option<bool> {
 /// Prompts for a line on `/dev/tty`, even if stdin is redirected.
 pub fn line(text: &str) -> Option<String> {
     let mut terminal = terminal()?;
-    write!(terminal, "{text}").and_then(|()| terminal.flush()).ok()?;
-    let mut answer = String::new();
-    BufReader::new(terminal).read_line(&mut answer).ok()?;
-    Some(answer.trim_end_matches('\n').to_owned())
+    held_output::during(|| {
+        write!(terminal, "{text}").and_then(|()| terminal.flush()).ok()?;
+        let mut answer = String::new();
+        BufReader::new(terminal).read_line(&mut answer).ok()?;
+        Some(answer.trim_end_matches('\n').to_owned())
+    })
 }
 
 #[cfg(test)]

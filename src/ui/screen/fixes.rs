@@ -5,7 +5,7 @@ mod start;
 
 pub(crate) use self::{
     label::{enter_label, new_ca_question},
-    start::{on_files_written, start, writes_files},
+    start::{after_new_certificates, on_files_written, start, writes_files},
 };
 use super::{
     Context, findings,

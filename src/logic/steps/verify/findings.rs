@@ -29,7 +29,12 @@ const MIN_FSYNC_SAMPLES: u64 = 100;
 pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
-    let planned_ids: BTreeSet<_> = members().map(|node| node.plan.id).collect();
+    // Without a quorum, the ID of a member that does not answer is only a prediction.
+    let has_quorum = members().any(|node| node.member.as_ref().is_some_and(|seen| seen.reads));
+    let planned_ids: BTreeSet<_> = members()
+        .filter(|node| has_quorum || node.member.is_some())
+        .map(|node| node.plan.id)
+        .collect();
     let broken_paths = paths::check_paths(state, measurements);
     // A member that is cut off has no quorum and no leader, but those are not further problems.
     let is_cut_off = |name: &MemberName| {

@@ -246,7 +246,9 @@ impl SshConnector {
     fn login_spec(&self, member: &Member) -> HostSpec {
         let mut spec = self.host_spec(member);
         spec.accept_new_host_keys = self.accept_new_host_keys;
-        spec.replaced = self.replaced.as_ref() == Some(&member.name);
+        // Other machines may be new too, but only the user can accept their keys.
+        let asks = self.can_prompt() && !self.accept_new_host_keys;
+        spec.replaced = self.replaced.as_ref().is_some_and(|named| *named == member.name || asks);
         spec.jump = member.jump_host(self.jump.as_deref()).map(|host| {
             // A member's own SSH settings do not apply to the jump host.
             let ssh_host = Some(host.to_owned());

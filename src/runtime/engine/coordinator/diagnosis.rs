@@ -2,6 +2,7 @@
 
 use super::{Coordinator, StopRequest};
 use crate::{
+    cluster::MemberName,
     event::Intent,
     logic::{
         diagnose::case::{Case, failed_task, needs_evidence},
@@ -40,6 +41,24 @@ impl Coordinator {
     pub(super) fn repeats_local_fault(&self, entry: &Entry) -> bool {
         let Some(Detail::Diagnosis(found)) = entry.detail.as_deref() else { return false };
         found.is(Key::CERTIFICATE_UNUSABLE_VERIFY) && self.state.has_local_fault()
+    }
+
+    /// A member's machine that cannot be reached may be gone for good.
+    pub(super) fn with_replace_advice(&self, found: Diagnosis) -> Diagnosis {
+        let no_way_in: Key = Key::NO_WAY_IN;
+        let may_advise = self.config.intent == Intent::Check || self.config.applies_file();
+        if found.key != no_way_in.as_str() || !may_advise {
+            return found;
+        }
+
+        let members = self.config.known_cluster().map(|lock| lock.members).unwrap_or_default();
+        let name = found.node.as_ref().map(MemberName::as_str);
+        // With fewer members, the others have no quorum.
+        if members.len() > 2 && members.iter().any(|member| Some(member.name.as_str()) == name) {
+            found.with_remedy_of(Key::NO_WAY_IN_MEMBER)
+        } else {
+            found
+        }
     }
 
     /// Adds the causes of the run's failures to the verdict's findings.

@@ -41,9 +41,12 @@ pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
             cx.start(Request { operation: Operation::Recover, consents })
         }
         Fix::Remove { member } => {
-            let mut consents = open_request(cx).consents;
-            consents.remove.push(member);
-            cx.start(Request { operation: Operation::Apply, consents })
+            let mut request = open_request(cx);
+            if request.operation.replaced().is_none() {
+                request.operation = Operation::Apply;
+            }
+            request.consents.remove.push(member);
+            cx.start(request)
         }
 
         Fix::Restore | Fix::Backup => open(PageId::Backups),
@@ -94,11 +97,23 @@ pub(crate) fn on_files_written(
             Exit::Requested
         }
         CertificateFiles::RootUserOfNodes => Exit::Check,
-        // Only `up` installs the files on the nodes.
+        CertificateFiles::RootUser => after_new_certificates(cx),
+        // Only `up` changes the CA on the nodes.
         _ if has_failed_change && cx.request.operation == Operation::Apply => Exit::Requested,
         _ => Exit::Repair,
     };
     vec![Effect::Exit(exit)]
+}
+
+/// Continues the operation that needed the certificates, if it installs them. Otherwise, `up` does.
+pub(crate) fn after_new_certificates(cx: &Context) -> Exit {
+    let continues = match cx.request.operation {
+        Operation::Apply | Operation::Replace(_) | Operation::Restart { .. } => true,
+        // These must not run twice.
+        Operation::Recover | Operation::Restore(_) | Operation::EnableTls => !cx.run.went,
+        Operation::Defragment(_) | Operation::Reset { .. } => false,
+    };
+    if continues && shows_failed_change(cx) { Exit::Requested } else { Exit::Repair }
 }
 
 fn ask(cx: &mut Context, dialog: Dialog) -> Vec<Effect> {

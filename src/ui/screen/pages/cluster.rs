@@ -465,7 +465,7 @@ impl Page for Cluster {
 /// Starts a run that deploys the renewed certificates, or shows the error.
 pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, JobError>) -> Vec<Effect> {
     match result {
-        Ok(_) => vec![Effect::Exit(Exit::Repair)],
+        Ok(_) => vec![Effect::Exit(fixes::after_new_certificates(cx))],
         Err(error) => {
             cx.notice = Some(format!("Not renewed: {error}."));
             Vec::new()
