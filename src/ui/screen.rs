@@ -13,6 +13,7 @@ pub mod edits;
 pub mod findings;
 pub mod firewalls;
 pub mod fixes;
+mod hand_over;
 pub mod health;
 pub mod importing;
 pub mod input;

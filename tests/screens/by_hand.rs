@@ -17,6 +17,10 @@ use quorate::{
 use super::{HEALTHY, draw, key, play, snapshot, ui_text};
 use crate::shared::snapshots::assert_snapshot;
 
+pub(super) fn member(number: usize) -> MemberName {
+    format!("icc-etcd-{number}").parse().expect("a name")
+}
+
 /// Covers finished and open tasks, a diagnosed mistake, and the shell.
 #[test]
 #[expect(clippy::too_many_lines, reason = "one sitting, from the first look to the last")]
@@ -94,12 +98,12 @@ fn a_step_in_the_persons_own_hands() {
     );
     let shell = "root@icc-etcd-1:~# apt-get install etcd\r\nE: Package 'etcd' has no \
                  installation candidate\r\nroot@icc-etcd-1:~# ";
-    let effects = update(&mut model, Msg::Shell(shell.as_bytes().to_vec()));
+    let effects = update(&mut model, Msg::Shell(member(1), shell.as_bytes().to_vec()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Record(_))]));
     let typed = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
-    assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"q"));
+    assert!(matches!(typed.as_slice(), [Effect::ShellInput(_, bytes)] if bytes == b"q"));
     let typed = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::ShellInput(_), Effect::Send(RunCommand::Recheck { delayed: true })] =
+    let [Effect::ShellInput(..), Effect::Send(RunCommand::Recheck { delayed: true })] =
         typed.as_slice()
     else {
         panic!("a line is looked after");
@@ -109,7 +113,7 @@ fn a_step_in_the_persons_own_hands() {
     let typed = update(&mut model, Msg::Key(KeyCode::F(3).into()));
     let shown = b"apt-get install -y etcd-server etcd-client";
     assert!(
-        matches!(typed.as_slice(), [Effect::ShellInput(bytes), Effect::Send(RunCommand::Record(_))] if bytes == shown),
+        matches!(typed.as_slice(), [Effect::ShellInput(_, bytes), Effect::Send(RunCommand::Record(_))] if bytes == shown),
         "and no Enter"
     );
     key(&mut model, KeyCode::F(2));
@@ -194,7 +198,7 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
     ] {
         receive(&mut model, entry);
     }
-    update(&mut model, Msg::Shell(b"root@icc-etcd-1:~# ".to_vec()));
+    update(&mut model, Msg::Shell(member(1), b"root@icc-etcd-1:~# ".to_vec()));
     model
 }
 
@@ -203,7 +207,7 @@ fn receive(model: &mut Model, entry: impl Into<Entry>) -> Vec<Effect> {
 }
 
 fn print(model: &mut Model, output: &str) {
-    update(model, Msg::Shell(output.replace('\n', "\r\n").into_bytes()));
+    update(model, Msg::Shell(member(1), output.replace('\n', "\r\n").into_bytes()));
 }
 
 /// Presses a key, and returns its records to the screen, as the engine does.
@@ -280,7 +284,7 @@ fn an_enlarged_shell_has_the_whole_width() {
     update(&mut model, Msg::Resized(120, 40));
     for expected in [116, 76] {
         press(&mut model, KeyCode::F(4));
-        assert_eq!(model.pages.by_hand.shell.screen().size().1, expected);
+        assert_eq!(model.pages.by_hand.shell.terminal.screen().size().1, expected);
     }
 }
 
@@ -310,13 +314,13 @@ fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
         .iter_mut()
         .flat_map(|node| &mut node.tasks)
         .for_each(|t| t.running = false);
-    update(&mut model, Msg::ShellEnded("has ended".to_owned()));
+    update(&mut model, Msg::ShellEnded(member(1), None));
     assert!(ui_text(&model).contains("opens a new one"));
     let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
     receive(&mut model, RunEvent::StopAsked { at_once: false });
     let effects = receive(&mut model, RunEvent::Judged { ended: Ended::Stopped });
-    assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Exit(Exit::Quit), ..]));
+    assert!(matches!(effects.as_slice(), [Effect::CloseShells, Effect::Exit(Exit::Quit), ..]));
 }
 
 #[test]

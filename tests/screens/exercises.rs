@@ -69,7 +69,7 @@ fn a_recorded_tutorial_is_replayed_with_its_checklist_until_its_shell_is_left() 
     lab.press(&[F(2)]);
     lab.assert_shows(&["o record"], &[]);
     lab.press(&[Char('o')]);
-    lab.send(Msg::Shell(b"echo on stage".to_vec()));
+    lab.print(b"echo on stage");
     lab.pass(1);
     lab.poll(&[]);
     let screen = replayed(&lab.log);
@@ -341,9 +341,9 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     lab.poll(&[4]);
     lab.assert_shows(&["▸ Shell"], &["Repair"]);
     lab.press(&[Enter]);
-    lab.send(Msg::Shell(b"# ".to_vec()));
+    lab.print(b"# ");
     assert!(lab.typed.starts_with("export ETCDCTL_ENDPOINTS"), "{}", lab.typed);
-    lab.send(Msg::Shell(b"\r\n# ".to_vec()));
+    lab.print(b"\r\n# ");
     lab.press(&[F(2), Char('h'), Char('h')]);
     lab.assert_shows(&["DEGRADED", "✗ no mistyped setting"], &["quorate/proof", "Verify"]);
     lab.press(&[F(3)]);
@@ -351,7 +351,7 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     lab.passed = 1;
     lab.poll(&[4]);
     lab.press(&[Enter]);
-    lab.send(Msg::Shell(b"\r\n# ".to_vec()));
+    lab.print(b"\r\n# ");
     lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("systemctl restart"), "{}", lab.typed);
     assert_snapshot!("exercise-shell", lab.text());

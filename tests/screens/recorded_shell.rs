@@ -31,7 +31,10 @@ fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
     (0..by_hand.expect("a choice")).for_each(|_| key(&mut model, KeyCode::Right));
     let keys = [KeyCode::Enter, KeyCode::F(2)].into_iter().chain(keys.iter().copied());
     let output = (0..).zip(OUTPUT.bytes()).flat_map(|(ms, byte)| {
-        [Msg::Shell(vec![byte]), Msg::Tick(Duration::from_millis(1000 + ms))]
+        [
+            Msg::Shell(crate::by_hand::member(1), vec![byte]),
+            Msg::Tick(Duration::from_millis(1000 + ms)),
+        ]
     });
     let messages = keys.map(|code| Msg::Key(code.into())).chain(output);
     let log = HEALTHY.lines().map(|line| serde_json::from_str::<Record>(line).expect("a record"));
@@ -98,5 +101,5 @@ fn a_bookmark_can_be_set_on_every_page_of_a_run_but_not_while_typing_in_its_shel
     }
     model.pages.by_hand.in_shell = true;
     let effects = update(&mut model, Msg::Key(KeyCode::Char('m').into()));
-    assert!(matches!(effects.as_slice(), [Effect::ShellInput(_)]));
+    assert!(matches!(effects.as_slice(), [Effect::ShellInput(..)]));
 }

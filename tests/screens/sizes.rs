@@ -165,7 +165,13 @@ fn by_hand(in_shell: bool) -> Model {
     (0..hand).for_each(|_| key(&mut model, KeyCode::Right));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(effects.iter().any(|effect| matches!(effect, Effect::OpenShell { .. })));
-    update(&mut model, Msg::Shell(b"root@icc-etcd-1:~# ls /etc/etcd\r\nca.pem\r\n".to_vec()));
+    update(
+        &mut model,
+        Msg::Shell(
+            crate::by_hand::member(1),
+            b"root@icc-etcd-1:~# ls /etc/etcd\r\nca.pem\r\n".to_vec(),
+        ),
+    );
     if !in_shell {
         key(&mut model, KeyCode::F(2));
     }

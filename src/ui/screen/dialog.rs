@@ -9,6 +9,7 @@ pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     Artifact, CertificateFiles, DrillStep, Effect, Exit, Job, JobError, Model, RunCommand,
+    hand_over::HandOver,
     input::{
         field::Field,
         key_hints::KeyHint,
@@ -57,6 +58,8 @@ pub enum DialogKind {
     Stop,
     /// Confirms changing the user's own machines.
     StartRun,
+    /// Confirms leaving work to quorate that the student's report needs.
+    SkipWork(HandOver),
     /// Confirms undoing a step on a node.
     Undo {
         /// Index into the run's nodes.
@@ -114,6 +117,7 @@ impl DialogKind {
             Self::HostKey(_) => &[Choice::Cancel, Choice::Accept],
             Self::InjectFault(choices) | Self::Exam { choices, .. } => choices,
             Self::Undo { .. } => &[Choice::Cancel, Choice::Undo],
+            Self::SkipWork(_) => &[Choice::Cancel, Choice::Skip],
             Self::StartRun => &[Choice::Cancel, Choice::StartRun],
             Self::Install { .. } => &[Choice::Install, Choice::Cancel],
             Self::MoveAside { .. } => &[Choice::OtherFolder, Choice::MoveAside],
@@ -464,6 +468,7 @@ fn submit_choice(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Eff
         (DialogKind::OtherCa(offer), Choice::UseCertificates) => {
             vec![Effect::Job(Job::AdoptCertificates(offer))]
         }
+        (DialogKind::SkipWork(work), Choice::Skip) => work.start(model),
         (_, Choice::CreateCa) => {
             vec![Effect::Job(Job::SaveArtifact(Artifact::Files(CertificateFiles::NewCa)))]
         }

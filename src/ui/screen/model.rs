@@ -146,8 +146,11 @@ impl Model {
             && self.overlay.is_none()
     }
 
-    /// Whether the screen handles the mouse. In a shell, the user needs it to copy and paste.
+    pub(crate) fn is_setup_by_hand(&self) -> bool {
+        self.page == PageId::ByHand && self.pages.by_hand.follows_setup
+    }
+
     pub fn takes_mouse(&self) -> bool {
-        !self.mouse.is_off && !self.shell_has_focus()
+        !self.mouse.is_off
     }
 }

@@ -60,11 +60,11 @@ pub enum Msg {
     /// A host has presented its key.
     HostKey(PresentedHostKey),
     /// What the user will type into the shell, and a recording has to leave out.
-    SudoPassword(Secret),
+    SudoPassword(MemberName, Secret),
     /// Output of the shell on a node.
-    Shell(Vec<u8>),
-    /// The shell has ended, with the reason as a clause.
-    ShellEnded(String),
+    Shell(MemberName, Vec<u8>),
+    /// The shell has ended: with `exit`, or else for this reason.
+    ShellEnded(MemberName, Option<String>),
     /// The window's new size, in columns and rows.
     Resized(u16, u16),
     /// The process resumed (SIGCONT), so the terminal's contents are unknown.
@@ -95,7 +95,7 @@ pub enum Effect {
     CancelLogins,
     /// Do slow work in the background; responds with [`Msg::Done`].
     Job(Job),
-    /// Open a shell on a node.
+    /// Open a shell on a node, in place of its last one.
     OpenShell {
         node: MemberName,
         account: ShellAccount,
@@ -103,12 +103,15 @@ pub enum Effect {
         columns: u16,
     },
     ResizeShell {
+        node: MemberName,
         rows: u16,
         columns: u16,
     },
     /// Send keystrokes to the shell.
-    ShellInput(Vec<u8>),
-    CloseShell,
+    ShellInput(MemberName, Vec<u8>),
+    /// Answer sudo's prompt in the shell with the password from the login.
+    TypeSudoPassword(MemberName),
+    CloseShells,
     /// Replay a run on top of this screen; responds with [`Msg::ReplayLoaded`].
     OpenReplay(ReplaySource),
     /// Read a replay's log up to `to_ms` milliseconds into the run.

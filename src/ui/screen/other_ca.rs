@@ -76,5 +76,5 @@ pub(super) fn on_adopted(cx: &mut Context, result: Result<(), JobError>) -> Vec<
         cx.notice = Some(error.to_sentence());
         return Vec::new();
     }
-    vec![Effect::CloseShell, Effect::Exit(Exit::Rerun)]
+    vec![Effect::CloseShells, Effect::Exit(Exit::Rerun)]
 }

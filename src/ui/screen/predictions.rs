@@ -42,6 +42,8 @@ pub(crate) enum Topic {
         step: Step,
         is_running: bool,
     },
+    /// A step in a shell, whose page shows the question itself: digits belong to the shell.
+    Shell(Step),
     Drill {
         /// How many members will be down after the next stop; `None` if no stop is on offer.
         down_after_stop: Option<usize>,
@@ -51,7 +53,7 @@ pub(crate) enum Topic {
 impl Topic {
     fn step(self) -> Step {
         match self {
-            Self::Setup { step, .. } => step,
+            Self::Setup { step, .. } | Self::Shell(step) => step,
             Self::Drill { .. } => Step::Drill,
         }
     }
@@ -74,7 +76,10 @@ pub(crate) fn advance(model: &mut Model) -> Option<Effect> {
 /// An answer from an earlier visit stays, because the student has read the lesson since.
 fn ask(cx: &mut Context, question: AskedQuestion) -> Effect {
     cx.predicting = State::Recording;
-    let earlier = cx.live.earlier.first_answers.get(&(question.step, question.text.clone()));
+    let mut answers = cx.live.earlier.first_answers.iter();
+    let earlier = answers.find_map(|((step, _), answer)| {
+        (*step == question.step && question.answers.contains(answer)).then_some(answer)
+    });
     let answer = earlier.cloned().map(|answer| PredictionEvent::Predicted { answer });
     let events = [PredictionEvent::Asked(question)].into_iter().chain(answer);
     Effect::Send(RunCommand::Record(events.map(Into::into).collect()))
@@ -116,8 +121,9 @@ fn due_question(model: &Model) -> Option<AskedQuestion> {
     let topic = model.current_page().prediction_topic(model)?;
     let down = match topic {
         Topic::Drill { down_after_stop } => down_after_stop?,
-        Topic::Setup { step, is_running } => {
-            if !is_first_setup(model) || is_running || has_begun(model, step) {
+        Topic::Setup { is_running: true, .. } => return None,
+        Topic::Setup { step, .. } | Topic::Shell(step) => {
+            if !is_first_setup(model) || has_begun(model, step) {
                 return None;
             }
             0
@@ -135,7 +141,7 @@ fn is_first_setup(cx: &Context) -> bool {
 fn has_begun(cx: &Context, step: Step) -> bool {
     let run = &cx.run;
     let has_outcome = run.nodes.iter().any(|node| node.outcome(step).is_some());
-    let was_done_earlier = !run.went && cx.resumed_step().is_some_and(|resumed| step < resumed);
+    let was_done_earlier = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
     let mut predictions = run.predictions.all().iter();
     let was_asked =
         predictions.any(|prediction| prediction.has_begun && prediction.question.step == step);
@@ -145,7 +151,11 @@ fn has_begun(cx: &Context, step: Step) -> bool {
 /// The predictions to show on the current page: the last one with an observed result, and the next
 /// one, which has no result yet.
 pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
-    let Some(topic) = model.current_page().prediction_topic(model) else { return (None, None) };
+    let Some(topic @ (Topic::Setup { .. } | Topic::Drill { .. })) =
+        model.current_page().prediction_topic(model)
+    else {
+        return (None, None);
+    };
     let step = topic.step();
     let drill = if step == Step::Drill { model.run.drill.as_ref() } else { None };
     if drill.is_some_and(|drill| drill.ended) {
@@ -179,6 +189,12 @@ fn is_visible(model: &Model, prediction: &Prediction) -> bool {
 fn open_question(model: &Model) -> Option<&AskedQuestion> {
     let open = shown(model).1.filter(|next| can_ask(model) && next.is_open())?;
     Some(&open.question)
+}
+
+/// The question about `step`, while the student can answer it.
+pub(crate) fn open_about(cx: &Context, step: Step) -> Option<&AskedQuestion> {
+    let last = cx.run.predictions.all().last()?;
+    (can_ask(cx) && last.is_open() && last.question.step == step).then_some(&last.question)
 }
 
 /// Whether a question about `step` is waiting for its answer, which the page must not give away.
@@ -232,5 +248,9 @@ pub(crate) fn answer_keys(question: &AskedQuestion) -> Option<KeyHint> {
 /// explains the step.
 pub(crate) fn answer(model: &Model, number: u8) -> Option<Effect> {
     let answer = open_question(model)?.answers.get(usize::from(number).checked_sub(1)?)?.clone();
-    Some(Effect::Send(RunCommand::Record(vec![PredictionEvent::Predicted { answer }.into()])))
+    Some(predict(answer))
+}
+
+pub(crate) fn predict(answer: String) -> Effect {
+    Effect::Send(RunCommand::Record(vec![PredictionEvent::Predicted { answer }.into()]))
 }

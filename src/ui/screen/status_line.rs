@@ -106,6 +106,8 @@ pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
     };
     let advice = if !model.dialogs.is_empty() {
         "Esc closes this dialog."
+    } else if model.shell_has_focus() {
+        "F2 has the other keys."
     } else if model.typing() {
         "Press F1 for help."
     } else {

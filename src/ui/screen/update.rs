@@ -29,7 +29,7 @@ use crate::{
 
 /// Applies `msg` to the model, and returns the effects for the front end to perform.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    let records_view = may_change_view(&msg);
+    let records_view = may_change_view(&msg) || model.is_setup_by_hand();
     let view_before = if records_view { recorded_view(model) } else { None };
 
     if model.replay.is_none() {
@@ -44,6 +44,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         effects.extend(model.pages.access.follow_logins(&mut model.cx));
     }
     let mut effects = open_pages(model, effects);
+    effects.extend(model.pages.by_hand.catch_up(&mut model.cx));
 
     if records_view
         && let Some(view) = recorded_view(model)
@@ -54,7 +55,8 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     effects.extend(predictions::advance(model));
 
     let by_hand = &model.pages.by_hand;
-    let is_copying_certificates = by_hand.step == Some(Step::Certificates);
+    let is_copying_certificates =
+        model.page == PageId::ByHand && by_hand.step == Some(Step::Certificates);
     let node = if is_copying_certificates { by_hand.node.as_ref() } else { None };
     effects.extend(other_ca::watch(&mut model.cx, node));
     effects
@@ -141,16 +143,12 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::EngineExited => return on_engine_exited(model),
         Msg::Prompt { id, prompt } => return on_prompt(cx, id, prompt),
 
-        Msg::Resized(columns, rows) => {
-            cx.window = (columns, rows);
-            return pages.by_hand.resize(cx);
+        Msg::Resized(columns, rows) => cx.window = (columns, rows),
+        Msg::Shell(node, bytes) => return pages.by_hand.on_output(cx, &node, &bytes),
+        Msg::ShellEnded(node, failure) => {
+            return pages.by_hand.on_ended(cx, &node, failure.as_deref());
         }
-        Msg::Shell(bytes) => {
-            pages.by_hand.on_output(&bytes);
-            return pages.by_hand.on_prompt(cx);
-        }
-        Msg::ShellEnded(result) => pages.by_hand.on_ended(result),
-        Msg::SudoPassword(password) => pages.by_hand.hide_from_recording(password),
+        Msg::SudoPassword(node, password) => pages.by_hand.on_sudo_password(&node, password),
 
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
@@ -359,7 +357,7 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
         }
 
         (Command::Member(number), page)
-            if !matches!(page, PageId::Building | PageId::Exercises) =>
+            if !matches!(page, PageId::Building | PageId::Exercises | PageId::ByHand) =>
         {
             return predictions::answer(model, number).into_iter().collect();
         }

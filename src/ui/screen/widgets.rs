@@ -46,6 +46,7 @@ pub(crate) mod sketch;
 pub(crate) mod step_panels;
 pub(crate) mod step_words;
 pub(crate) mod task_words;
+pub(crate) mod terminal;
 pub(crate) mod text;
 pub(crate) mod theme;
 pub(crate) mod warnings;

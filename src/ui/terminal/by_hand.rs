@@ -36,36 +36,32 @@ impl OpenShell {
         let connector = Arc::clone(&opener.connector);
         let size = Size { cols, rows };
         let sender = messages.clone();
-        let emit = move |event| match event {
-            ShellEvent::Opened => true,
-            ShellEvent::Output(bytes) => sender.send(Msg::Shell(bytes)).is_ok(),
-            ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
+        let name = node.clone();
+        let emit = move |event| {
+            let message = match event {
+                // After quorate has closed a shell, the node may already have a new one.
+                ShellEvent::Opened | ShellEvent::Ended(ShellEnd::Closed) => return true,
+                ShellEvent::Output(bytes) => Msg::Shell(name.clone(), bytes),
+                ShellEvent::Ended(ShellEnd::Exit(_)) => Msg::ShellEnded(name.clone(), None),
+                ShellEvent::Ended(ShellEnd::Lost(reason)) => {
+                    Msg::ShellEnded(name.clone(), Some(reason))
+                }
+            };
+            sender.send(message).is_ok()
         };
 
         let sender = messages.clone();
         let open = move |cancel: &_| {
             connector.shell(&member, account, size, cancel).inspect(|shell| {
                 if let Some(password) = shell.sudo_password() {
-                    drop(sender.send(Msg::SudoPassword(password.clone())));
+                    drop(sender.send(Msg::SudoPassword(member.name.clone(), password.clone())));
                 }
             })
         };
         handle::spawn(node.as_str(), open, emit).map(Self)
     }
 
-    pub(crate) fn send_keys(&self, bytes: Vec<u8>) {
-        self.0.send(ShellInput::Keys(bytes));
-    }
-
-    pub(crate) fn resize(&self, rows: u16, cols: u16) {
-        self.0.send(ShellInput::Resize(Size { cols, rows }));
-    }
-}
-
-/// Completes the sentence "The shell on NODE …".
-fn describe_end(end: ShellEnd) -> String {
-    match end {
-        ShellEnd::Exit(_) | ShellEnd::Closed => "has ended".to_owned(),
-        ShellEnd::Lost(reason) => format!("could not be opened: {reason}"),
+    pub(crate) fn send(&self, input: ShellInput) {
+        self.0.send(input);
     }
 }

@@ -1,6 +1,7 @@
 //! Performs the effects of every screen: a run, the wizard, a replay or a single page.
 
 use std::{
+    collections::BTreeMap,
     io,
     ops::ControlFlow,
     sync::{
@@ -15,7 +16,10 @@ use ratatui::{Terminal, backend::Backend};
 use super::{Services, by_hand::OpenShell, guard, jobs, prompter::PendingPrompts, replay};
 use crate::{
     cluster::MemberName,
-    runtime::ssh::{Cancel, shell::ShellAccount},
+    runtime::ssh::{
+        Cancel,
+        shell::{ShellAccount, ShellInput, Size},
+    },
     ui::screen::{Effect, Exit, Job, Msg, ReplaySource, RunCommand},
 };
 
@@ -30,7 +34,7 @@ pub(super) struct EffectRunner {
     pub(super) prompts_enabled: Arc<AtomicBool>,
     /// Takes the positions for the replay's thread.
     pub(super) seek_tx: Option<Sender<u64>>,
-    pub(super) shell: Option<OpenShell>,
+    pub(super) shells: BTreeMap<MemberName, OpenShell>,
     /// Cancels the logins that have started so far.
     pub(super) cancel: Cancel,
 }
@@ -55,17 +59,12 @@ impl EffectRunner {
             Effect::OpenShell { node, account, rows, columns } => {
                 self.open_shell(&node, account, (rows, columns), messages);
             }
-            Effect::ResizeShell { rows, columns } => {
-                if let Some(shell) = &self.shell {
-                    shell.resize(rows, columns);
-                }
+            Effect::ResizeShell { node, rows, columns } => {
+                self.send_to_shell(&node, ShellInput::Resize(Size { cols: columns, rows }));
             }
-            Effect::ShellInput(bytes) => {
-                if let Some(shell) = &self.shell {
-                    shell.send_keys(bytes);
-                }
-            }
-            Effect::CloseShell => self.shell = None,
+            Effect::ShellInput(node, bytes) => self.send_to_shell(&node, ShellInput::Keys(bytes)),
+            Effect::TypeSudoPassword(node) => self.send_to_shell(&node, ShellInput::SudoPassword),
+            Effect::CloseShells => self.shells.clear(),
             Effect::OpenReplay(source) => self.open_replay(source, messages),
             Effect::Seek { to_ms } => {
                 if let Some(seek_tx) = &self.seek_tx {
@@ -117,6 +116,12 @@ impl EffectRunner {
         }
     }
 
+    fn send_to_shell(&self, node: &MemberName, input: ShellInput) {
+        if let Some(shell) = self.shells.get(node) {
+            shell.send(input);
+        }
+    }
+
     fn open_shell(
         &mut self,
         node: &MemberName,
@@ -124,13 +129,12 @@ impl EffectRunner {
         size: (u16, u16),
         messages: &SyncSender<Msg>,
     ) {
-        // Only one shell can be open at a time.
-        self.shell = None;
+        self.shells.remove(node);
         let Some(opener) = self.services.as_deref().and_then(Services::shell_opener) else {
             return;
         };
         match OpenShell::start(opener, node, account, size, messages) {
-            Ok(shell) => self.shell = Some(shell),
+            Ok(shell) => drop(self.shells.insert(node.clone(), shell)),
             Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
         }
     }

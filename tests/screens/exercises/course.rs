@@ -40,7 +40,7 @@ fn in_exam() -> Lab {
     lab.press(&[Enter]);
     assert!(lab.model.live.exercise.is_none(), "Enter alone starts no exam");
     lab.answer("Start the exam");
-    lab.send(Msg::Shell(b"# ".to_vec()));
+    lab.print(b"# ");
     lab
 }
 

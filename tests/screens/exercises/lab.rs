@@ -93,6 +93,11 @@ impl Lab {
         self.send(Msg::Run(Box::new(record)));
     }
 
+    pub(super) fn print(&mut self, output: &[u8]) {
+        let node = self.model.pages.by_hand.node.clone().expect("an open shell");
+        self.send(Msg::Shell(node, output.to_vec()));
+    }
+
     pub(super) fn send(&mut self, msg: Msg) {
         for effect in update(&mut self.model, msg) {
             match effect {
@@ -105,7 +110,7 @@ impl Lab {
                     let report = self.run(job);
                     self.send(Msg::Done(JobResult::Exercise(report)));
                 }
-                Effect::ShellInput(bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),
+                Effect::ShellInput(_, bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),
                 Effect::Exit(exit) => self.exit = Some(exit),
                 _ => {}
             }
@@ -219,7 +224,7 @@ impl Lab {
         self.select(exercise);
         self.passed = 0;
         self.press(&[Enter]);
-        self.send(Msg::Shell(b"# ".to_vec()));
+        self.print(b"# ");
     }
 
     pub(super) fn pass(&mut self, steps: usize) {

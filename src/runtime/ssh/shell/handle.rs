@@ -48,6 +48,8 @@ pub enum ShellEnd {
 pub enum ShellInput {
     /// Bytes, as a terminal sends them for keys and pastes.
     Keys(Vec<u8>),
+    /// The answer to sudo's prompt, which the shell knows from the login.
+    SudoPassword,
     Resize(Size),
     Close,
 }
@@ -168,6 +170,7 @@ fn forward_inputs(
     while shell.unsent() < MAX_UNSENT_BYTES {
         match inputs.try_recv() {
             Ok(ShellInput::Keys(keys)) => shell.write(&keys),
+            Ok(ShellInput::SudoPassword) => shell.send_password()?,
             Ok(ShellInput::Resize(size)) => shell.resize(size)?,
             Ok(ShellInput::Close) | Err(TryRecvError::Disconnected) => {
                 return Ok(ControlFlow::Break(()));

@@ -14,6 +14,8 @@ pub enum Choice {
 
     Undo,
     StartRun,
+    /// Leave required work to quorate.
+    Skip,
     /// Accept the host key.
     Accept,
     /// Install the packages.
@@ -62,6 +64,7 @@ impl Choice {
             Self::Cancel => "Cancel",
             Self::Undo => "Undo it",
             Self::StartRun => "Change them",
+            Self::Skip => "Skip it",
             Self::Accept => "Accept this key",
             Self::Install => "Build them",
             Self::OtherFolder => "Choose another folder",

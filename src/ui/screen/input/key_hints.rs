@@ -19,16 +19,23 @@ pub struct KeyHint {
     pub label: Cow<'static, str>,
     /// A label for each command, if the shared one cannot tell them apart in the help.
     help: &'static [&'static str],
+    /// Replaces the names of the keys in the hint line.
+    keys: Option<String>,
 }
 
 impl KeyHint {
     pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
-        Self { commands, label: label.into(), help: &[] }
+        Self { commands, label: label.into(), help: &[], keys: None }
     }
 
     #[must_use]
     pub fn with_help(self, help: &'static [&'static str]) -> Self {
         Self { help, ..self }
+    }
+
+    #[must_use]
+    pub fn with_keys(self, keys: String) -> Self {
+        Self { keys: Some(keys), ..self }
     }
 
     /// The label of one command in the help. Empty if the page has none.
@@ -43,6 +50,10 @@ impl KeyHint {
 
     /// The key names for the hint line, such as `↑↓` or `Enter`.
     pub fn keys(&self) -> String {
+        if let Some(keys) = &self.keys {
+            return keys.clone();
+        }
+
         let shown = match self.commands {
             [.., Command::Member(last)] => return format!("1-{last}"),
             // The remaining commands are aliases of Enter, so show only Enter.

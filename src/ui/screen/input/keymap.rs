@@ -60,7 +60,7 @@ pub enum Command {
     /// Toggle mouse capture. While it is off, the terminal can select text.
     Mouse,
     Help,
-    /// A digit from 1 to 5: toggles that member of the quorum demo, or answers a prediction.
+    /// A digit that picks a machine, toggles a member of the quorum demo, or answers a prediction.
     Member(u8),
     /// Quit, or stop the run, depending on the page.
     Quit,
@@ -146,7 +146,7 @@ const fn ctrl(
 /// All keys. There are no `[ ] { } \ | ~ @`, because many keyboards need `AltGr` for them.
 ///
 /// Each function key has a second key, because terminals such as VS Code's keep some to
-/// themselves. A shell loses only Ctrl-Y: bash pastes with it, and nano has Page Up for the same.
+/// themselves. Of the control keys, only Ctrl-Y is kept from a shell, unless it is pressed twice.
 pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::Enter, Command::Enter, "Enter", "do what is selected"),
     plain(KeyCode::Esc, Command::Back, "Esc", "back; nothing is lost"),
@@ -195,6 +195,8 @@ pub const KEYS: &[KeyBinding] = &[
     letter('3', Command::Member(3), "3", "switch the third member on or off"),
     letter('4', Command::Member(4), "4", "switch the fourth member on or off"),
     letter('5', Command::Member(5), "5", "switch the fifth member on or off"),
+    letter('6', Command::Member(6), "6", "the sixth machine"),
+    letter('7', Command::Member(7), "7", "the seventh machine"),
     letter('?', Command::Help, "?", "help"),
     plain(KeyCode::F(1), Command::Help, "F1", "help"),
     letter('/', Command::Search, "/", "search"),
@@ -237,6 +239,19 @@ pub fn is_kept_from_shell(key: &KeyEvent) -> bool {
         command_for(&pressed, true),
         Some(Command::Focus | Command::TypeCommand | Command::Enlarge)
     )
+}
+
+/// Whether `key` is Ctrl-Y, which begins quorate's commands in a shell.
+pub(crate) fn is_shell_prefix(key: &KeyEvent) -> bool {
+    key.modifiers == CTRL && command_for(key, true) == Some(Command::Focus)
+}
+
+/// The digits from 1 to `count`, as far as they are keys.
+pub(crate) fn member_keys(count: usize) -> &'static [Command] {
+    use Command::Member;
+    const ALL: &[Command] =
+        &[Member(1), Member(2), Member(3), Member(4), Member(5), Member(6), Member(7)];
+    ALL.get(..count).unwrap_or(ALL)
 }
 
 /// The first key of `command`.

@@ -1,6 +1,6 @@
 //! Doing a step by hand: the command to type, a checklist and a shell on one screen.
 //!
-//! The engine probes the node. This page holds the terminal emulator, and reads the shell's output.
+//! The engine probes the node. This page holds the terminal emulators, and reads their output.
 
 mod advice;
 mod checklist;
@@ -8,80 +8,74 @@ mod emulator;
 mod help;
 mod keys;
 mod last_command;
+mod layout;
+mod menu;
+mod progress;
 mod recording;
 mod repair;
+mod setup;
+mod shell;
+mod teaching;
 mod tutorial;
 pub(crate) mod view;
 mod wrong_setting;
 
-pub use self::{
-    emulator::Emulator,
-    keys::{encode_key, encode_paste},
-};
-use std::convert::Infallible;
+use std::collections::BTreeMap;
 
-use ratatui::{buffer::Buffer, layout::Rect};
+use ratatui::buffer::Buffer;
 
-use self::emulator::InputState;
+pub use self::{emulator::Emulator, shell::Shell};
+use self::{emulator::InputState, keys::encode_paste, menu::MenuEntry};
 use super::PageId;
 use crate::{
     cluster::MemberName,
     event::{
-        By, Finding, Hint, RunEvent, Step, StepOutcome, TaskOutcome,
+        By, Finding, Hint, Intent, RunEvent, Step, StepOutcome, TaskOutcome,
         state::{Link, NodeState, TaskState, WatchState},
         words::number,
     },
     logic::{
-        findings::{FindingId, placeholder, shell::ShellMistake},
+        findings::{FindingId, placeholder},
         record::{Detail, Entry, guidance::Part},
-        run_view::guidance::Checklist,
-        training::{checklist::checklist_item, exercise::Repair, feedback::Feedback},
+        run_view::{guidance::Checklist, node_steps::StepState},
+        training::{checklist::is_listed, exercise::Repair, feedback::Feedback},
     },
-    runtime::ssh::shell::ShellAccount,
     ui::screen::{
-        Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
-        input::{
-            controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
-        },
+        Context, Destination, Dialog, Effect, Exit, Page, RunCommand, StepStatus,
+        hand_over::{self, HandOver},
+        input::{focus::Focus, key_hints::KeyHint, keymap::Command},
         live::{RepairShell, exercise::help as exercise_help, repair_shell},
+        navigation::breadcrumbs,
+        predictions::Topic,
         problems::{Problem, problems},
         widgets::{
-            layout::{Extras, Parts, split_top},
+            layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
             lesson,
-            panel::{FRAME_COLUMNS, Panel},
+            panel::FRAME_COLUMNS,
             row_writer::RowWriter,
-            step_panels::{manual_watch, start_waits},
             theme::Theme,
         },
     },
 };
 
-/// Rows of the page body in an 80×24 terminal.
-const BODY_ROWS: u16 = 19;
-/// Rows above the shell at 80×24: command, checklist, problems, and the shell's title line.
-const LESSON_ROWS: u16 = 9;
-/// The same in Verify, whose shell needs room for the member table.
-const VERIFY_LESSON_ROWS: u16 = 5;
-/// Rows above an enlarged shell: the next task, and the shell's title line.
-const MIN_LESSON_ROWS: u16 = 2;
-
 /// The step being done by hand, and the shell for it.
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct ByHand {
-    focus: Focus<Infallible>,
+    focus: Focus<MenuEntry>,
+    /// The user does a setup, on any node and in any order. Otherwise, the page has one shell.
+    pub follows_setup: bool,
     /// `None` while the page is closed.
     pub node: Option<MemberName>,
     /// `None` in a shell for a repair.
     pub step: Option<Step>,
     /// The page that Enter and Esc return to.
     pub return_to: PageId,
-    /// The shell has sent output.
-    pub has_output: bool,
+
     /// Whether the shell has keyboard focus.
     pub in_shell: bool,
-    /// How the shell ended, if it has.
-    pub ended: Option<String>,
+    /// The last key was the Ctrl-Y that took the focus from the shell.
+    pub(crate) is_after_prefix: bool,
     /// The latest help given for the first open task.
     pub hint: Option<Hint>,
     /// The ID of the task that `hint` applies to.
@@ -90,43 +84,24 @@ pub struct ByHand {
     /// The replay shows an exercise that the current course lacks, so only the shell is drawn.
     pub lacks_checklist: bool,
     pub is_enlarged: bool,
-    /// Whether the last prompt was root's; `None` before the first.
-    has_root_prompt: Option<bool>,
-    /// The mistake found in the output of the last command.
-    shell_mistake: Option<ShellMistake>,
+    /// The user has entered a command since the node or the step has changed.
+    has_worked_here: bool,
+    read: teaching::ReadTexts,
     /// Set while the shell's screen is recorded in the run log.
     pub recording: Option<recording::Recording>,
-    sudo_password: recording::SudoPassword,
-    pub shell: Emulator,
+    /// The selected node's shell.
+    pub shell: Shell,
+    other_shells: BTreeMap<MemberName, Shell>,
 }
 
 impl ByHand {
-    /// Rows above the shell.
-    fn lesson_rows(&self, cx: &Context) -> u16 {
-        match cx.window.1.saturating_sub(5) {
-            body if self.is_enlarged => MIN_LESSON_ROWS.min(body / 2),
-            body @ ..BODY_ROWS => body / 2,
-            _ if self.step == Some(Step::Verify) => VERIFY_LESSON_ROWS,
-            body => LESSON_ROWS + (body - BODY_ROWS) / 3,
-        }
-    }
-
-    /// Whether the two panels share an edge, which gives the shell one more row.
-    fn joins_panels(&self, cx: &Context) -> bool {
-        self.is_enlarged || self.step.is_none() || cx.window.1.saturating_sub(5) < BODY_ROWS
-    }
-
-    /// The shell's size in rows and columns. At least 2×2, because emulators cannot handle less.
-    fn shell_size(&self, cx: &Context) -> (u16, u16) {
-        let extras = Extras { sidebar: !self.fills_window(cx), ..Extras::default() };
-        let body = Parts::new(Rect::new(0, 0, cx.window.0, cx.window.1), extras).body;
-        let above = self.lesson_rows(cx) + u16::from(!self.joins_panels(cx));
-        let shell = Panel::inner(split_top(body, above).1);
-        (shell.height.max(2), shell.width.max(2))
-    }
-
     /// Opens a shell on the node, and starts checking the step there.
     pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
+        let is_setup = cx.running() && cx.run.has_intent(Intent::Up) && cx.run.changes.is_empty();
+        if is_setup && cx.page == PageId::Guided {
+            return self.open_setup(cx, node, step);
+        }
+
         let hides_commands = cx.hides_commands();
         let is_recorded = cx.running() && step.has_hands();
         let opened = Detail::ChecklistOpened { node: node.clone(), step, hides_commands };
@@ -157,23 +132,7 @@ impl ByHand {
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
         *self = Self { node: Some(node), step, return_to: from, ..Self::default() };
-        self.reopen_shell(cx).into_iter().chain(self.watch(cx)).collect()
-    }
-
-    /// Starts a new shell below the same checklist.
-    fn reopen_shell(&mut self, cx: &Context) -> Vec<Effect> {
-        let (rows, columns) = self.shell_size(cx);
-        self.shell = Emulator::new(rows, columns);
-        self.ended = None;
-        self.in_shell = true;
-        self.has_output = false;
-        self.has_root_prompt = None;
-
-        // Exercises, repairs and an operator's scripts are written for root.
-        let is_lab_setup = cx.is_lab() && self.step.is_some() && cx.run.changes.is_empty();
-        let account = if is_lab_setup { ShellAccount::LoginUser } else { ShellAccount::Root };
-        let Some(node) = self.node.clone() else { return Vec::new() };
-        vec![Effect::OpenShell { node, account, rows, columns }]
+        self.start_shell(cx).into_iter().chain(self.watch(cx)).collect()
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
@@ -183,30 +142,27 @@ impl ByHand {
         can_watch.then(|| Effect::Send(RunCommand::Watch { nodes: vec![node], step }))
     }
 
-    /// Resizes the shell along with the terminal.
-    pub(crate) fn resize(&mut self, cx: &mut Context) -> Vec<Effect> {
+    /// Called after each message, which may have changed the selected node, its step, or the room
+    /// for its shell.
+    pub(crate) fn catch_up(&mut self, cx: &mut Context) -> Vec<Effect> {
         if cx.page != PageId::ByHand {
-            return Vec::new();
+            return Vec::from_iter(self.stop_recording());
         }
-        let (rows, columns) = self.shell_size(cx);
-        self.shell.resize(rows, columns);
-        vec![Effect::ResizeShell { rows, columns }]
-    }
 
-    /// Shows output from the shell.
-    pub(crate) fn on_output(&mut self, bytes: &[u8]) {
-        self.has_output = true;
-        self.shell.on_output(bytes);
-    }
-
-    pub(crate) fn on_ended(&mut self, reason: String) {
-        self.ended = Some(reason);
-        self.in_shell = false;
-    }
-
-    /// Once the checklist is done, Enter on an empty line leaves its shell.
-    pub(crate) fn continues_with_enter(&self, cx: &Context) -> bool {
-        self.shell.prompt().is_some() && self.done(cx)
+        let mut effects = Vec::new();
+        if self.follows_setup && !self.is_replay {
+            let selected = cx.selected().map(|node| &node.plan.name);
+            if selected != self.node.as_ref() && cx.overlay.is_none() {
+                // The arrows in the menu may go on to a further node.
+                let in_shell = self.in_shell;
+                effects = self.switch_to_index(cx, cx.node);
+                self.in_shell = in_shell;
+                self.focus.reset();
+            }
+            effects.extend(self.follow_step(cx));
+        }
+        effects.extend(self.fit_shell(cx));
+        effects
     }
 
     /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
@@ -217,7 +173,7 @@ impl ByHand {
             self.hinted_task = first_open;
         }
 
-        if self.needs_recheck(cx, event) && cx.page == PageId::ByHand {
+        if self.needs_recheck(cx, event) && !self.follows_setup && cx.page == PageId::ByHand {
             Vec::from_iter(self.watch(cx))
         } else {
             Vec::new()
@@ -241,21 +197,6 @@ impl ByHand {
         }
     }
 
-    /// Sends input to the shell. Enter may have completed a task, so it triggers a check.
-    pub(crate) fn send_input(&mut self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
-        if bytes.is_empty() {
-            return Vec::new();
-        }
-        self.shell.on_input(&bytes);
-        let is_submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
-
-        let mut effects = vec![Effect::ShellInput(bytes)];
-        if is_submitted {
-            effects.push(Effect::Send(RunCommand::Recheck { delayed: true }));
-        }
-        effects
-    }
-
     /// The node that the step is done on.
     pub fn node<'a>(&self, cx: &'a Context) -> Option<&'a NodeState> {
         cx.run.node(self.node.as_ref()?)
@@ -269,10 +210,10 @@ impl ByHand {
 
     /// The tasks on the checklist: all but quorate's own bookkeeping.
     pub fn listed_tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
-        let is_listed = |task: &&TaskState| {
-            !self.is_automatic(cx, task) || checklist_item(&task.plan.id).is_some()
-        };
-        self.tasks(cx).into_iter().filter(is_listed).collect()
+        let is_setup = cx.run.changes.is_empty();
+        let mut tasks = self.tasks(cx);
+        tasks.retain(|task| is_listed(&task.plan.id, self.is_automatic(cx, task), is_setup));
+        tasks
     }
 
     fn checklist<'a>(&self, cx: &'a Context) -> Option<&'a Checklist> {
@@ -325,7 +266,11 @@ impl ByHand {
 
     /// The first task still to do.
     pub fn open_task<'a>(&self, cx: &'a Context) -> Option<&'a TaskState> {
-        self.tasks(cx).into_iter().find(|task| !task.holds)
+        let tasks = match self.step_state(cx) {
+            Some(StepState::WaitsForQuorum) => self.listed_tasks(cx),
+            _ => self.tasks(cx),
+        };
+        tasks.into_iter().find(|task| !task.holds)
     }
 
     /// The state of the checks, while the step is being checked.
@@ -334,8 +279,13 @@ impl ByHand {
         (Some(watch.step) == self.step && cx.accepts_commands()).then_some(watch)
     }
 
-    /// Whether the step has ended with all its tasks done, by hand or by quorate.
+    /// Whether the step has ended with all its tasks done, by hand or by quorate. In a setup by
+    /// hand, only the last step counts.
     pub fn done(&self, cx: &Context) -> bool {
+        if self.follows_setup {
+            return self.step == Some(Step::Verify) && cx.run.is_verified_by_hand();
+        }
+
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
         let finished = self.ended(cx) || self.step == Some(Step::Verify);
@@ -357,8 +307,8 @@ impl ByHand {
 
     /// The keys to press once the step is done.
     pub fn continue_hint(&self) -> &'static str {
-        let has_prompted = self.in_shell && self.has_root_prompt.is_some();
-        if has_prompted && self.shell.input_state() == InputState::Running {
+        let has_prompted = self.in_shell && self.shell.has_root_prompt.is_some();
+        if has_prompted && self.shell.terminal.input_state() == InputState::Running {
             return "A command still runs. Ctrl-C ends it.";
         }
 
@@ -369,7 +319,8 @@ impl ByHand {
     }
 
     fn describe_cut_table(&self, cx: &Context) -> String {
-        let table = usize::from(self.shell.screen().size().1) + self.shell.cut_columns();
+        let table =
+            usize::from(self.shell.terminal.screen().size().1) + self.shell.terminal.cut_columns();
         let needed = table + usize::from(FRAME_COLUMNS);
         if needed <= usize::from(cx.window.0) {
             "The table is cut. Enlarge the shell, and list the members again.".to_owned()
@@ -406,34 +357,25 @@ impl ByHand {
         problems(cx).into_iter().min_by_key(|problem| problem.node != self.node)
     }
 
-    /// The members still to be started, if this one is waiting for them.
+    /// The members that a change has yet to start, if this one is waiting for them.
     pub fn unstarted_peers(&self, cx: &Context) -> Vec<MemberName> {
         if self.start_wait_time(cx).is_none() {
             return Vec::new();
         }
-
-        if !cx.run.changes.is_empty() {
-            let part = cx.run.guidance.part().filter(|part| part.step == Step::Start);
-            let nodes = part.into_iter().flat_map(|part| &part.nodes);
-            return nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect();
-        }
-
-        // On a later visit, the step has begun on every node, because each was probed for it.
-        let is_only_probed =
-            |node: &NodeState| manual_watch(node, Step::Start).is_some() && !start_waits(node);
-        let is_unstarted = |node: &&NodeState| {
-            let is_starting = node.step == Some(Step::Start) && !is_only_probed(node);
-            !is_starting && !node.is_past(Step::Start)
-        };
-        let peers = cx.run.nodes.iter().filter(|node| Some(&node.plan.name) != self.node.as_ref());
-        peers.filter(is_unstarted).map(|node| node.plan.name.clone()).collect()
+        let part = cx.run.guidance.part().filter(|part| part.step == Step::Start);
+        let nodes = part.into_iter().flat_map(|part| &part.nodes);
+        nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect()
     }
 
-    fn can_undo(&self, cx: &Context) -> bool {
-        cx.running()
-            && !cx.run.was_running
-            && cx.run.changes.is_empty()
-            && self.step.is_some_and(Step::has_tasks)
+    /// The step that `u` undoes: the one shown, or the one before it until the user types a command.
+    fn step_to_undo(&self, cx: &Context) -> Option<Step> {
+        let can_undo = cx.running() && !cx.run.was_running && cx.run.changes.is_empty();
+        let step = self.step.filter(|step| can_undo && step.has_tasks())?;
+
+        let is_untouched = self.step_state(cx) == Some(StepState::Open) && !self.has_worked_here;
+        let previous =
+            Step::BOOTSTRAP.into_iter().rfind(|other| *other < step && other.has_tasks());
+        Some(previous.filter(|_| is_untouched).unwrap_or(step))
     }
 
     /// The commands for the first open task.
@@ -445,70 +387,68 @@ impl ByHand {
     /// Types the commands, for the user to read and to run with Enter.
     fn type_command(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.in_shell = true;
+        self.shell.terminal.scroll_to_end();
+        let Some(node) = self.node.clone() else { return Vec::new() };
+        if self.shell.can_answer_sudo() {
+            self.shell.terminal.on_input(b"\r");
+            return vec![Effect::TypeSudoPassword(node)];
+        }
+        if self.hides_command(cx) {
+            return self.hint(cx);
+        }
+
         let Some(command) = self.command(cx) else { return Vec::new() };
-        if let Some(reason) = reason_not_to_type(self.shell.input_state()) {
+        if let Some(reason) = reason_not_to_type(self.shell.terminal.input_state()) {
             cx.notice = Some(format!("Not typed: {reason}"));
             return Vec::new();
         }
 
         // Readline garbles a paste that is taller than the terminal, so a script goes line by line.
         let bytes = encode_paste(&command, false);
-        self.shell.on_input(&bytes);
+        self.shell.terminal.on_input(&bytes);
 
         let task = self.open_task(cx).map(|task| task.plan.id.clone());
-        let mut effects = vec![Effect::ShellInput(bytes)];
-        effects.extend(self.node.clone().map(|node| record(Detail::CommandTyped { node, task })));
+        let mut effects = vec![
+            Effect::ShellInput(node.clone(), bytes),
+            record(Detail::CommandTyped { node, task }),
+        ];
         effects.extend(exercise_help::on_command_typed(cx));
         effects
     }
 
-    /// Stops the run; the screen closes once the run has ended. Asks first, except on practice
-    /// machines where no task is running.
+    /// Stops the run; the screen closes once the run has ended. Asks first if quorate is at work.
     fn quit(&self, cx: &mut Context) -> Vec<Effect> {
         if !cx.running() {
-            return vec![Effect::CloseShell, Effect::Exit(Exit::Quit)];
+            return vec![Effect::CloseShells, Effect::Exit(Exit::Quit)];
         }
         let is_busy =
             |node: &NodeState| node.undoing.is_some() || node.tasks.iter().any(|task| task.running);
-        if cx.machines().may_break()
-            && self.watch_state(cx).is_some()
-            && !cx.run.nodes.iter().any(is_busy)
-        {
+        let is_idle = if self.follows_setup {
+            hand_over::is_idle(cx)
+        } else {
+            cx.is_lab() && self.watch_state(cx).is_some() && !cx.run.nodes.iter().any(is_busy)
+        };
+        if is_idle {
             return vec![Effect::Send(RunCommand::Stop { at_once: false })];
         }
         cx.dialogs.push_front(Dialog::stop());
         Vec::new()
     }
 
-    /// Whether the user has done the last step of a guided setup. Only quorate's own check is left.
-    fn has_verified_setup(&self, cx: &Context) -> bool {
-        let is_setup =
-            self.return_to == PageId::Guided && cx.running() && cx.run.changes.is_empty();
-        is_setup && self.step == Some(Step::Verify) && self.done(cx)
-    }
-
-    pub(crate) fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let step = self.step;
-        let has_verified_setup = self.has_verified_setup(cx);
+    /// Closes the page. After a setup by hand, only quorate's own check is left.
+    fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         cx.live.shell = None;
-
-        // Keep checking a start that waits for the other members, so that it counts as done by the
-        // user. A change to an existing cluster is the exception: it cannot continue during the
-        // checks.
-        let keeps_checking = self.start_wait_time(cx).is_some() && cx.run.changes.is_empty();
         let end_of_recording = self.stop_recording();
-        let page = std::mem::take(self).return_to;
+        let Self { return_to: page, step, follows_setup, .. } = std::mem::take(self);
 
-        let mut effects =
-            vec![Effect::CloseShell, Effect::Open(Destination::BackTo { page, step })];
-        if cx.accepts_commands() && !keeps_checking {
-            effects.push(Effect::Send(RunCommand::Unwatch));
+        let mut effects = vec![Effect::CloseShells];
+        if follows_setup && cx.running() {
+            effects.extend(HandOver::Rest.start(cx));
+        } else {
+            effects.push(Effect::Open(Destination::BackTo { page, step }));
+            effects.extend(cx.accepts_commands().then_some(Effect::Send(RunCommand::Unwatch)));
         }
         effects.extend(end_of_recording);
-        if has_verified_setup {
-            let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
-            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step: Step::Verify }));
-        }
         effects
     }
 
@@ -533,7 +473,11 @@ impl ByHand {
 
     /// The key that types the next command. While that command is hidden, the key gives help.
     fn type_command_hint(&self, cx: &Context) -> Option<KeyHint> {
-        let is_shell_open = self.has_output && self.ended.is_none();
+        if self.shell.can_answer_sudo() {
+            return Some(KeyHint::new(&[Command::TypeCommand], "password"));
+        }
+
+        let is_shell_open = self.shell.has_output && self.shell.ended.is_none();
         let has_work = !self.done(cx) || self.correction(cx).is_some();
         if !is_shell_open || !has_work || self.command(cx).is_none() {
             return None;
@@ -541,6 +485,7 @@ impl ByHand {
 
         let label = match self.next_hint(cx) {
             Some(hint) if self.hides_command(cx) => help::label(hint),
+            _ if self.follows_setup && cx.columns() < MIN_WIDTH_FOR_SIDEBAR => "type it",
             _ => "type it for me",
         };
         Some(KeyHint::new(&[Command::TypeCommand], label))
@@ -571,7 +516,7 @@ impl ByHand {
         let mut key_hints = Vec::new();
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
-            if self.can_undo(cx) {
+            if self.step_to_undo(cx).is_some() {
                 key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
             }
             if !cx.hides_commands() {
@@ -610,7 +555,7 @@ impl ByHand {
     /// The status line of a shell whose step is not being checked.
     fn unwatched_status(&self, cx: &Context, name: &str) -> String {
         let title = self.step.map_or("", Step::title);
-        if !self.has_output {
+        if !self.shell.has_output {
             format!("Opening a shell on {name}.")
         } else if !cx.accepts_commands() {
             format!("Your own shell on {name}. The run has ended.")
@@ -622,40 +567,32 @@ impl ByHand {
     }
 }
 
-impl Form for ByHand {
-    type Id = Infallible;
-
-    /// The page is a terminal, and has no controls.
-    fn controls(&self, _: &Context) -> Controls<Infallible> {
-        Controls::new()
-    }
-
-    fn activate(&mut self, _: &mut Context, id: &Infallible) -> Vec<Effect> {
-        match *id {}
-    }
-
-    fn focus(&self) -> &Focus<Self::Id> {
-        &self.focus
-    }
-}
-
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let type_command = self.type_command_hint(cx);
         let resize =
             KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
         if self.in_shell {
-            let leave = KeyHint::new(&[Command::Focus], "leave the shell");
-            return std::iter::once(leave).chain(type_command).chain([resize]).collect();
+            let mut key_hints =
+                Vec::from_iter(self.follows_setup.then(|| menu::machine_hint(cx, "Ctrl-Y ")));
+            if !self.shell.terminal.is_full_screen() {
+                key_hints.push(KeyHint::new(&[Command::PageUp], "scroll"));
+            }
+            let leave = if self.follows_setup { "menu" } else { "leave the shell" };
+            key_hints.push(KeyHint::new(&[Command::Focus], leave));
+            return key_hints.into_iter().chain(type_command).chain([resize]).collect();
         }
 
-        let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter], self.enter_label(cx)),
-            KeyHint::new(
-                &[Command::Focus],
-                if self.ended.is_some() { "new shell" } else { "shell" },
-            ),
-        ];
+        let mut key_hints = if self.follows_setup {
+            menu::key_hints(cx)
+        } else {
+            let shell = if self.shell.ended.is_some() { "new shell" } else { "shell" };
+            vec![
+                KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+                KeyHint::new(&[Command::Focus], shell),
+            ]
+        };
+        key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], ""));
         key_hints.extend(self.help_hints(cx));
         key_hints.extend(self.recording_hint(cx));
         key_hints.extend(type_command);
@@ -664,20 +601,30 @@ impl Page for ByHand {
             KeyHint::new(&[Command::Why], "why"),
             resize,
             KeyHint::new(&[Command::Back], "back"),
-            KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }),
+            KeyHint::new(
+                &[Command::Quit],
+                if cx.running() && !self.follows_setup { "stop" } else { "quit" },
+            ),
         ]);
         key_hints
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Focus if self.ended.is_some() => return self.reopen_shell(cx),
-            Command::TypeCommand if self.hides_command(cx) => return self.hint(cx),
-            Command::Focus => self.in_shell = !self.in_shell,
+            Command::Focus if self.in_shell => {
+                self.in_shell = false;
+                self.focus.reset();
+            }
+            Command::Focus => return self.enter_shell(cx),
+            Command::Back if self.follows_setup => return self.enter_shell(cx),
+            Command::Member(number) => {
+                return self.switch_to_index(cx, usize::from(number).saturating_sub(1));
+            }
+            Command::PageUp | Command::PageDown => self.scroll(command),
             Command::Guided => return self.start_guided_repair(cx),
             Command::Enlarge => {
                 self.is_enlarged = !self.is_enlarged;
-                return self.resize(cx);
+                self.in_shell |= self.follows_setup && self.shell.ended.is_none();
             }
             Command::RecordShell => return self.toggle_recording(),
             Command::TypeCommand => return self.type_command(cx),
@@ -694,9 +641,7 @@ impl Page for ByHand {
             Command::Hint => return self.hint(cx),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
             Command::Undo => {
-                if let Some(step) = self.step
-                    && self.can_undo(cx)
-                {
+                if let Some(step) = self.step_to_undo(cx) {
                     let undo = Dialog::undo(cx.node, step);
                     cx.dialogs.push_front(undo);
                 }
@@ -708,15 +653,30 @@ impl Page for ByHand {
     }
 
     fn enter_changes_machines(&self, _: &Context) -> bool {
-        true
+        !self.follows_setup || matches!(self.focus.get(), Some(MenuEntry::HandOver(_)))
+    }
+
+    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+        match &self.node {
+            Some(node) if self.follows_setup => self.steps_of(cx, node),
+            _ => breadcrumbs::for_run(cx),
+        }
+    }
+
+    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
+        self.step.filter(|_| self.step_state(cx) == Some(StepState::Open)).map(Topic::Shell)
     }
 
     fn status_line(&self, cx: &Context) -> String {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
-        if let Some(reason) = &self.ended {
-            return format!("The shell on {name} {reason}. Press Enter to go back.");
+        if let Some(reason) = &self.shell.ended {
+            let keys = if self.follows_setup { "" } else { " Press Enter to go back." };
+            return format!("The shell on {name} {reason}.{keys}");
         }
-        if self.shell.cut_columns() > 0 {
+        if self.has_menu() {
+            return self.menu_status(cx).to_owned();
+        }
+        if self.shell.terminal.cut_columns() > 0 {
             return self.describe_cut_table(cx);
         }
 
@@ -726,7 +686,11 @@ impl Page for ByHand {
         if self.node(cx).is_some_and(|node| node.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");
         }
-        self.step_status(cx, &name)
+        match (self.follows_setup, cx.running()) {
+            (false, _) => self.step_status(cx, &name),
+            (true, false) => "The run has ended. Press F2, then Enter, for its result.".to_owned(),
+            (true, true) => String::new(),
+        }
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -734,7 +698,7 @@ impl Page for ByHand {
     }
 
     fn fills_window(&self, _: &Context) -> bool {
-        self.is_enlarged || self.step == Some(Step::Verify)
+        self.follows_setup || self.has_large_shell() || self.step == Some(Step::Verify)
     }
 
     fn commands_step(&self, _: &Context) -> Option<Step> {

@@ -18,6 +18,7 @@ use crate::{
     logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
+        hand_over::{self, HandOver},
         input::{
             controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
         },
@@ -34,6 +35,7 @@ use crate::{
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Guided {
     /// The step shown; `None` for the current one.
     pub step: Option<Step>,
@@ -45,6 +47,8 @@ pub struct Guided {
     is_resuming: bool,
     /// The checklist that the user left on an earlier visit opens once the probes have answered.
     reopens_checklist: bool,
+    /// The screen closes once the run has stopped.
+    pub(crate) is_quitting: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -126,6 +130,10 @@ impl Guided {
             return cx.run.guidance.pause().is_none();
         }
 
+        if cx.run.is_followed {
+            return !hand_over::is_idle(cx);
+        }
+
         let step = self.step(cx);
         cx.run.nodes.iter().any(|node| node.undoing.is_some() || runs_step(node, step))
     }
@@ -190,7 +198,7 @@ impl Guided {
         if self.reopens_checklist && !self.is_checking(cx) {
             self.reopens_checklist = false;
             let step = self.step(cx);
-            if let Some(node) = unfinished_node(cx, step) {
+            if let Some(node) = unfinished_node(cx) {
                 return Some(Effect::Open(Destination::ByHand { node, step }));
             }
         }
@@ -220,7 +228,7 @@ impl Guided {
                 let first = nodes.first().cloned();
                 let index = cx.run.nodes.iter().position(|n| Some(&n.plan.name) == first.as_ref());
                 cx.node = index.unwrap_or(cx.node);
-                vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
+                HandOver::Until { nodes, step }.request(cx)
             }
             GuidedChoice::TryOn(node) => self.run_choice(cx, GuidedChoice::Run(vec![node])),
             GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
@@ -230,12 +238,9 @@ impl Guided {
             }
             GuidedChoice::Next(next) => {
                 self.step = Some(next);
-                Vec::new()
+                Vec::from_iter(follow_student(cx))
             }
-            GuidedChoice::RunRemaining => {
-                cx.run_until = None;
-                vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
-            }
+            GuidedChoice::RunRemaining => HandOver::Rest.request(cx),
         }
     }
 
@@ -270,7 +275,7 @@ impl Form for Guided {
         let mut controls = Controls::new().stepwise().picker(cx.run.nodes.len(), cx.node);
         for choice in self.choices(cx) {
             let label =
-                if is_change(cx) { change::label(cx, &choice) } else { view::label(&choice) };
+                if is_change(cx) { change::label(cx, &choice) } else { view::label(cx, &choice) };
             controls = controls.button(discriminant(&choice), label);
         }
         controls
@@ -324,7 +329,10 @@ impl Page for Guided {
             let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
-        key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
+        key_hints.push(KeyHint::new(
+            &[Command::Quit],
+            if hand_over::is_idle(cx) { "quit" } else { "stop" },
+        ));
         key_hints
     }
 
@@ -342,6 +350,10 @@ impl Page for Guided {
                     let undo = Dialog::undo(node, self.step(cx));
                     cx.dialogs.push_front(undo);
                 }
+            }
+            Command::Quit | Command::Interrupt if hand_over::is_idle(cx) => {
+                self.is_quitting = true;
+                return vec![Effect::Send(RunCommand::Stop { at_once: false })];
             }
             Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
             _ => {}
@@ -420,7 +432,8 @@ impl Page for Guided {
             self.is_resuming = true;
             self.reopens_checklist = true;
             let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
-            vec![Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates })]
+            let probe = Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates });
+            vec![follow_student(cx).unwrap_or(probe)]
         } else {
             // Preflight has already run, but its lesson has not been shown yet.
             self.step = Some(Step::Preflight);
@@ -444,6 +457,13 @@ impl Page for Guided {
     fn lesson(&self, cx: &Context) -> Option<Step> {
         Some(self.step(cx))
     }
+}
+
+/// In a lab, the engine watches all nodes, because the student may work in a terminal of their own.
+fn follow_student(cx: &Context) -> Option<Effect> {
+    let is_due = cx.is_lab() && cx.run.has_intent(Intent::Up) && !cx.run.is_followed;
+    let node = cx.selected().filter(|_| is_due)?;
+    Some(Effect::Send(RunCommand::Follow(node.plan.name.clone())))
 }
 
 /// The hints for Enter and the arrows. A running step has no `selected` choice.
@@ -483,9 +503,8 @@ fn choices_before(cx: &Context, step: Step, pending: &[&NodeState]) -> Vec<Guide
     }
 
     if cx.capabilities.shell && step != Step::Preflight {
-        let node = node_begun_by_hand(cx, step, pending).unwrap_or(first);
-        // A start by hand that waits for the others needs them next.
-        let is_first = is_still_required(cx, step) && idle.len() == pending.len();
+        let node = cx.selected().unwrap_or(first);
+        let is_first = hand_over::is_required(cx, step) || !cx.lab_work().steps.is_empty();
         let position = if is_first { 0 } else { choices.len() };
         choices.insert(position, GuidedChoice::ByHand(node.plan.name.clone()));
     }
@@ -500,18 +519,6 @@ fn choices_after(cx: &Context, step: Step) -> Vec<GuidedChoice> {
         Some(next) => vec![GuidedChoice::Next(*next), GuidedChoice::RunRemaining],
         None => vec![GuidedChoice::RunRemaining],
     }
-}
-
-/// The first of `nodes` on which `step` was begun by hand, on this visit or an earlier one.
-fn node_begun_by_hand<'a>(
-    cx: &Context,
-    step: Step,
-    nodes: &[&'a NodeState],
-) -> Option<&'a NodeState> {
-    let unfinished = unfinished_node(cx, step);
-    nodes.iter().copied().find(|node| {
-        manual_watch(node, step).is_some() || Some(&node.plan.name) == unfinished.as_ref()
-    })
 }
 
 /// Whether quorate itself is running `step` on the node.
@@ -539,17 +546,9 @@ fn is_setup_begun(cx: &Context) -> bool {
     cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
 }
 
-/// Whether the course requires this step by hand, and the student has not done it yet.
-fn is_still_required(cx: &Context, step: Step) -> bool {
-    let is_required =
-        cx.run.course.as_ref().is_some_and(|course| course.required.by_hand.contains(&step));
-    is_required && !cx.lab_work().has_step(step)
-}
-
-/// The node on which the user has begun `step` by hand, if it is not finished there.
-fn unfinished_node(cx: &Context, step: Step) -> Option<MemberName> {
-    let work = cx.lab_work();
-    work.unfinished().find(|(_, begun)| *begun == step).map(|(node, _)| node.clone())
+/// A node on which the user has begun a step by hand, and not finished it.
+fn unfinished_node(cx: &Context) -> Option<MemberName> {
+    cx.lab_work().unfinished().next().map(|(node, _)| node.clone())
 }
 
 fn steps(cx: &Context) -> &[Step] {

@@ -8,7 +8,7 @@ use crate::{
         run_view::cluster::ClusterHealth,
         training::predictions::{Source, Watch, script},
     },
-    ui::screen::{Context, Effect, Job, JobError},
+    ui::screen::{Context, Effect, Job, JobError, widgets::step_panels::manual_watch},
 };
 
 /// How long writes must stall without a quorum before the observed answer is "no": three election
@@ -42,20 +42,26 @@ pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
     Some(record(cx, PredictionEvent::Observed(observed)))
 }
 
-/// The node to run the question's script on: one that has finished `step`, preferably by hand.
-/// `None` once a later step has begun on any node.
+/// The node to run the question's script on: one that has finished `step`, preferably by hand, and
+/// that no later step has changed.
 fn node_to_observe(cx: &Context, step: Step) -> Option<&NodeState> {
-    if has_later_step_begun(cx, step) {
-        return None;
-    }
-    let done = cx.run.nodes.iter().filter(|node| node.is_past(step));
+    let done =
+        cx.run.nodes.iter().filter(|node| node.is_past(step) && !has_moved_on(cx, node, step));
     done.min_by_key(|node| !node.by_hand.contains(&step))
 }
 
-/// Whether a later step may have changed what the question is about.
+/// Whether a later step may have changed what the question is about, wherever `step` is done.
 fn has_later_step_begun(cx: &Context, step: Step) -> bool {
-    let mut tasks = cx.run.nodes.iter().flat_map(|node| &node.tasks);
-    tasks.any(|task| task.plan.id.step > step && (task.running || task.outcome.is_some()))
+    node_to_observe(cx, step).is_none()
+        && cx.run.nodes.iter().any(|node| has_moved_on(cx, node, step))
+}
+
+/// The files that quorate supplies for the user's next step do not count.
+fn has_moved_on(cx: &Context, node: &NodeState, step: Step) -> bool {
+    let is_with_user =
+        |later| manual_watch(node, later).is_some() && cx.run.is_followed && !node.is_past(later);
+    let mut begun = node.tasks.iter().filter(|task| task.running || task.outcome.is_some());
+    begun.any(|task| task.plan.id.step > step && !is_with_user(task.plan.id.step))
 }
 
 /// Takes in the output of a question's script.

@@ -79,8 +79,8 @@ fn is_for_parent(msg: &Msg) -> bool {
                     | JobResult::ApplicationsChecked(_)
                     | JobResult::Exercise(_),
             )
-            | Msg::Shell(_)
-            | Msg::ShellEnded(_)
-            | Msg::SudoPassword(_)
+            | Msg::Shell(..)
+            | Msg::ShellEnded(..)
+            | Msg::SudoPassword(..)
     )
 }

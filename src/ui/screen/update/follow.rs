@@ -87,7 +87,12 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     };
 
     match purpose {
-        ShellPurpose::Step { step } => model.pages.by_hand.step = Some(step),
+        ShellPurpose::Step { step } => {
+            model.pages.by_hand.step = Some(step);
+            model.pages.by_hand.follows_setup = view.is_some_and(|view| view.guided)
+                && model.running()
+                && model.run.changes.is_empty();
+        }
         ShellPurpose::Exercise(progress) => {
             model.live.shell = live::RepairShell::recorded(model, node.clone(), progress);
             model.pages.by_hand.lacks_checklist = model.live.shell.is_none();

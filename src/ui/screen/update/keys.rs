@@ -1,6 +1,6 @@
 //! Sends each key to the topmost layer: the shell, a dialog, an overlay or the page's form.
 
-use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+use crossterm::event::{KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
 use super::{on_command, pager, words};
@@ -8,12 +8,12 @@ use crate::ui::screen::{
     Effect, Model, dialog,
     input::{
         field::{edit_for, typed_char},
-        keymap::{Command, command_for, is_kept_from_shell},
+        keymap::{Command, command_for, is_kept_from_shell, is_shell_prefix},
         outline::Control,
         word::Word,
     },
     navigation::wizard,
-    pages, status_line,
+    status_line,
 };
 
 pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
@@ -21,11 +21,17 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return Vec::new();
     }
     model.notice = None;
-    if model.shell_has_focus() && !is_kept_from_shell(key) {
-        return on_shell_key(model, key);
+
+    // As in tmux, the prefix itself reaches the shell if it is pressed twice.
+    let in_shell = model.shell_has_focus();
+    let by_hand = &mut model.pages.by_hand;
+    let is_prefix = is_shell_prefix(key);
+    let was_prefix = std::mem::replace(&mut by_hand.is_after_prefix, in_shell && is_prefix);
+    let is_for_shell = if in_shell { !is_kept_from_shell(key) } else { is_prefix && was_prefix };
+    if is_for_shell {
+        return by_hand.on_key(&mut model.cx, key);
     }
 
-    let was_quit_pending = std::mem::take(&mut model.is_quit_pending);
     if let Some(edit) = edit_for(key)
         && is_for_field(model, edit)
     {
@@ -60,15 +66,6 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     }
     model.notice = Some(status_line::unbound_key_message(model, None));
     Vec::new()
-}
-
-fn on_shell_key(Model { cx, pages, .. }: &mut Model, key: &KeyEvent) -> Vec<Effect> {
-    let by_hand = &mut pages.by_hand;
-    if key.code == KeyCode::Enter && by_hand.continues_with_enter(cx) {
-        return by_hand.leave(cx);
-    }
-    let bytes = pages::by_hand::encode_key(key, by_hand.shell.screen().application_cursor());
-    by_hand.send_input(cx, bytes)
 }
 
 /// The keys that other programs have for a form's arrows and Enter. The help does not list them.

@@ -40,6 +40,9 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
         MouseEventKind::ScrollUp => return on_wheel(model, Command::Up),
         MouseEventKind::ScrollDown => return on_wheel(model, Command::Down),
         MouseEventKind::Down(MouseButton::Left) => model.mouse.held_at = Some(position),
+        MouseEventKind::Down(_) if model.shell_has_focus() => {
+            model.notice = Some("To paste with the mouse, hold Shift.".to_owned());
+        }
         MouseEventKind::Drag(MouseButton::Left) => return on_drag(model, position),
         // A click takes effect on release. If it quit on the press, the terminal would send the
         // release's escape sequence to the user's shell.
@@ -56,6 +59,9 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
 }
 
 fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
+    if model.shell_has_focus() {
+        return model.pages.by_hand.on_wheel(&model.cx, arrow, WHEEL_LINES);
+    }
     if model.overlay.is_some() && model.dialogs.is_empty() {
         for _ in 0..WHEEL_LINES {
             pager::on_command(model, arrow);
@@ -78,7 +84,8 @@ fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
 
     if to.y != start.y || to.x.abs_diff(start.x) > 1 {
         model.mouse.held_at = None;
-        model.notice = Some("To select text, hold Shift, or press F5 or Ctrl-O first.".to_owned());
+        let keys = if model.shell_has_focus() { "F2 and F5" } else { "F5 or Ctrl-O" };
+        model.notice = Some(format!("To select text, hold Shift, or press {keys} first."));
     }
     Vec::new()
 }
@@ -169,6 +176,7 @@ fn is_harmless(model: &Model, command: Command) -> bool {
             command,
             C::Back
                 | C::Up
+                | C::PageUp
                 | C::Right
                 | C::Next
                 | C::Last

@@ -5,16 +5,14 @@ use tui_input::InputRequest;
 use super::keys;
 use crate::{
     logic::machine_list,
-    ui::screen::{Effect, Model, PageId, dialog, input::word::Word, pages},
+    ui::screen::{Effect, Model, PageId, dialog, input::word::Word},
 };
 
 pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     model.notice = None;
     model.word = Word::default();
     if model.shell_has_focus() {
-        let bracketed = model.pages.by_hand.shell.screen().bracketed_paste();
-        let bytes = pages::by_hand::encode_paste(text, bracketed);
-        return model.pages.by_hand.send_input(&model.cx, bytes);
+        return model.pages.by_hand.paste(&model.cx, text);
     }
 
     // Terminals send a carriage return for each line end of pasted text.

@@ -126,8 +126,9 @@ fn is_reset(model: &Model) -> bool {
 }
 
 fn show_result(model: &mut Model) -> Vec<Effect> {
-    if model.page == PageId::ByHand && model.run.stopping && model.replay.is_none() {
-        return vec![Effect::CloseShell, Effect::Exit(Exit::Quit)];
+    let is_quitting = model.page == PageId::ByHand || model.pages.guided.is_quitting;
+    if is_quitting && model.run.stopping && model.replay.is_none() {
+        return vec![Effect::CloseShells, Effect::Exit(Exit::Quit)];
     }
     // Keep an open shell; the result appears when the user leaves it.
     if model.page == PageId::ByHand {

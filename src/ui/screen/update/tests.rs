@@ -303,10 +303,10 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     let effects = press_alone(&mut model, 's');
     assert!(matches!(effects.as_slice(), [Effect::OpenShell { .. }]));
     let typed = ctrl_c(&mut model);
-    assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"\x03"));
+    assert!(matches!(typed.as_slice(), [Effect::ShellInput(_, bytes)] if bytes == b"\x03"));
     press(&mut model, KeyCode::F(2));
     let effects = press(&mut model, KeyCode::Esc);
-    assert!(matches!(effects.as_slice(), [Effect::CloseShell]));
+    assert!(matches!(effects.as_slice(), [Effect::CloseShells]));
     assert_eq!(model.page, PageId::Cluster);
 
     let mut model = running_model();
@@ -362,7 +362,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     assert!(press(&mut model, KeyCode::Char('h')).is_empty(), "it is tried again, not done twice");
 
     let effects = press(&mut model, KeyCode::Enter);
-    assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Send(RunCommand::Unwatch)]));
+    assert!(matches!(effects.as_slice(), [Effect::CloseShells, Effect::Send(RunCommand::Unwatch)]));
     assert_eq!(model.page, PageId::Cluster);
 }
 

@@ -102,6 +102,7 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
     match kind {
         DialogKind::StartRun => start_run_text(model),
         DialogKind::Undo { node, step } => undo_text(model, *node, *step),
+        DialogKind::SkipWork(work) => work.question(model),
         DialogKind::Stop => stop_text(model),
         DialogKind::Install { packages, replaces_sample } => {
             install_text(packages, *replaces_sample)

@@ -12,7 +12,7 @@ use crate::{
     event::{Intent, Step, words::count},
     logic::run_view::cluster::ClusterHealth,
     ui::screen::{
-        Model, PageId, RunMode, StepStatus, answers::etcd, edits::member_count, health,
+        Model, PageId, RunMode, StepStatus, answers::etcd, edits::member_count, hand_over, health,
         navigation::wizard,
     },
 };
@@ -138,6 +138,7 @@ fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
         && run.changes.voters().is_empty();
 
     match model.cluster().health {
+        _ if model.is_setup_by_hand() && model.running() => ("BY HAND", theme.busy),
         _ if is_checking => ("CHECKING", theme.busy),
         ClusterHealth::NotStarted => run_badge(model, theme),
         ClusterHealth::Unknown if model.running() && model.resumes_at_verify() => {
@@ -161,12 +162,15 @@ fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
         (_, false) => return ("STOPPED", theme.warn),
         _ if model.page == PageId::ByHand => "BY HAND",
         (false, true) => "READY",
-        (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
-            "PAUSED"
-        }
+        (true, true) if is_paused(model) => "PAUSED",
         (true, true) => "RUNNING",
     };
     (label, theme.busy)
+}
+
+fn is_paused(model: &Model) -> bool {
+    let is_at_lesson = model.page == PageId::Guided && hand_over::is_idle(model);
+    is_at_lesson || model.run_until.is_some() || model.run.guidance.pause().is_some()
 }
 
 /// Whether the run, or the user in its shell, may have changed a node.
@@ -183,12 +187,10 @@ fn activity(model: &Model) -> Option<String> {
         });
     }
     let activity = match (has_changed(model), model.running()) {
-        _ if model.succeeded() => return None,
+        _ if model.succeeded() || model.is_setup_by_hand() => return None,
         (false, _) => NO_CHANGES,
         (true, true) if model.cluster().health == ClusterHealth::NotStarted => return None,
-        (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
-            "paused"
-        }
+        (true, true) if is_paused(model) => "paused",
         (true, true) => "running",
         (true, false) => "stopped safely",
     };

@@ -18,6 +18,8 @@ use crate::{
 /// In a smaller body, the page needs all its rows.
 const MIN_BODY: (u16, u16) = (80, 18);
 const MAX_RESULT_ROWS: usize = 5;
+/// In a narrower panel, the evidence is below the verdict.
+const MIN_RESULT_WIDTH: usize = 60;
 
 /// A line, and the widths of the answers that it ends with.
 pub(super) type Row = (Line<'static>, Vec<usize>);
@@ -74,7 +76,7 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
 }
 
 /// The verdict, its evidence and the reason, as one paragraph.
-fn result_lines(
+pub(crate) fn result_lines(
     cx: &Context,
     prediction: &Prediction,
     theme: &Theme,
@@ -89,9 +91,16 @@ fn result_lines(
         None => ("?".into(), "Your prediction counts; you did nothing wrong.".to_owned()),
     };
 
-    let mut line = theme.headline(symbol, &verdict, "");
     let reason = predictions::reason(cx, prediction).unwrap_or_default();
     let paragraph = format!("{}. {reason}", observed.evidence);
+    if width < MIN_RESULT_WIDTH {
+        let style = symbol.style.patch(theme.strong);
+        let verdict = text::wrap(&verdict, width, &format!("{symbol} "), "  ").into_iter();
+        let rest = text::wrap(&paragraph, width, "  ", "  ").into_iter().map(Line::from);
+        return verdict.map(|row| Line::styled(row, style)).chain(rest).collect();
+    }
+
+    let mut line = theme.headline(symbol, &verdict, "");
     let indent = " ".repeat(line.width() + 1);
     let mut rows = text::wrap(&paragraph, width, &indent, "  ");
     text::truncate_lines(&mut rows, MAX_RESULT_ROWS, width);

@@ -7,10 +7,15 @@ use ratatui::{
 
 use super::{ByHand, checklist::first_mistake};
 use crate::{
-    event::{Finding, Hint, words::number},
+    event::{Finding, Hint, Step, words::number},
     logic::{
         findings::Wording,
-        training::{checklist::checklist_item, feedback::Feedback, lesson::Block},
+        run_view::node_steps::StepState,
+        training::{
+            checklist::{checklist_item, start_note},
+            feedback::Feedback,
+            lesson::Block,
+        },
     },
     ui::screen::{
         Context,
@@ -49,7 +54,11 @@ pub(super) fn lines(
         lines.extend(paragraph(&text::fit(detail, width * NOTE_LINES), theme.plain, width));
         return lines;
     }
-    if page.hint == Some(Hint::Done) && cx.running() {
+    let is_handed_over = match page.step_state(cx) {
+        Some(state) => state == StepState::Running,
+        None => page.hint == Some(Hint::Done),
+    };
+    if is_handed_over && cx.running() {
         return paragraph("quorate is doing it. Watch the checklist.", theme.busy, width);
     }
 
@@ -65,7 +74,66 @@ pub(super) fn lines(
         return paragraph(&waiting_start(cx, theme), theme.plain, width);
     }
 
-    note_lines(note, theme, width)
+    if note.is_empty() {
+        risks_of_last_step(page, cx, theme, width)
+    } else {
+        note_lines(note, theme, width)
+    }
+}
+
+/// In a setup by hand, the next checklist replaces a finished one before the user can read it.
+fn risks_of_last_step(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let Some(node) = page.node(cx).filter(|_| page.follows_setup && !page.has_worked_here) else {
+        return Vec::new();
+    };
+    let last = Step::BOOTSTRAP.into_iter().rfind(|step| Some(*step) < page.step);
+    let tasks = node.tasks.iter().filter(|task| task.holds && Some(task.plan.id.step) == last);
+
+    let mut lines = Vec::new();
+    for task in tasks {
+        for (index, risk) in Feedback(&task.says).risk().enumerate() {
+            let symbol = if index == 0 { theme.warning() } else { " ".into() };
+            lines.extend(marked(symbol, risk, theme.warn, width));
+        }
+    }
+    lines
+}
+
+/// What this node's start means for the quorum, and where to continue. Without `has_room`, a node
+/// that has yet to start gets no note.
+pub(super) fn on_start(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+    has_room: bool,
+) -> Vec<Line<'static>> {
+    let Some(state) = page.step_state(cx).filter(|_| page.step == Some(Step::Start)) else {
+        return Vec::new();
+    };
+    let run = &cx.run;
+    let is_waiting = state == StepState::WaitsForQuorum;
+
+    let mut lines = Vec::new();
+    if (is_waiting || (has_room && state == StepState::Open))
+        && let Some(note) =
+            start_note(run.waiting_members(), run.started_members(), run.nodes.len(), is_waiting)
+    {
+        lines = wrapped(&note, theme.plain, width);
+    }
+    if let Some((number, node)) = page.next_node(cx).filter(|_| !page.is_replay) {
+        lines.extend(wrapped(&format!("Next: Ctrl-Y {number} opens {node}."), theme.strong, width));
+    }
+    lines
+}
+
+pub(super) fn wrapped(text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
+    text::wrap(text, width, "", "").into_iter().map(|row| Span::styled(row, style).into()).collect()
 }
 
 /// The risks that remain after the step, and how to continue.

@@ -13,6 +13,7 @@ use crate::{
     },
     logic::{
         findings::placeholder,
+        run_view::node_steps::StepState,
         script::task_name,
         training::{checklist::checklist_item, feedback::Feedback},
     },
@@ -24,6 +25,7 @@ use crate::{
 
 /// Separates a goal from its remark.
 const GAP: &str = "   ";
+const BELOW_GOAL: &str = "  ";
 pub(super) const INDENT: &str = "    ";
 
 /// The task whose mistake the checklist explains.
@@ -47,16 +49,23 @@ pub(super) fn lines(
     height: usize,
 ) -> Vec<Line<'static>> {
     let tasks = page.listed_tasks(cx);
-    let mistake = first_mistake(page, cx);
-    let is_explained =
-        |task: &TaskState| mistake.is_some_and(|mistake| mistake.plan.id == task.plan.id);
+    let current = current_task(page, cx);
+    let is_current =
+        |task: &TaskState| current.is_some_and(|current| current.plan.id == task.plan.id);
     let rows = |task: &TaskState| {
-        if is_explained(task) {
-            explain(page, cx, task, theme, width)
+        if is_current(task) {
+            current_rows(page, cx, task, theme, width)
         } else {
-            vec![task_row(page, cx, task, theme)]
+            fold(task_row(page, cx, task, theme), width)
         }
     };
+    if current.is_none() {
+        return tasks
+            .into_iter()
+            .flat_map(rows)
+            .chain(instruction(page, cx, theme, width))
+            .collect();
+    }
 
     let all: Vec<_> = tasks.iter().copied().flat_map(&rows).collect();
     let excess = all.len().saturating_sub(height.max(1));
@@ -66,11 +75,126 @@ pub(super) fn lines(
 
     let mut kept = tasks.clone();
     let done = tasks.iter().filter(|task| task.holds);
-    let last_open = tasks.iter().rev().filter(|task| !task.holds && !is_explained(task));
+    let last_open = tasks.iter().rev().filter(|task| !task.holds && !is_current(task));
     for dropped in done.chain(last_open).take(excess) {
         kept.retain(|task| task.plan.id != dropped.plan.id);
     }
     kept.into_iter().flat_map(rows).collect()
+}
+
+/// The task that the user works on: the first mistake, or else the first open one.
+fn current_task<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a TaskState> {
+    first_mistake(page, cx).or_else(|| page.listed_tasks(cx).into_iter().find(|task| !task.holds))
+}
+
+/// Only the current task. Above an editor, a wrong setting comes before any other mistake.
+pub(super) fn next_task(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let open = page.listed_tasks(cx).into_iter().filter(|task| !task.holds);
+    for feedback in open.map(|task| Feedback(&task.says)) {
+        if let Some((first, others)) = feedback.wrong_settings().split_first()
+            && page.shell.terminal.is_full_screen()
+        {
+            let place = wrong_setting::place(feedback.line_number(first.key), others.len());
+            let key = Span::styled(format!(" {}{GAP}", first.key), theme.strong);
+            let heading = Line::from(vec![theme.error(), key, theme.muted(place)]);
+            return std::iter::once(heading)
+                .chain(wrong_setting::lines(first, theme, width))
+                .collect();
+        }
+    }
+    current_task(page, cx)
+        .map(|task| current_rows(page, cx, task, theme, width))
+        .unwrap_or_default()
+}
+
+/// The current task with its command, which shares the task's row if there is room.
+fn current_rows(
+    page: &ByHand,
+    cx: &Context,
+    task: &TaskState,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let mut rows = if first_mistake(page, cx).is_some() {
+        explain(page, cx, task, theme, width)
+    } else {
+        fold(task_row(page, cx, task, theme), width)
+    };
+
+    let mut instruction = instruction(page, cx, theme, width);
+    if let ([row], [command]) = (rows.as_mut_slice(), instruction.as_slice())
+        && let Some(command) = command.spans.last()
+        && row.spans.last().is_some_and(|remark| remark.content.is_empty())
+        && row.width() + command.width() <= width
+    {
+        row.push_span(command.clone());
+        instruction.clear();
+    }
+    rows.extend(instruction);
+
+    if let Some(note) = Feedback(&task.says).note().filter(|_| page.has_current_results(cx)) {
+        rows.extend(indented(&theme.muted(note), width));
+    }
+    rows
+}
+
+/// The command to type, or what happens instead.
+fn instruction(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let is_waiting = page.open_task(cx).is_some_and(|task| task.plan.id.name == task_name::READY)
+        && !page.unstarted_peers(cx).is_empty();
+    let is_busy =
+        page.step_state(cx) == Some(StepState::Running) || page.shell.terminal.is_full_screen();
+    let is_manual = page.checklist(cx).is_some_and(|list| list.mode.is_some());
+
+    let message = match page.next_command(cx) {
+        _ if is_waiting || is_busy => return Vec::new(),
+        _ if page.hides_command(cx) => "The command is hidden. F3 helps.",
+        Some(command) => return command_rows(&command, theme, width),
+        None if page.tasks(cx).is_empty() => "Checking the node.",
+        None if is_manual && page.next_script(cx).is_some() => {
+            "This task needs a script. F3 types it; F2, then x, shows it."
+        }
+        None => return Vec::new(),
+    };
+    indented(&theme.muted(message), width)
+}
+
+/// A command of several rows is not indented, because spaces after a backslash can split a word.
+fn command_rows(command: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let code = |row: String| Span::styled(row, theme.busy);
+    if BELOW_GOAL.len() + text::width(command) <= width {
+        return vec![Line::from(vec![BELOW_GOAL.into(), code(command.to_owned())])];
+    }
+    text::wrap_command(command, width).into_iter().map(|row| code(row).into()).collect()
+}
+
+fn indented(span: &Span<'_>, width: usize) -> Vec<Line<'static>> {
+    let rows = text::wrap(&span.content, width.saturating_sub(BELOW_GOAL.len()), "", "");
+    rows.into_iter()
+        .map(|row| Line::from(vec![BELOW_GOAL.into(), Span::styled(row, span.style)]))
+        .collect()
+}
+
+/// Moves the remark of a row that is too wide below its goal, which then wraps too.
+fn fold(row: Line<'static>, width: usize) -> Vec<Line<'static>> {
+    let [symbol, goal, _, remark] = row.spans.as_slice() else { return vec![row] };
+    if row.width() <= width {
+        return vec![row];
+    }
+
+    let mut rows = indented(&Span::styled(goal.content.trim_start(), goal.style), width);
+    if let Some(lead) = rows.first_mut().and_then(|first| first.spans.first_mut()) {
+        *lead = Span::styled(format!("{symbol} "), symbol.style);
+    }
+    if !remark.content.is_empty() {
+        rows.extend(indented(remark, width));
+    }
+    rows
 }
 
 fn goal(task: &TaskState) -> &str {
@@ -86,16 +210,11 @@ fn row(
     Line::from(vec![symbol, Span::styled(format!(" {}", goal(task)), style), GAP.into(), remark])
 }
 
-pub(super) fn task_row(
-    page: &ByHand,
-    cx: &Context,
-    task: &TaskState,
-    theme: &Theme,
-) -> Line<'static> {
+fn task_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
     let feedback = Feedback(&task.says);
     let message = feedback.lines().next().unwrap_or_default();
-    let is_next = page.open_task(cx).is_some_and(|open| open.plan.id == task.plan.id);
-    let style = if is_next { theme.plain } else { theme.dim };
+    let is_next = current_task(page, cx).is_some_and(|open| open.plan.id == task.plan.id);
+    let style = if is_next { theme.strong } else { theme.dim };
     let pending = |remark: &str| row(theme.muted("·"), task, style, theme.muted(remark));
     let is_start = task.plan.id.step == Step::Start;
     let name = task.plan.id.name.as_str();
@@ -128,7 +247,9 @@ pub(super) fn task_row(
 fn done_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
     let starts_etcd =
         task.plan.id.step == Step::Start && task.plan.id.name.as_str() == task_name::STARTED;
-    if starts_etcd && let Some(time) = page.start_wait_time(cx) {
+    if starts_etcd && page.step_state(cx) == Some(StepState::WaitsForQuorum) {
+        row(theme.running(), task, theme.plain, theme.muted("waits for a quorum"))
+    } else if starts_etcd && let Some(time) = page.start_wait_time(cx) {
         let remark = format!("activating {time}. Not stuck: waiting for the others");
         row(theme.running(), task, theme.plain, theme.muted(remark))
     } else if let Some(risk) = Feedback(&task.says).risk().next() {
@@ -163,7 +284,8 @@ fn explain(
 
     if let Some((first, others)) = feedback.wrong_settings().split_first() {
         let place = wrong_setting::place(feedback.line_number(first.key), others.len());
-        let mut lines = vec![heading(theme.muted(place))];
+        let mut lines = fold(heading(theme.muted(place)), width);
+        lines.extend(wrap(first.key).map(|row| Line::from(theme.muted(row))));
         lines.extend(wrong_setting::lines(first, theme, width));
 
         let diagnoses = page.node.as_ref().map(|node| cx.run.mistakes(node)).unwrap_or_default();
@@ -180,5 +302,5 @@ fn explain(
         return vec![single_row];
     }
     let details = output.into_iter().flat_map(wrap).map(Line::from);
-    std::iter::once(heading(Span::default())).chain(details).collect()
+    fold(heading(Span::default()), width).into_iter().chain(details).collect()
 }

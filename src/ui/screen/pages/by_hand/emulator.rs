@@ -1,9 +1,13 @@
 //! The shell's terminal: its screen, whether it is at a prompt, and the last command's output.
 
+mod reflow;
+mod xterm;
+
 use std::{collections::VecDeque, fmt};
 
 use crate::base::sanitize;
 
+const SCROLLBACK_ROWS: usize = 1000;
 /// Longer lines of output are truncated.
 const MAX_LINE_BYTES: usize = 1024;
 /// Only the end of a command's output is kept, so that a flood stays cheap.
@@ -19,14 +23,19 @@ pub(super) enum InputState {
     /// The user has begun a command.
     Typing,
     Password,
-    /// A program such as an editor.
+    /// A program such as an editor or a pager.
     FullScreen,
     Running,
 }
 
 /// A terminal emulator: the only place where escape sequences from a node take effect.
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Emulator {
-    parser: vt100::Parser,
+    parser: vt100::Parser<xterm::Translation>,
+    /// The user looks at earlier output. The scrollback can be empty, if the page hides the top rows.
+    is_scrolled: bool,
+    /// A pager runs on the main screen, as that of `systemctl` does.
+    is_paging: bool,
     /// The complete lines since the last prompt, as they arrived.
     lines: VecDeque<Vec<u8>>,
     partial_line: Vec<u8>,
@@ -42,7 +51,14 @@ pub struct Emulator {
 impl Emulator {
     pub(super) fn new(rows: u16, columns: u16) -> Self {
         Self {
-            parser: vt100::Parser::new(rows, columns, 0),
+            parser: vt100::Parser::new_with_callbacks(
+                rows,
+                columns,
+                SCROLLBACK_ROWS,
+                xterm::Translation::default(),
+            ),
+            is_scrolled: false,
+            is_paging: false,
             lines: VecDeque::new(),
             partial_line: Vec::new(),
             has_typed: false,
@@ -57,17 +73,43 @@ impl Emulator {
     }
 
     pub(super) fn resize(&mut self, rows: u16, columns: u16) {
-        // vt100 drops the bottom rows, and with them the prompt. So scroll it into the new size.
-        let excess = (self.screen().cursor_position().0 + 1).saturating_sub(rows);
-        if excess > 0 && !self.screen().alternate_screen() {
-            self.parser.process(format!("\x1b[{excess}S\x1b[{excess}A").as_bytes());
+        self.scroll_to_end();
+        if self.screen().alternate_screen() {
+            self.parser.screen_mut().set_size(rows, columns);
+        } else {
+            reflow::resize(self.parser.screen_mut(), rows, columns);
         }
-        self.parser.screen_mut().set_size(rows, columns);
+    }
+
+    /// Whether an editor or a pager runs, which needs the room and the page keys.
+    pub(crate) fn is_full_screen(&self) -> bool {
+        self.is_paging || self.screen().alternate_screen()
+    }
+
+    pub(super) fn is_scrolled(&self) -> bool {
+        self.is_scrolled
+    }
+
+    pub(super) fn scroll_up(&mut self, rows: usize) {
+        let offset = self.screen().scrollback() + rows;
+        self.parser.screen_mut().set_scrollback(offset);
+        self.is_scrolled = true;
+    }
+
+    pub(super) fn scroll_down(&mut self, rows: usize) {
+        let offset = self.screen().scrollback().saturating_sub(rows);
+        self.parser.screen_mut().set_scrollback(offset);
+        self.is_scrolled = offset > 0;
+    }
+
+    pub(super) fn scroll_to_end(&mut self) {
+        self.scroll_down(usize::MAX);
     }
 
     pub(super) fn on_input(&mut self, bytes: &[u8]) {
+        self.scroll_to_end();
         let ends_line = matches!(bytes.last(), Some(&(b'\r' | CTRL_C)));
-        self.has_typed = !ends_line && !self.screen().alternate_screen();
+        self.has_typed = !ends_line && !self.is_full_screen();
         self.awaits_echo = true;
         if ends_line {
             self.cut_columns = 0;
@@ -84,6 +126,15 @@ impl Emulator {
                 }
                 _ => self.write(piece),
             }
+        }
+
+        // less switches the cursor keys, and so does zsh's prompt. If the text fits, less exits
+        // without a prompt of its own, and the cursor stays in the first column.
+        let screen = self.screen();
+        let takes_keys = screen.application_cursor() && !screen.bracketed_paste();
+        self.is_paging = takes_keys && (self.is_paging || screen.cursor_position().1 > 0);
+        if self.is_full_screen() {
+            self.scroll_to_end();
         }
     }
 
@@ -103,7 +154,7 @@ impl Emulator {
             self.parser.process(format!("\x1b[{width}G…").as_bytes());
             self.cut_columns = self.partial_line.len() - width;
         } else {
-            self.parser.process(text);
+            xterm::process(&mut self.parser, text);
         }
     }
 
@@ -138,7 +189,7 @@ impl Emulator {
         let is_usual_prompt = line.ends_with("$ ") || line.ends_with("# ");
         let is_line_empty = is_usual_prompt || (is_reading && !self.has_typed);
 
-        if self.screen().alternate_screen() {
+        if self.is_full_screen() {
             InputState::FullScreen
         } else if line.starts_with("> ") {
             InputState::Typing
@@ -153,11 +204,17 @@ impl Emulator {
         }
     }
 
+    pub(super) fn is_at_sudo_prompt(&self) -> bool {
+        let line = self.current_line();
+        let is_untouched = !self.has_typed && !self.awaits_echo && !self.is_scrolled;
+        is_untouched && !self.is_full_screen() && line.starts_with("[sudo") && line.ends_with(": ")
+    }
+
     /// The prompt, if the shell has just printed one.
     pub(super) fn prompt(&self) -> Option<String> {
         let line = self.current_line();
         let is_prompt = self.input_state() == InputState::EmptyPrompt && line.ends_with(' ');
-        is_prompt.then(|| line.trim_end().to_owned())
+        (is_prompt && !self.is_scrolled).then(|| line.trim_end().to_owned())
     }
 
     /// Takes the commands and their output since the last call, without empty lines and prompts.
@@ -225,6 +282,37 @@ mod tests {
         shell.on_output(b"1\r\n2\r\n3\r\n4\r\n$ ");
         shell.resize(2, 40);
         assert_eq!(shell.prompt().as_deref(), Some("$"));
+    }
+
+    #[test]
+    fn resizing_loses_no_text_and_no_color() {
+        let mut shell = Emulator::new(6, 20);
+        shell.on_output(
+            "\x1b[1;32m●\x1b[m first\r\na line that is longer than a row\r\n$ ".as_bytes(),
+        );
+        let before = shell.screen().contents_formatted();
+        for (rows, columns) in [(2, 7), (2, 40), (6, 20)] {
+            shell.resize(rows, columns);
+        }
+        assert_eq!(shell.screen().contents_formatted(), before);
+    }
+
+    #[test]
+    fn a_cleared_screen_stays_clear_when_it_grows() {
+        let mut shell = Emulator::new(3, 20);
+        shell.on_output(b"1\r\n2\r\n3\r\n4\r\n\x1b[H\x1b[2J$ ");
+        shell.resize(9, 20);
+        assert_eq!(shell.screen().contents(), "$ ");
+    }
+
+    #[test]
+    fn what_ncurses_sends_without_a_locale_overwrites_old_text() {
+        let output = b"^T Execute Go\r^P \x1b[7b\x1b[Z!";
+        for size in 1..output.len() {
+            let mut shell = Emulator::default();
+            output.chunks(size).for_each(|chunk| shell.on_output(chunk));
+            assert_eq!(shell.screen().contents(), "^P      !  Go", "{size}");
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::{ByHand, record};
 use crate::{
     event::{Hint, Step},
     logic::record::Detail,
-    ui::screen::{Context, Effect, RunCommand},
+    ui::screen::{Context, Effect, RunCommand, hand_over::HandOver},
 };
 
 /// The label of the key that gives this help.
@@ -37,29 +37,38 @@ impl ByHand {
         }
     }
 
-    /// Gives the next help. quorate runs Start and Verify on all nodes, because one member alone
-    /// never becomes ready.
-    pub(super) fn hint(&mut self, cx: &Context) -> Vec<Effect> {
+    /// Gives the next help. quorate runs Verify on all nodes, and so it does the Start of a change.
+    pub(super) fn hint(&mut self, cx: &mut Context) -> Vec<Effect> {
         let Some(task) = self.open_task(cx).map(|t| t.plan.id.clone()) else { return Vec::new() };
         let (Some(node), Some(hint)) = (self.node.clone(), self.next_hint(cx)) else {
             return Vec::new();
         };
 
+        let step = task.step;
+        let needs_all_nodes = step == Step::Verify || (step == Step::Start && !self.follows_setup);
+        let names = cx.run.nodes.iter().map(|n| n.plan.name.clone());
+        let nodes = names.filter(|name| needs_all_nodes || *name == node).collect();
+        let work = if self.follows_setup && needs_all_nodes {
+            HandOver::Rest
+        } else {
+            HandOver::Until { nodes, step }
+        };
+        if hint == Hint::Done && !work.skipped_steps(cx).is_empty() {
+            return work.request(cx);
+        }
+
+        // The menu would cover the help.
+        self.in_shell |= self.follows_setup && self.shell.ended.is_none();
         self.hint = Some(hint);
         self.hinted_task = Some(task.to_string());
-        self.shell_mistake = None;
+        self.shell.mistake = None;
         if hint == Hint::Line {
             return vec![record(Detail::CommandRevealed { node, task })];
         }
 
-        let step = task.step;
-        let mut effects =
-            vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
+        let mut effects = vec![Effect::Send(RunCommand::RecordHint { node, task, hint })];
         if hint == Hint::Done {
-            let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
-            let needs_all_nodes = matches!(step, Step::Start | Step::Verify);
-            let nodes = if needs_all_nodes { all } else { vec![node] };
-            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
+            effects.extend(work.start(cx));
         }
         effects
     }

@@ -9,10 +9,27 @@ pub fn encode_key(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
         return Vec::new();
     }
     let mut bytes = encode_without_alt(key, application_cursor);
+    if let Some(modified) = with_modifiers(&bytes, key) {
+        return modified;
+    }
     if key.modifiers.contains(KeyModifiers::ALT) && !bytes.is_empty() {
         bytes.insert(0, 0x1b);
     }
     bytes
+}
+
+/// A cursor or function key has its modifiers as a parameter: Ctrl-Left is `ESC [ 1 ; 5 D`.
+fn with_modifiers(sequence: &[u8], key: &KeyEvent) -> Option<Vec<u8>> {
+    let [0x1b, _, number @ .., last] = sequence else { return None };
+    let bit = |modifier| u8::from(key.modifiers.contains(modifier));
+    let bits =
+        bit(KeyModifiers::SHIFT) + 2 * bit(KeyModifiers::ALT) + 4 * bit(KeyModifiers::CONTROL);
+    if bits == 0 || key.code == KeyCode::BackTab {
+        return None;
+    }
+
+    let number: &[u8] = if number.is_empty() { b"1" } else { number };
+    Some([b"\x1b[".as_slice(), number, &[b';', b'1' + bits, *last]].concat())
 }
 
 fn encode_without_alt(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
@@ -49,6 +66,11 @@ fn encode_control(ch: char) -> Vec<u8> {
     match ch {
         ' ' => vec![0],
         '?' => vec![0x7f],
+        // crossterm names Ctrl-\, Ctrl-], Ctrl-^ and Ctrl-_ after the digits that send the same.
+        '4' => vec![0x1c],
+        '5' => vec![0x1d],
+        '6' => vec![0x1e],
+        '7' => vec![0x1f],
         _ => u8::try_from(ch).map_or_else(|_| Vec::new(), |byte| vec![byte & 0x1f]),
     }
 }
@@ -66,6 +88,20 @@ pub fn encode_paste(text: &str, bracketed: bool) -> Vec<u8> {
     if bracketed { format!("\x1b[200~{text}\x1b[201~").into_bytes() } else { text.into_bytes() }
 }
 
+/// Splits a here-document before its closing word. A shell runs nothing of the first part, so that
+/// part can be sent as typed lines.
+pub(super) fn split_here_document(text: &str) -> Option<(&str, &str)> {
+    let lines = || text.split_inclusive(['\r', '\n']);
+    let (command, rest) = lines().next()?.split_once("<<")?;
+    let word = rest.split_whitespace().next()?.trim_matches(['\'', '"']);
+    let length = lines().take_while(|line| line.trim() != word).map(str::len).sum();
+    let (body, end) = text.split_at_checked(length)?;
+
+    let is_operator = !command.contains(['#', '\'', '"', '\\', '(']);
+    let has_keys = body.contains(|ch: char| ch.is_control() && !"\r\n".contains(ch));
+    (is_operator && !has_keys && !end.is_empty()).then_some((body, end))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -81,11 +117,23 @@ mod tests {
             (KeyCode::Up, none, b"\x1b[A"),
             (KeyCode::F(1), none, b"\x1bOP"),
             (KeyCode::F(5), none, b"\x1b[15~"),
+            (KeyCode::Char('4'), KeyModifiers::CONTROL, b"\x1c"),
+            (KeyCode::Left, KeyModifiers::CONTROL, b"\x1b[1;5D"),
+            (KeyCode::Delete, KeyModifiers::ALT, b"\x1b[3;3~"),
             (KeyCode::CapsLock, none, b""),
         ] {
             assert_eq!(encode_key(&KeyEvent::new(code, mods), false), expected, "{code:?}");
         }
         assert_eq!(encode_key(&KeyCode::Up.into(), true), b"\x1bOA");
+    }
+
+    #[test]
+    fn only_the_body_of_a_here_document_is_split_off() {
+        let parts = split_here_document("cat > a <<'EOF'\nb\nEOF\nls\n");
+        assert_eq!(parts, Some(("cat > a <<'EOF'\nb\n", "EOF\nls\n")));
+        for text in ["ls\ncat <<E\nE", "# <<E\nls\nE", "cat <<E\n\tb\nE", "cat <<E\nb"] {
+            assert_eq!(split_here_document(text), None, "{text}");
+        }
     }
 
     #[test]

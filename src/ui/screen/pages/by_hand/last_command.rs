@@ -20,10 +20,10 @@ use crate::{
 
 impl ByHand {
     /// Called after shell output.
-    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
-        let Some(prompt) = self.shell.prompt() else { return Vec::new() };
-        let lines = self.shell.take_lines(&prompt);
-        let is_first = self.has_root_prompt.replace(prompt.ends_with('#')).is_none();
+    pub(super) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+        let Some(prompt) = self.shell.terminal.prompt() else { return Vec::new() };
+        let lines = self.shell.terminal.take_lines(&prompt);
+        let is_first = self.shell.has_root_prompt.replace(prompt.ends_with('#')).is_none();
 
         if is_first && let Some(command) = repair_shell::redirect_etcdctl(cx) {
             return self.send_input(cx, (command + "\r").into_bytes());
@@ -44,14 +44,14 @@ impl ByHand {
             lacks: self.missing_prerequisite(cx),
         };
 
-        let awaits_proof =
-            self.step == Some(Step::Verify) && self.watch_state(cx).is_some() && !self.done(cx);
+        let is_verifying = self.step == Some(Step::Verify) && self.watch_state(cx).is_some();
+        let awaits_proof = (self.follows_setup || is_verifying) && !self.done(cx);
         if awaits_proof && shell.lists_all_members(lines) {
-            self.shell_mistake = None;
+            self.shell.mistake = None;
             return vec![Effect::Send(RunCommand::MembersListed(node.plan.name.clone()))];
         }
 
-        self.shell_mistake = shell.find_mistake(lines);
+        self.shell.mistake = shell.find_mistake(lines);
         match self.shell_diagnosis(cx) {
             Some(found) if cx.running() => vec![self.record_mistake(&found)],
             _ => Vec::new(),
@@ -69,14 +69,16 @@ impl ByHand {
     }
 
     pub(super) fn shell_diagnosis(&self, cx: &Context) -> Option<Diagnosis> {
-        Some(self.shell_mistake.as_ref()?.diagnosis.clone().for_cluster(&cx.cluster_arg()))
+        Some(self.shell.mistake.as_ref()?.diagnosis.clone().for_cluster(&cx.cluster_arg()))
     }
 
     /// Who the shell runs as. That changes with `sudo -i`.
     pub(super) fn user<'a>(&self, cx: &'a Context) -> &'a str {
         let opens_as_root = !cx.is_lab() || self.step.is_none();
         match self.node(cx).map(|node| &node.link) {
-            Some(Link::Up { user, .. }) if !self.has_root_prompt.unwrap_or(opens_as_root) => user,
+            Some(Link::Up { user, .. }) if !self.shell.has_root_prompt.unwrap_or(opens_as_root) => {
+                user
+            }
             _ => "root",
         }
     }
@@ -86,7 +88,7 @@ impl ByHand {
         let address = self.node(cx)?.plan.address;
         let sudo = if self.user(cx) == "root" { "" } else { "sudo " };
 
-        match self.shell_mistake.as_ref()?.correction? {
+        match self.shell.mistake.as_ref()?.correction? {
             Correction::Install => self.install_command(cx),
             Correction::UpdateAndInstall => {
                 Some(format!("{sudo}apt-get update && {}", self.install_command(cx)?))

@@ -35,7 +35,17 @@ impl fmt::Debug for SudoPassword {
     }
 }
 
+impl From<Secret> for SudoPassword {
+    fn from(password: Secret) -> Self {
+        Self(Some(password))
+    }
+}
+
 impl SudoPassword {
+    pub(super) fn is_known(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// The screen's rows without the password, and without the part of it that is typed so far.
     fn rows_without_it(&self, screen: &vt100::Screen) -> Vec<String> {
         let mut rows: Vec<_> = screen.rows(0, screen.size().1).collect();
@@ -61,10 +71,6 @@ impl SudoPassword {
 }
 
 impl ByHand {
-    pub(crate) fn hide_from_recording(&mut self, password: Secret) {
-        self.sudo_password = SudoPassword(Some(password));
-    }
-
     pub(super) fn recording_hint(&self, cx: &Context) -> Option<KeyHint> {
         // An operator's machine may show secrets.
         let can_record = cx.is_lab() && cx.accepts_commands();
@@ -88,6 +94,10 @@ impl ByHand {
 
     /// The time until the shell's screen is recorded; `None` unless it has changed.
     pub(crate) fn recording_due_in(&self, cx: &Context) -> Option<Duration> {
+        // The scrollback has what was on the screen before the recording began.
+        if self.shell.terminal.is_scrolled() {
+            return None;
+        }
         let Some((last, at)) = &self.recording.as_ref()?.last else { return Some(Duration::ZERO) };
         (*last != self.capture(cx)?).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
     }
@@ -106,7 +116,7 @@ impl ByHand {
         let purpose = self.step.map(|step| ShellPurpose::Step { step }).or(exercise);
         Some(Detail::ShellScreen {
             node: self.node.clone()?,
-            rows: self.shell.redacted_rows(&self.sudo_password),
+            rows: self.shell.terminal.redacted_rows(&self.shell.sudo_password),
             purpose,
         })
     }
@@ -115,8 +125,8 @@ impl ByHand {
     /// scroll out.
     pub(crate) fn show_recorded(&mut self, cx: &Context, rows: &[String]) {
         let (height, width) = self.shell_size(cx);
-        self.shell = Emulator::new(height, width);
-        self.on_output(rows.join("\r\n").as_bytes());
+        self.shell.terminal = Emulator::new(height, width);
+        self.shell.on_output(rows.join("\r\n").as_bytes());
     }
 }
 

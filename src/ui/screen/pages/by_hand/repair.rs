@@ -39,6 +39,20 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     }
 }
 
+/// The first check that fails, and the advice.
+pub(super) fn next_task(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let checklist = repair_shell::checklist(cx);
+    let Some(open) = checklist.iter().find(|check| check.passed != Some(true)) else {
+        return vec![Line::styled("Done here.", theme.strong)];
+    };
+    std::iter::once(check_line(open, theme)).chain(advice(page, cx, theme, width)).collect()
+}
+
 fn check_line(check: &repair_shell::Check, theme: &Theme) -> Line<'static> {
     let symbol = match check.passed {
         Some(true) => theme.ok(),

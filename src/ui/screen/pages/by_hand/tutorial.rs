@@ -115,7 +115,12 @@ fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<L
 
 /// The instructions of the open step, the problem that its check has found, and any help that the
 /// user asked for. Once all steps are done, the exercise's conclusion.
-fn advice(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(super) fn advice(
+    exercise: &Exercise,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let paragraph = |text: &str| {
         prose::lines(&Block::Text(&repair_shell::fill(cx, text).unwrap_or_default()), theme, width)
     };

@@ -5,16 +5,13 @@ use ratatui::{
     layout::Rect,
     style::Style,
     text::{Line, Span},
-    widgets::Widget,
 };
-use tui_term::widget::{Cursor, PseudoTerminal};
 
-use super::{advice, checklist};
+use super::{advice, checklist, layout::Areas, menu, progress, repair, teaching, tutorial};
 use crate::{
     event::{Finding, Step, state::TaskState},
     logic::{
         plan::ChangeKind,
-        script::task_name,
         training::{
             checklist::{checklist_item, join_note},
             feedback::Feedback,
@@ -22,100 +19,118 @@ use crate::{
         },
     },
     ui::screen::{
-        Context,
+        Context, Page,
         input::{keymap::Command, mouse::Target},
         live::repair_shell,
         pages::by_hand::ByHand,
         widgets::{
             header::cells,
-            layout::{Parts, split_top},
+            layout::Parts,
             lesson,
             panel::{FRAME_ROWS, Panel},
+            prose,
             row_writer::RowWriter,
-            text,
+            terminal, text,
             theme::Theme,
         },
     },
 };
 
-const COMMAND_LABEL: &str = "Type:  ";
-/// The minimum height of the shell while a long command or correction is shown above it, in rows.
-const MIN_SHELL_ROWS: u16 = 4;
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "This shell was not recorded.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let usual_rows = page.lesson_rows(cx) + 1;
-    let shell_rows = page.shell.screen().size().0;
-    // Never crop an enlarged shell, or a full-screen program such as an editor.
-    let is_fixed = page.is_enlarged || page.shell.screen().alternate_screen();
-    let tallest = usual_rows + if is_fixed { 0 } else { shell_rows.saturating_sub(MIN_SHELL_ROWS) };
-
-    let room = Panel::inner(split_top(parts.body, tallest).0);
-    let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
-    let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
-    let rows = if page.lacks_checklist { 0 } else { wanted.clamp(usual_rows, tallest) };
-    let (above, below) = split_top(parts.body, rows);
-
-    if let Some(exercise) = repair_shell::tutorial(cx) {
-        super::tutorial::draw(page, exercise, cx, theme, above, buf);
-    } else if rows > 0 {
-        let title = page.step.map_or("Repair", |step| title(cx, step));
-        let panel = Panel::new(title).active(!page.in_shell);
-        let mut writer = panel.draw(theme, above, buf);
-        match lines {
-            Some(lines) => writer.lines(lines),
-            None => super::repair::draw(page, cx, theme, &mut writer),
+    let mut areas = page.areas(cx, body(page, cx, parts));
+    if let (true, Some(node), Some(step)) = (page.follows_setup, &page.node, page.step) {
+        if areas.panels.is_empty() {
+            progress::draw_tabs(cx, node, theme, parts.breadcrumbs, buf);
+        } else {
+            progress::draw_panels(cx, (node, step), theme, areas.panels, buf);
         }
-        writer.overflow_hint(theme.muted("  … F2, then v: more"));
     }
 
-    let panel = shell_panel(page, cx).joined(rows > 0 && page.joins_panels(cx));
-    cx.add_target(below, Target::Key(Command::Focus));
-    draw_shell(page, theme, &mut panel.draw(theme, below, buf));
+    let menu_area;
+    (areas.shell, menu_area) = menu::split(page, cx, areas.shell);
+    let lines = if page.has_large_shell() {
+        Some(next_task(page, cx, theme, Panel::inner(areas.checklist).width.into()))
+    } else if let Some(step) = page.step {
+        let limit = if page.shell.terminal.is_scrolled() { 0 } else { u16::MAX };
+        let lines = step_lines(page, cx, theme, step, areas.with_checklist_rows(limit));
+        areas = areas.with_checklist_rows(cells(lines.len()).min(limit));
+        Some(lines)
+    } else {
+        None
+    };
+
+    draw_checklist(page, cx, theme, lines, areas.checklist, buf);
+    if areas.shell.height > FRAME_ROWS {
+        draw_shell(page, cx, theme, areas, buf);
+    }
+    if page.has_menu() {
+        menu::draw(page, cx, theme, menu_area, buf);
+    }
 }
 
-fn shell_panel(page: &ByHand, cx: &Context) -> Panel {
+/// A setup by hand takes the row of the status line, while that is empty.
+fn body(page: &ByHand, cx: &Context, parts: &Parts) -> Rect {
+    let is_covered = cx.notice.is_some() || !cx.dialogs.is_empty() || cx.overlay.is_some();
+    let has_status = is_covered || page.is_replay || !page.status_line(cx).is_empty();
+    Rect { height: parts.body.height + u16::from(!has_status), ..parts.body }
+}
+
+/// Without `lines`, the panel has the steps of an exercise or a repair.
+fn draw_checklist(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    lines: Option<Vec<Line<'static>>>,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let title = match repair_shell::tutorial(cx) {
+        _ if area.is_empty() => return,
+        Some(exercise) if lines.is_none() => {
+            return tutorial::draw(page, exercise, cx, theme, area, buf);
+        }
+        Some(exercise) => exercise.title.as_str(),
+        None => page.step.map_or("Repair", |step| title(cx, step)),
+    };
+
+    let panel = Panel::new(title).active(!page.in_shell && !page.follows_setup);
+    let mut writer = panel.draw(theme, area, buf);
+    match lines {
+        Some(lines) => writer.lines(lines),
+        None => repair::draw(page, cx, theme, &mut writer),
+    }
+    let key = if repair_shell::tutorial(cx).is_some() { 'w' } else { 'v' };
+    writer.overflow_hint(theme.muted(format!("  … F2, then {key}: more")));
+}
+
+fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mut Buffer) {
+    let shell = &page.shell;
+    let note = if shell.terminal.is_scrolled() {
+        "earlier output · PgDn or typing returns"
+    } else if shell.can_answer_sudo() {
+        "F3 types your password"
+    } else {
+        ""
+    };
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let panel = Panel::new(format!("{}@{node}", page.user(cx)))
-        .summary(other_keys(page))
-        .active(page.in_shell);
-    if page.recording.is_some() { panel.subtitle("recording") } else { panel }
-}
+        .subtitle(if page.recording.is_some() { "recording" } else { "" })
+        .summary(note)
+        .active(page.in_shell)
+        .joined(areas.is_joined);
+    if !page.in_shell {
+        cx.add_target(areas.shell, Target::Key(Command::Focus));
+    }
 
-fn draw_shell(page: &ByHand, theme: &Theme, writer: &mut RowWriter<'_>) {
-    if !page.has_output && page.ended.is_none() {
+    let mut writer = panel.draw(theme, areas.shell, buf);
+    if !shell.has_output && shell.ended.is_none() {
         return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });
     }
-
-    let screen = page.shell.screen();
-    let cursor =
-        Cursor::default().style(theme.plain).visibility(page.in_shell && page.ended.is_none());
-    let (area, buf) = writer.take(writer.rows_left());
-    let mut whole = Buffer::empty(Rect { y: 0, height: screen.size().0, ..area });
-    PseudoTerminal::new(screen).cursor(cursor).render(whole.area, &mut whole);
-
-    // Resizing the shell for each command would garble it, so its top rows are cropped instead.
-    let cropped = (screen.cursor_position().0 + 1).saturating_sub(area.height);
-    for position in area.positions() {
-        let source = whole.cell((position.x, position.y - area.y + cropped));
-        if let (Some(cell), Some(source)) = (buf.cell_mut(position), source) {
-            cell.clone_from(source);
-        }
-    }
-}
-
-/// The keys for a terminal that keeps the function keys to itself.
-fn other_keys(page: &ByHand) -> &'static str {
-    if page.is_replay {
-        ""
-    } else if page.ended.is_some() {
-        "the shell has ended · F2 or Ctrl-Y opens a new one"
-    } else if page.in_shell {
-        "no F keys? Ctrl-Y for F2, and then c for F3, e for F4"
-    } else {
-        "no F keys? Ctrl-Y for F2, c for F3, e for F4"
-    }
+    let has_cursor = page.in_shell && !shell.terminal.is_scrolled();
+    terminal::draw(shell.terminal.screen(), has_cursor, theme, &mut writer);
 }
 
 /// The checklist's title. A change such as a join or a restore reuses the steps of a setup, whose
@@ -134,37 +149,64 @@ fn paused_kind(cx: &Context) -> Option<ChangeKind> {
     Some(cx.run.guidance.last_pause.as_ref()?.change()?.kind)
 }
 
-/// The command to type and the checklist, followed by a hint, the problems, or a note. If they do
-/// not fit into `room`, the command and its own row matter most.
+/// The checklist, followed by a hint, a problem or a note, and by the lesson if there is room.
 fn step_lines(
     page: &ByHand,
     cx: &Context,
     theme: &Theme,
     step: Step,
-    room: Rect,
+    areas: Areas,
 ) -> Vec<Line<'static>> {
-    let width = usize::from(room.width);
-    let height = usize::from(room.height);
-    let footer = advice::lines(page, cx, theme, &step_note(cx, step), width);
+    let room = Panel::inner(areas.checklist);
+    let (width, height) = (usize::from(room.width), usize::from(room.height));
+    let gap = Vec::from_iter(areas.is_side_by_side().then(Line::default));
 
-    if page.is_enlarged {
-        let open = page.listed_tasks(cx).into_iter().find(|task| !task.holds);
-        return match open {
-            Some(task) if page.shell_mistake.is_none() => {
-                vec![checklist::task_row(page, cx, task, theme)]
-            }
-            _ => footer.into_iter().take(1).collect(),
-        };
+    let note = if page.follows_setup { Vec::new() } else { step_note(cx, step) };
+    let mut advice = advice::lines(page, cx, theme, &note, width);
+    if advice.is_empty() {
+        advice = advice::on_start(page, cx, theme, width, areas.is_side_by_side());
     }
+    let is_correcting =
+        page.shell.mistake.is_some() || checklist::first_mistake(page, cx).is_some();
+    let teaching =
+        if is_correcting { Vec::new() } else { teaching::paragraphs(page, cx, theme, width) };
 
-    let mut lines = command_lines(page, cx, theme, width);
-    let available = height.saturating_sub(lines.len() + footer.len());
-    lines.extend(checklist::lines(page, cx, theme, width, available));
-    if lines.len() + footer.len() + 1 < usize::from(page.lesson_rows(cx)) {
-        lines.push(Line::default());
-    }
+    let mut paragraphs: Vec<_> = std::iter::once(advice).chain(teaching).collect();
+    paragraphs.retain(|paragraph| !paragraph.is_empty());
+    let footer: Vec<_> =
+        paragraphs.into_iter().flat_map(|rows| [gap.clone(), rows].concat()).collect();
+
+    // While the menu is open or the user scrolls, there is no room for more than the checklist.
+    let is_brief =
+        !areas.is_side_by_side() && (page.has_menu() || page.shell.terminal.is_scrolled());
+    let footer = if is_brief { Vec::new() } else { footer };
+    let mut lines = checklist::lines(page, cx, theme, width, height.saturating_sub(footer.len()));
     lines.extend(footer);
     lines
+}
+
+/// What stays above an enlarged shell or an editor: the correction, or else the next task.
+pub(super) fn next_task(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    match repair_shell::tutorial(cx) {
+        Some(exercise) if exercise.is_exam() => {
+            vec![theme.muted("F2, then w, shows the task.").into()]
+        }
+        Some(exercise) => tutorial::advice(exercise, cx, theme, width),
+        None if page.step.is_none() => repair::next_task(page, cx, theme, width),
+        None => {
+            let is_editing = page.shell.terminal.is_full_screen();
+            let mut lines = checklist::next_task(page, cx, theme, width);
+            if lines.is_empty() || (page.shell.mistake.is_some() && !is_editing) {
+                lines.extend(advice::lines(page, cx, theme, &[], width));
+            }
+            if lines.is_empty() { advice::on_start(page, cx, theme, width, false) } else { lines }
+        }
+    }
 }
 
 /// The lesson's note about doing `step` by hand.
@@ -181,50 +223,16 @@ fn step_note(cx: &Context, step: Step) -> Vec<Block<'static>> {
     lesson.by_hand
 }
 
-/// The complete command for the first open task, or what happens instead.
-fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let message = match (page.next_command(cx).as_deref(), page.open_task(cx)) {
-        (_, Some(task))
-            if task.plan.id.name == task_name::READY && !page.unstarted_peers(cx).is_empty() =>
-        {
-            "Nothing to type.".to_owned()
-        }
-        _ if page.hides_command(cx) => "The command is hidden. F3 helps.".to_owned(),
-        (Some(command), _) => return command_to_type(command, theme, width),
-        _ if !page.has_current_results(cx) => "Checking the node.".to_owned(),
-        (None, Some(task)) if page.is_automatic(cx, task) => {
-            format!("quorate: {}", task.plan.title)
-        }
-        (None, Some(_))
-            if page.next_script(cx).is_some()
-                && page.checklist(cx).is_some_and(|list| list.mode.is_some()) =>
-        {
-            "The next task needs a script. F3 types it; F2, then x, shows it.".to_owned()
-        }
-        (None, Some(task)) => format!("Next: {}", task.plan.title),
-        (None, None) => "Nothing to type.".to_owned(),
-    };
-    vec![theme.muted(message).into()]
-}
-
-/// The command beside its label if it fits there, or else below it.
-fn command_to_type(command: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let code = |line: String| Span::styled(line, theme.accent);
-    if text::width(command) + COMMAND_LABEL.len() <= width {
-        return vec![Line::from(vec![theme.muted(COMMAND_LABEL), code(command.to_owned())])];
-    }
-
-    let label = theme.muted("Type these lines, or press F3:");
-    let lines = text::wrap_command(command, width).into_iter().map(code);
-    std::iter::once(label).chain(lines).map(Line::from).collect()
-}
-
 /// The sidebar: the problems in full, and how to get help.
 pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     draw_sidebar_problems(page, cx, theme, writer);
 
     let plain = Style::new();
-    if page.step.is_some() {
+    if let Some(step) = page.step {
+        if page.follows_setup {
+            prose::write(writer, theme, &step_note(cx, step));
+            writer.blank();
+        }
         let help = "Stuck? After F2, h gives you a hint, then does the step for you.";
         write_wrapped(writer, help, plain);
         if cx.is_lab() {

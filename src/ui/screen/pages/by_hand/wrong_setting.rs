@@ -14,6 +14,8 @@ use crate::{
 
 /// The column of `is` and `should be`, in cells.
 const LABEL_WIDTH: usize = 11;
+/// In a narrower panel, a value is below its label.
+const MIN_WIDTH_FOR_LABELS: usize = 50;
 /// A difference is widened to these characters, so that a whole address or name is marked.
 const SEPARATORS: [char; 4] = [':', '/', ',', '='];
 
@@ -24,12 +26,11 @@ pub(super) fn place(line: Option<usize>, others: usize) -> String {
 }
 
 pub(super) fn lines(setting: &WrongSetting<'_>, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let WrongSetting { key, actual, expected } = *setting;
+    let WrongSetting { actual, expected, .. } = *setting;
     let is = value_spans(actual, expected, "missing", theme.bad, theme);
     let should_be = value_spans(expected, actual, "removed", theme.good.patch(theme.strong), theme);
 
-    let mut lines = vec![Line::from(theme.muted(format!("{INDENT}{key}")))];
-    lines.extend(labeled_rows("is", &is, theme, width));
+    let mut lines = labeled_rows("is", &is, theme, width);
     lines.extend(labeled_rows("should be", &should_be, theme, width));
     lines
 }
@@ -78,11 +79,13 @@ fn labeled_rows(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let begin = |label: &str| Line::from(theme.muted(format!("{INDENT}{label:<LABEL_WIDTH$}")));
-    let cells = width.saturating_sub(INDENT.len() + LABEL_WIDTH);
+    let is_narrow = width < MIN_WIDTH_FOR_LABELS;
+    let label_width = if is_narrow { 0 } else { LABEL_WIDTH };
+    let begin = |label: &str| Line::from(theme.muted(format!("{INDENT}{label:<label_width$}")));
+    let cells = width.saturating_sub(INDENT.len() + label_width);
 
-    let mut rows = Vec::new();
-    let mut row = begin(label);
+    let mut rows = Vec::from_iter(is_narrow.then(|| begin(label)));
+    let mut row = begin(if is_narrow { "" } else { label });
     for span in value {
         for piece in tokens(&span.content).into_iter().flat_map(|word| text::wrap_code(word, cells))
         {

@@ -20,7 +20,10 @@ fn list(cx: &Context) -> Vec<AskedQuestion> {
     let mut asked = cx.lab_work().predictions;
     let missing = cx.course.syllabus.required.predictions.saturating_sub(asked.len());
 
-    let steps = Step::BOOTSTRAP.into_iter().map(|step| (step, 0));
+    // A step has one question, which may have been reworded since its answer.
+    let answered: Vec<_> = asked.iter().map(|(step, _)| *step).collect();
+    let steps =
+        Step::BOOTSTRAP.into_iter().filter(|step| !answered.contains(step)).map(|step| (step, 0));
     let drills = (1..=members).map(|down| (Step::Drill, down));
     let mut open: Vec<_> = steps
         .chain(drills)

@@ -6,15 +6,17 @@ use ratatui::{
     layout::{Margin, Rect},
 };
 
-use super::{Guided, GuidedChoice, first_node_done, is_still_required};
+use super::{Guided, GuidedChoice, first_node_done};
 use crate::{
     event::{Step, words::number},
     ui::screen::{
-        Context, predictions,
+        Context,
+        hand_over::{HandOver, is_still_required},
+        predictions,
         widgets::{
             cluster_panel,
             layout::{split_right, split_top},
-            lesson, progress,
+            lesson, names, progress,
             row_writer::RowWriter,
             step_panels,
             theme::Theme,
@@ -24,6 +26,8 @@ use crate::{
 
 /// The rows that the main part of a lesson takes at 80 columns.
 const LESSON_ROWS: u16 = 9;
+/// With a longer name, a lab's choices would not fit into 80 columns.
+const MAX_NAME_WIDTH: usize = 13;
 
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let step = page.step(cx);
@@ -59,10 +63,13 @@ fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Bu
     lesson::summary(&lesson::of(cx, step), theme, &mut writer);
 }
 
-pub(super) fn label(choice: &GuidedChoice) -> String {
+pub(super) fn label(cx: &Context, choice: &GuidedChoice) -> String {
     match choice {
         GuidedChoice::Run(_) => "Let quorate do it".to_owned(),
         GuidedChoice::TryOn(_) => "One node first".to_owned(),
+        GuidedChoice::ByHand(node) if cx.is_lab() => {
+            format!("Do it by hand on {}", names::of_node(cx, node.as_str(), MAX_NAME_WIDTH))
+        }
         GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "Do it by hand".to_owned(),
         GuidedChoice::Next(next) => format!("Next: {}", next.title()),
         GuidedChoice::RunChange(_) | GuidedChoice::RunRemaining => {
@@ -74,25 +81,19 @@ pub(super) fn label(choice: &GuidedChoice) -> String {
 /// The sentence about the selected choice.
 pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
     let is_required = is_still_required(cx, step);
-    let skips_required =
-        || Step::BOOTSTRAP.into_iter().any(|later| later >= step && is_still_required(cx, later));
+    let skips_required = || !HandOver::Rest.skipped_steps(cx).is_empty();
 
     match (choice, first_node_done(cx, step)) {
         (GuidedChoice::ByHand(_), _) if is_required => {
-            let others = match cx.run.nodes.len() {
-                0 | 1 => String::new(),
-                2 => " quorate does the other machine.".to_owned(),
-                total => format!(" quorate does the other {} machines.", number(total - 1)),
-            };
-            format!("Your course requires this step by hand.{others}")
+            "The lab requires this step by hand. ↑↓ choose the machine to begin on.".to_owned()
         }
         (GuidedChoice::TryOn(node), _) => format!("Runs this step on {node} only, and waits."),
         (GuidedChoice::ByHand(node), _) => format!("Opens a shell on {node}, with a checklist."),
         (GuidedChoice::RunRemaining, _) if skips_required() => {
-            "This skips steps that your course requires by hand.".to_owned()
+            "This skips steps that the lab requires by hand.".to_owned()
         }
         (GuidedChoice::Run(nodes), _) if is_required && nodes.len() == cx.run.nodes.len() => {
-            "Your course requires this step by hand. This skips it.".to_owned()
+            "The lab requires this step by hand. This skips it.".to_owned()
         }
         (GuidedChoice::Run(_), Some((node, true))) => {
             format!("quorate does the others as you did on {node}.")

@@ -1,0 +1,169 @@
+//! The menu of a setup by hand, which F2 opens.
+
+use ratatui::{buffer::Buffer, layout::Rect};
+
+use super::{ByHand, help};
+use crate::{
+    event::{Hint, Step},
+    ui::screen::{
+        Context, Effect, Overlay,
+        hand_over::{self, HandOver},
+        input::{
+            controls::Controls,
+            focus::Focus,
+            form::Form,
+            key_hints::KeyHint,
+            keymap::{Command, member_keys},
+        },
+        predictions,
+        widgets::{
+            form::FormView, header::cells, layout::split_bottom, panel::FRAME_ROWS,
+            row_writer::RowWriter, text, theme::Theme,
+        },
+    },
+};
+
+/// An entry names its step, so that Enter does nothing if the node has moved on meanwhile.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MenuEntry {
+    Shell,
+    Continue,
+    Predict(Step, String),
+    Hint,
+    Lesson,
+    HandOver(HandOver),
+    Quit,
+}
+
+impl ByHand {
+    pub(super) fn has_menu(&self) -> bool {
+        self.follows_setup && !self.in_shell && !self.is_replay
+    }
+
+    /// The work that quorate can take over, with its labels.
+    fn offers(&self, cx: &Context) -> Vec<(HandOver, String)> {
+        let (Some(node), Some(step)) = (&self.node, self.step) else { return Vec::new() };
+        let open = hand_over::open_nodes(cx, step);
+        let here = |step| HandOver::Until { nodes: vec![node.clone()], step };
+
+        let mut offers = Vec::new();
+        if step < Step::Verify && open.contains(node) {
+            offers.push((here(step), format!("do {} on {node}", step.title())));
+        }
+        if step < Step::Verify && open.iter().any(|other| other != node) {
+            offers.push((
+                HandOver::Until { nodes: open, step },
+                format!("do {} on all machines", step.title()),
+            ));
+        }
+        if step < Step::Start {
+            offers.push((here(Step::Start), format!("finish {node}")));
+        }
+        offers.push((HandOver::Rest, "do the rest".to_owned()));
+        offers
+    }
+
+    pub(super) fn menu_status(&self, cx: &Context) -> &'static str {
+        match self.focused(cx) {
+            Some(MenuEntry::Predict(..)) => "A wrong prediction costs nothing.",
+            Some(MenuEntry::Hint) if cx.is_lab() => "The report notes the help that you use.",
+            Some(MenuEntry::HandOver(work)) if !work.skipped_steps(cx).is_empty() => {
+                "This skips work that the lab requires by hand."
+            }
+            Some(MenuEntry::HandOver(_)) => "The steps that you have finished stay yours.",
+            Some(MenuEntry::Quit) => "This closes the shells. You can continue another day.",
+            _ => "Without function keys: Ctrl-Y opens this menu, where c is F3 and e is F4.",
+        }
+    }
+}
+
+/// The digits that switch between the nodes. From the shell, they need Ctrl-Y first.
+pub(super) fn machine_hint(cx: &Context, prefix: &str) -> KeyHint {
+    let keys = member_keys(cx.run.nodes.len());
+    let label = if keys.len() > 1 { "machine" } else { "" };
+    KeyHint::new(keys, label).with_keys(format!("{prefix}1…{}", keys.len()))
+}
+
+pub(super) fn key_hints(cx: &Context) -> Vec<KeyHint> {
+    vec![
+        KeyHint::new(&[Command::Enter], "choose"),
+        machine_hint(cx, ""),
+        KeyHint::new(&[Command::Focus], ""),
+    ]
+}
+
+impl Form for ByHand {
+    type Id = MenuEntry;
+
+    fn controls(&self, cx: &Context) -> Controls<MenuEntry> {
+        let mut menu = Controls::new();
+        if !self.has_menu() {
+            return menu;
+        }
+
+        let is_over = self.done(cx) || !cx.running();
+        if is_over {
+            menu = menu.entry(MenuEntry::Continue, "Continue", "");
+        }
+        let shell =
+            if self.shell.ended.is_some() { "Open a new shell" } else { "Back to the shell" };
+        menu = menu.entry(MenuEntry::Shell, shell, "");
+
+        if let Some(question) = self.open_question(cx) {
+            for answer in &question.answers {
+                menu = menu.entry(
+                    MenuEntry::Predict(question.step, answer.clone()),
+                    format!("Predict: {answer}"),
+                    "",
+                );
+            }
+        }
+        if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx)
+            && self.open_task(cx).is_some()
+        {
+            menu = menu.entry(MenuEntry::Hint, text::capitalize(help::label(hint)), "");
+        }
+        menu = menu.entry(MenuEntry::Lesson, "Read the lesson", "");
+
+        if !is_over {
+            for (work, label) in self.offers(cx) {
+                menu = menu.entry(MenuEntry::HandOver(work), format!("Let quorate {label}"), "");
+            }
+        }
+        menu.entry(MenuEntry::Quit, "Quit", "").picker(cx.run.nodes.len(), cx.node)
+    }
+
+    fn activate(&mut self, cx: &mut Context, entry: &MenuEntry) -> Vec<Effect> {
+        self.in_shell = self.shell.ended.is_none();
+        self.focus.reset();
+        match entry {
+            MenuEntry::Shell => self.enter_shell(cx),
+            MenuEntry::Continue => self.leave(cx),
+            MenuEntry::Predict(_, answer) => vec![predictions::predict(answer.clone())],
+            MenuEntry::Hint => self.hint(cx),
+            MenuEntry::Lesson => {
+                cx.lesson = None;
+                cx.open_overlay(Overlay::Why);
+                Vec::new()
+            }
+            MenuEntry::HandOver(work) => work.clone().request(cx),
+            MenuEntry::Quit => self.quit(cx),
+        }
+    }
+
+    fn focus(&self) -> &Focus<MenuEntry> {
+        &self.focus
+    }
+}
+
+/// An open question is the menu's title.
+pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let title = page.open_question(cx).map_or("Menu", |question| question.text.as_str());
+    FormView::new(page, cx, theme).list_panel(&mut RowWriter::new(area, buf), title);
+}
+
+/// Takes the menu's rows from the bottom of `area`.
+pub(super) fn split(page: &ByHand, cx: &Context, area: Rect) -> (Rect, Rect) {
+    let entries = cells(page.controls(cx).outline.controls.len());
+    split_bottom(area, if entries > 0 { entries + FRAME_ROWS } else { 0 })
+}

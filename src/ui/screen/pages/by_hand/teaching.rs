@@ -1,0 +1,81 @@
+//! The predictions and lessons of a setup by hand. Each appears once, below the checklist, and
+//! takes no keys: the menu has a question's answers.
+
+use std::collections::BTreeSet;
+
+use ratatui::text::Line;
+
+use super::{ByHand, advice::wrapped};
+use crate::{
+    event::Step,
+    logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction},
+    ui::screen::{
+        Context, predictions,
+        widgets::{lesson, prediction, theme::Theme},
+    },
+};
+
+/// The length of a lesson's beginning, in cells. The menu leads to the rest.
+const LESSON_CELLS: usize = 210;
+
+/// The steps whose texts the user has had on the screen.
+#[derive(Debug, Default)]
+pub(super) struct ReadTexts {
+    lessons: BTreeSet<Step>,
+    results: BTreeSet<Step>,
+}
+
+impl ByHand {
+    pub(super) fn open_question<'a>(&self, cx: &'a Context) -> Option<&'a AskedQuestion> {
+        predictions::open_about(cx, self.step.filter(|_| self.follows_setup)?)
+    }
+
+    /// A lesson would give the answer to its question away, so it waits for that.
+    fn unread_lesson(&self, cx: &Context) -> Option<Step> {
+        let step = self.step.filter(|step| !self.read.lessons.contains(step))?;
+        let is_known = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
+        (!is_known && !predictions::awaits_answer(cx, step)).then_some(step)
+    }
+
+    fn unread_result<'a>(&self, cx: &'a Context) -> Option<&'a Prediction> {
+        let last = cx.run.predictions.all().iter().rfind(|asked| asked.observed.is_some())?;
+        (!self.read.results.contains(&last.question.step)).then_some(last)
+    }
+
+    pub(super) fn mark_as_read(&mut self, cx: &Context) {
+        let lesson = self.unread_lesson(cx);
+        let result = self.unread_result(cx).map(|result| result.question.step);
+        self.read.lessons.extend(lesson);
+        self.read.results.extend(result);
+    }
+}
+
+/// The result of the last prediction, and then the next question or its lesson.
+pub(super) fn paragraphs(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Vec<Line<'static>>> {
+    let mut paragraphs = Vec::new();
+    if !page.follows_setup || page.is_replay {
+        return paragraphs;
+    }
+
+    if let Some(result) = page.unread_result(cx) {
+        paragraphs.push(prediction::result_lines(cx, result, theme, width));
+    }
+    if let Some(question) = page.open_question(cx) {
+        let badge = theme.badge("PREDICT", theme.busy);
+        let mut lines = vec![Line::from(vec![badge, theme.muted(" Answer with F2.")])];
+        lines.extend(wrapped(&question.text, theme.strong, width));
+        paragraphs.push(lines);
+    } else if let Some(step) = page.unread_lesson(cx) {
+        let lesson = lesson::of(cx, step);
+        let rows = LESSON_CELLS.div_ceil(width.max(1));
+        let mut lines = wrapped(lesson.headline, theme.strong, width);
+        lines.extend(lesson::first_sentences(&lesson.purpose, theme, width, rows));
+        paragraphs.push(lines);
+    }
+    paragraphs
+}
