@@ -94,6 +94,16 @@ fn a_defragmentation_frees_a_full_database_and_keeps_the_quorum() {
 }
 
 #[test]
+fn one_command_replaces_a_machine_that_has_a_new_name_and_address() {
+    assert_histories_pass(&[], Ending::Replacement, sample(0..200));
+}
+
+#[test]
+fn a_cluster_is_repaired_and_renewed_halfway_through_a_distribution_upgrade() {
+    assert_histories_pass(&[], Ending::DistributionUpgrade, sample(0..200));
+}
+
+#[test]
 fn operations_stops_and_stale_copies_keep_the_rules_of_the_plan() {
     assert_histories_pass(&["there are new certificates"], Ending::DayTwo, sample(0..600));
 }

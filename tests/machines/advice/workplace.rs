@@ -43,6 +43,10 @@ impl<'a> Workplace<'a> {
             _ => Folder::with_certificates(&Scenario::file_only(lab, 3)),
         };
         folder.edit("name = \"practice\"", "name = \"icc-etcd\"");
+        let lock = folder.path("cluster.lock");
+        if let Ok(text) = fs::read_to_string(&lock) {
+            fs::write(lock, text.replace("\"practice\"", "\"icc-etcd\"")).expect("a file");
+        }
 
         let functions = |name: &str| {
             let files = [script::folder().join(name), topic.join(name)];

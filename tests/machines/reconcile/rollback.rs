@@ -13,13 +13,17 @@ pub(crate) fn settings_that_etcd_rejects_or_does_not_know_are_refused(lab: &Lab)
     for (settings, name) in [
         ("quota-backend-bytes = \"8GB\"", "quota-backend-bytes"),
         ("quota-backend-byte = 8589934592", "quota-backend-byte"),
+        ("heartbeat-interval = 500", "--election-timeout"),
     ] {
         cluster.settings = settings;
         cluster.refuses(&["up"]).assert_prints(name);
     }
-    // Only a rehearsal finds settings that contradict each other.
-    cluster.settings = "heartbeat-interval = 500";
-    cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(1).assert_prints("--election-timeout");
+    // Only a rehearsal finds a value that etcd reads after it has opened its data.
+    cluster.settings = "auth-token = \"none\"";
+    cluster
+        .run_sparing(&cluster.nodes, &["up"])
+        .assert_exit(1)
+        .assert_prints("invalid auth options");
     cluster.assert_healthy(client);
 }
 

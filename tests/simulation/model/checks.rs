@@ -190,7 +190,11 @@ pub(crate) fn check_join(world: &mut World, node: MachineIndex) {
     // quorate may not know the release of one that hangs.
     let lowest = members().map(|member| member.running_release).min();
     let lowest_known = members().filter(|m| !m.hangs).map(|member| member.running_release).min();
-    if lowest.is_some_and(|lowest| release < lowest) || lowest_known.is_some_and(|l| release > l) {
+    // quorate cannot choose the version of a package, and etcd admits the next one.
+    let lead = usize::from(world.uses_packages);
+    if lowest.is_some_and(|lowest| release < lowest)
+        || lowest_known.is_some_and(|l| release > l + lead)
+    {
         world.fail("12: a member joins in another version");
     }
 }

@@ -3,7 +3,7 @@
 use super::{
     etcd::initial_members,
     history::up,
-    names::RELEASES,
+    names::{RELEASES, member_name},
     operator::Operator,
     world::{Address, FOREIGN_CLUSTER, Log, Machine, MachineIndex, Query, Settings, Unit, World},
 };
@@ -359,5 +359,6 @@ fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
 fn replace_machine(world: &mut World, operator: &mut Operator) {
     let unreachable = |machine: &Machine| !machine.powered_on || !machine.reachable;
     let found = random_machine(world, |machine| unreachable(machine) && machine.disk.is_some());
-    operator.replace = found.and_then(|node| world.log(node)).map(|log| log.member);
+    operator.replace =
+        found.and_then(|node| world.log(node)).map(|log| member_name(log.member).parse().unwrap());
 }

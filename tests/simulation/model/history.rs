@@ -6,14 +6,14 @@ use quorate::logic::{
 };
 
 use super::{
-    applications, day_two, defragment,
+    applications, day_two, defragment, distribution,
     events::{apply_event, boot, mount},
     expected::{can_serve, needs_manual_repair},
     expiry, firewall, foreign,
     operator::{Operator, RunOutcome},
     pairs::{self, Feature},
     random::Random,
-    restore, start_over, tls_move,
+    replacement, restore, start_over, tls_move,
     world::{Log, Machine, Settings, World},
 };
 
@@ -42,6 +42,10 @@ pub(crate) enum Ending {
     /// The same, and the operator has a new folder, and wants a new cluster.
     StartOver,
     Expiry,
+    /// A member gets a successor with another name and address.
+    Replacement,
+    /// The members use packages, which are upgraded one by one.
+    DistributionUpgrade,
     /// Applications are connected, and the cluster gets a new CA or other members.
     Applications,
     /// The healthy cluster gets these features in this order, and goes through every operation.
@@ -72,6 +76,8 @@ pub(crate) fn run(
             | Ending::Takeover
             | Ending::MoveToTls
             | Ending::Expiry
+            | Ending::Replacement
+            | Ending::DistributionUpgrade
             | Ending::StartOver
             | Ending::Applications
             | Ending::Pair(_)
@@ -112,6 +118,8 @@ pub(crate) fn run(
             Ending::Takeover => foreign::history(&mut world, &mut operator),
             Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
             Ending::StartOver => start_over::history(&mut world, &mut operator),
+            Ending::Replacement => replacement::history(&mut world, &mut operator),
+            Ending::DistributionUpgrade => distribution::history(&mut world, &mut operator),
             Ending::Expiry => expiry::history(&mut world, &mut operator),
             Ending::Applications => applications::history(&mut world, &mut operator),
             Ending::Pair(pair) => pairs::history(&mut world, &mut operator, pair),

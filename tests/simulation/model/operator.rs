@@ -21,7 +21,7 @@ use super::{
     events::time_out,
     firewall,
     members::Members,
-    names::{self, member_name, members_of, release_of},
+    names::{self, members_of, release_of},
     restore, start_over,
     world::{Address, Unit, World},
 };
@@ -59,10 +59,18 @@ pub(crate) struct Operator {
     pub(crate) known: Option<KnownCluster>,
     /// `cluster.lock` in the model's terms.
     pub(crate) lock: Option<ModelLock>,
-    /// The member for `quorate replace`.
-    pub(crate) replace: Option<u32>,
+    /// The name for `quorate replace`.
+    pub(crate) replace: Option<MemberName>,
+    /// Whether to name the members that are not in the file with `--remove`.
+    pub(crate) removals: Removals,
     pub(crate) request: Request,
     pub(crate) rules: Rules,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Removals {
+    Agreed,
+    Withheld,
 }
 
 /// What the last run has shown.
@@ -129,6 +137,7 @@ impl Operator {
             known: None,
             lock: None,
             replace: None,
+            removals: Removals::Agreed,
             request: Request::default(),
             rules,
         }
@@ -159,7 +168,7 @@ impl Operator {
     }
 
     pub(crate) fn up(&mut self, world: &mut World, crash: Crash) -> RunOutcome {
-        let replace = self.replace.map(|id| member_name(id).parse().unwrap());
+        let replace = self.replace.clone();
         self.request = Request::from(match std::mem::take(&mut self.request.operation) {
             Operation::Apply | Operation::Replace(_) => {
                 replace.map_or(Operation::Apply, Operation::Replace)
@@ -361,6 +370,9 @@ impl Operator {
 
     /// Names the members that are not in the file. False if there are no more.
     fn agree_to_removals(&mut self, view: &View) -> bool {
+        if self.removals == Removals::Withheld {
+            return false;
+        }
         let others = view.assessment.existing.iter().flat_map(|existing| existing.extra_members());
         let ids = others.map(|member| member.id.to_string());
         let new: Vec<_> = ids.filter(|id| !self.request.consents.remove.contains(id)).collect();

@@ -55,7 +55,7 @@ impl Operator {
         cluster: &Cluster,
     ) -> BTreeMap<MemberName, SurveyedNode> {
         let mut etcd = Etcd::default();
-        etcd.version = Some(RELEASES[self.release]);
+        etcd.version = (!world.uses_packages).then(|| RELEASES[self.release]);
         etcd.settings
             .insert("quota-backend-bytes".into(), quota_bytes(self.settings_version).to_string());
         if self.firewall.is_some() {
@@ -214,7 +214,8 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
     };
     let process = || Process {
         pid: 1,
-        executable: "/opt/etcd/current/etcd".to_owned(),
+        executable: if world.uses_packages { "/usr/bin/etcd" } else { "/opt/etcd/current/etcd" }
+            .to_owned(),
         unit: Some(UNIT.to_owned()),
         settings: [
             (PEER_URLS.to_owned(), host(machine.running_address).peer_url.clone()),
@@ -230,8 +231,8 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
     Facts {
         addresses: addresses.map(|address| host(address).member.address.ip()).collect(),
         installed,
-        upstream: installed,
-        offered: etcd.version,
+        upstream: installed.filter(|_| !world.uses_packages),
+        offered: etcd.version.or(Some(RELEASES[machine.release])),
         unit: entry(key, value),
         process: machine.is_running().then(process),
         settings_lines: settings_lines(machine),

@@ -53,6 +53,8 @@ pub(crate) struct World {
     pub(crate) rehearsal_detects_errors: bool,
     /// A data disk that is not mounted shows in fstab.
     pub(crate) uses_fstab: bool,
+    /// The file names no release, and each machine has its distribution's package.
+    pub(crate) uses_packages: bool,
     /// Every note about the applied cluster file that a node ever got.
     pub(crate) file_versions: Vec<(FileVersion, Vec<ReplacedValue>)>,
     pub(crate) restores: Restores,
@@ -275,6 +277,7 @@ impl World {
             features: Features::default(),
             fetched: None,
             shares_unit_name: false,
+            uses_packages: false,
             compacted: false,
             has_large_values: false,
             now_unix: 0,
