@@ -29,11 +29,10 @@ use crate::{
     logic::{
         findings::Diagnosis,
         steps::verify::{
-            self,
             measurement::{is_at_quota, nearly_full, nearly_full_finding, unstarted_learner},
             stall::{self, Stall},
         },
-        survey::response::OLD_CA,
+        survey::marker::Marker,
     },
 };
 
@@ -282,7 +281,7 @@ impl Status {
 
     /// The members that have answered only to the certificates on their nodes.
     pub fn with_other_ca(&self) -> Vec<&str> {
-        let has_other_ca = |seen: &MemberSeen| seen.errors.iter().any(|error| error == OLD_CA);
+        let has_other_ca = |seen: &MemberSeen| Marker::OldCa.is_on(seen);
         let members = self.members.iter().filter(|m| m.response.as_ref().is_ok_and(has_other_ca));
         members.map(|member| member.name.as_str()).collect()
     }
@@ -302,8 +301,7 @@ impl Status {
 
     /// etcd refused a read because the certificate's user lacks the permission.
     pub fn has_authentication(&self) -> bool {
-        let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
-        seen.flat_map(|seen| &seen.errors).any(|error| error == verify::AUTH_ENABLED)
+        self.answers().any(|seen| Marker::AuthEnabled.is_on(seen))
     }
 
     /// How many more members may fail before writes stop.
@@ -656,7 +654,7 @@ pub(crate) mod tests {
         let with_stall = |stall: Stall, count: usize| {
             let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
             for member in &mut status.members[..count] {
-                member.response.as_mut().unwrap().errors.push(stall.marker().to_owned());
+                stall.marker().add_to(member.response.as_mut().unwrap());
             }
             let found = status.findings();
             format!("{} {} {}", status.health().id(), found[0].finding().id, status.headline())

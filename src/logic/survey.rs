@@ -14,6 +14,7 @@ pub mod interface;
 pub mod journal;
 pub mod listener;
 pub mod local_etcd;
+pub mod marker;
 pub mod obstacles;
 pub mod path_problem;
 pub mod pem_files;

@@ -7,7 +7,7 @@ use super::Status;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
     event::observation::{KnownMember, MemberSeen},
-    logic::steps::verify::{NO_GATEWAY, gauge},
+    logic::{steps::verify::gauge, survey::marker::Marker},
 };
 
 /// The metrics lack the Raft term, and the frozen [`MemberSeen`] needs one. Real terms start at 1.
@@ -55,7 +55,7 @@ pub fn observation(
         reads: has_leader,
         took_us: 0,
         knows: listed.to_vec(),
-        errors: alarm.into_iter().chain([NO_GATEWAY]).map(str::to_owned).collect(),
+        errors: alarm.into_iter().chain([Marker::NoGateway.as_str()]).map(str::to_owned).collect(),
     })
 }
 

@@ -34,12 +34,6 @@ pub use self::{
 
 /// The key used for the test write.
 pub const KEY: &str = "quorate/proof";
-/// A marker in `MemberSeen::errors`: etcd's authentication denies the member's certificate access
-/// to the test key.
-pub const AUTH_ENABLED: &str = "authentication is enabled";
-/// A marker in `MemberSeen::errors`: only `etcdctl` works. That is healthy, but rules out a
-/// drill.
-pub const NO_GATEWAY: &str = "the JSON gateway is not available";
 /// The manual version of this step: the user writes a value, which needs a quorum. It does not
 /// check the other members, so automatic runs never use it.
 pub fn manual_task() -> Task {

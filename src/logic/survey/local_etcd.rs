@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use super::{CONNECT, facts::RunningEtcd};
+use super::{CONNECT, facts::RunningEtcd, marker::Marker};
 use crate::{
     base::sanitize,
     cluster::{Address, CLIENT_PORT, Etcd},
@@ -146,7 +146,7 @@ impl RunningEtcd {
             is_corrupt: seen.has_alarm("CORRUPT"),
             downgrade: status.downgrade(),
             access,
-            tls_error: seen.errors.iter().find(|error| *error == response::OLD_CA).cloned(),
+            tls_error: Marker::OldCa.is_on(seen).then(|| Marker::OldCa.as_str().to_owned()),
         }
     }
 }

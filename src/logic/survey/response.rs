@@ -240,10 +240,6 @@ pub struct DataHash {
     pub hash: u64,
 }
 
-/// A marker in `MemberSeen::errors`: the cluster does not trust the new CA yet, so the node's own
-/// certificate was used.
-pub const OLD_CA: &str = "the cluster still uses another CA";
-
 /// The errors with which etcd's authentication denies a read. They are returned only after a quorum
 /// has confirmed the request (`Range` in etcd's `v3_server.go`).
 /// etcd words the denial of a stream, such as a snapshot, differently: `auth: user not found`.

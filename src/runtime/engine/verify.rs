@@ -34,7 +34,7 @@ use crate::{
             stall,
             strain::{self, NodeOverload},
         },
-        survey::response::{self, RangeResponse},
+        survey::{marker::Marker, response::RangeResponse},
     },
     pki::Bundle,
     runtime::ssh::{Cancel, Host, HostError, https::TlsFault},
@@ -299,7 +299,7 @@ impl Verifier {
         emit: &mut EventSink<'_>,
     ) -> QueryOutcome {
         let MemberDetails { observation: seen, metrics, .. } = details;
-        let is_rejected = seen.errors.iter().any(|error| error == response::OLD_CA);
+        let is_rejected = Marker::OldCa.is_on(&seen);
         emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
 
         measurement.quota_bytes = metrics.quota_bytes;

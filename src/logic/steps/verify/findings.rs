@@ -5,18 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use strum::VariantArray;
 
 use super::{
-    AUTH_ENABLED, NO_GATEWAY,
     measurement::{Measurements, inspected_members},
-    membership, paths,
-    stall::Stall,
-    strain,
+    membership, paths, strain,
 };
 use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, values},
-        survey::response::OLD_CA,
+        survey::marker::Marker,
     },
 };
 
@@ -67,7 +64,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     found.extend(slow_disks(state, measurements));
     found.extend(no_leader);
     found.extend(check_auth(state, &found));
-    if any_member_reports(state, OLD_CA) {
+    if any_member_reports(state, Marker::OldCa) {
         found.push(findings::found(Key::OLD_CA, None, values!()));
     }
     found
@@ -82,12 +79,12 @@ fn is_explained(state: &RunState, name: &MemberName) -> bool {
 /// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
 /// that.
 pub fn has_key_access(state: &RunState) -> bool {
-    !any_member_reports(state, AUTH_ENABLED)
+    !any_member_reports(state, Marker::AuthEnabled)
 }
 
 /// Why a drill's clients cannot use the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, VariantArray)]
-#[error("A drill cannot read and write here: {}.", self.marker())]
+#[error("A drill cannot read and write here: {}.", self.marker().as_str())]
 pub enum DrillAccessError {
     AuthEnabled,
     NoGateway,
@@ -95,12 +92,11 @@ pub enum DrillAccessError {
 }
 
 impl DrillAccessError {
-    /// The marker in [`MemberSeen::errors`].
-    fn marker(self) -> &'static str {
+    fn marker(self) -> Marker {
         match self {
-            Self::AuthEnabled => AUTH_ENABLED,
-            Self::NoGateway => NO_GATEWAY,
-            Self::OldCa => OLD_CA,
+            Self::AuthEnabled => Marker::AuthEnabled,
+            Self::NoGateway => Marker::NoGateway,
+            Self::OldCa => Marker::OldCa,
         }
     }
 }
@@ -114,9 +110,9 @@ pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
     DrillAccessError::VARIANTS.iter().copied().find(is_reported).map_or(Ok(()), Err)
 }
 
-pub(super) fn any_member_reports(state: &RunState, marker: &str) -> bool {
+pub(super) fn any_member_reports(state: &RunState, marker: Marker) -> bool {
     let mut members = state.nodes.iter().filter_map(|n| n.member.as_ref());
-    members.any(|member| member.errors.iter().any(|error| error == marker))
+    members.any(|member| marker.is_on(member))
 }
 
 fn check_auth(state: &RunState, found: &[Diagnosis]) -> Option<Diagnosis> {
@@ -154,9 +150,7 @@ fn parse_alarm<'a>(
     let Some((id, kind)) = error.trim().strip_prefix("memberID:").and_then(|e| e.split_once(' '))
     else {
         // "etcdserver: no leader" is not an alarm, and has its own finding.
-        let is_alarm = ![AUTH_ENABLED, NO_GATEWAY, OLD_CA].contains(&error)
-            && !Stall::VARIANTS.iter().any(|stall| stall.marker() == error)
-            && !error.starts_with("etcdserver: ");
+        let is_alarm = Marker::parse(error).is_none() && !error.starts_with("etcdserver: ");
         return is_alarm.then(|| (Some(reporter), error.to_owned()));
     };
 

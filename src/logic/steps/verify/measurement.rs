@@ -19,7 +19,7 @@ use crate::{
     },
     logic::{
         findings::{Diagnosis, Key, Variant, found, values},
-        survey::response::{DataHash, OLD_CA},
+        survey::{marker::Marker, response::DataHash},
     },
 };
 
@@ -98,7 +98,7 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
 
     let mut findings = Vec::from_iter(stall::finding(&members));
     // A member that rejects quorate's certificate is not asked for a hash.
-    let has_old_ca = super::findings::any_member_reports(state, OLD_CA);
+    let has_old_ca = super::findings::any_member_reports(state, Marker::OldCa);
     findings.extend(check_data(&members, measurements, is_complete && !has_old_ca));
     findings.extend(check_space(&members, measurements));
     // Practice machines always boot together.

@@ -8,7 +8,10 @@ use strum::VariantArray;
 
 use crate::{
     event::{observation::MemberSeen, words::list},
-    logic::findings::{Diagnosis, Key, found, values},
+    logic::{
+        findings::{Diagnosis, Key, found, values},
+        survey::marker::Marker,
+    },
 };
 
 /// A member's Raft log index and store revision.
@@ -46,17 +49,15 @@ impl Stall {
         if has_skipped { Self::LogBehindDatabase } else { Self::Unexplained }
     }
 
-    /// The marker in [`MemberSeen::errors`].
-    pub fn marker(self) -> &'static str {
+    pub fn marker(self) -> Marker {
         match self {
-            Self::LogBehindDatabase => "the Raft log is behind the database",
-            Self::Unexplained => "writes time out",
+            Self::LogBehindDatabase => Marker::LogBehindDatabase,
+            Self::Unexplained => Marker::WritesTimeOut,
         }
     }
 
     pub fn of(member: &MemberSeen) -> Option<Self> {
-        let is_reported = |stall: &Self| member.errors.iter().any(|error| error == stall.marker());
-        Self::VARIANTS.iter().copied().find(is_reported)
+        Self::VARIANTS.iter().copied().find(|stall| stall.marker().is_on(member))
     }
 }
 

@@ -11,7 +11,10 @@ use crate::{
     },
     logic::{
         findings::Diagnosis,
-        survey::response::{self, AlarmResponse, RangeResponse, StatusResponse},
+        survey::{
+            marker::Marker,
+            response::{self, AlarmResponse, RangeResponse, StatusResponse},
+        },
     },
 };
 
@@ -257,12 +260,12 @@ fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
 
 #[test]
 fn authentication_is_only_a_warning_but_prevents_drills() {
-    let with_users = state(|_, seen| seen.errors.push(AUTH_ENABLED.to_owned()));
+    let with_users = state(|_, seen| Marker::AuthEnabled.add_to(seen));
     assert!(may_drill(&with_users).is_err());
     let found = findings_of(&with_users);
     let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity)).collect();
     assert_eq!(found, [("etcd-users", Severity::Look)]);
-    let without_gateway = state(|_, seen| seen.errors.push(NO_GATEWAY.to_owned()));
+    let without_gateway = state(|_, seen| Marker::NoGateway.add_to(seen));
     assert_eq!(findings_of(&without_gateway), []);
     assert!(may_drill(&without_gateway).is_err() && may_drill(&state(|_, _| ())).is_ok());
 }

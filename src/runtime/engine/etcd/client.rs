@@ -29,9 +29,10 @@ use crate::{
             Facts,
             endpoint::{Endpoint, Port},
             facts::RunningEtcd,
+            marker::Marker,
             process::{self, Process},
             response::{
-                self, AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,
+                AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,
                 StatusResponse, VersionResponse,
             },
         },
@@ -106,7 +107,7 @@ pub(crate) fn query_as_client(
         match client.query(Extras { metrics: version.is_none(), write_path }) {
             Ok(MemberDetails { mut observation, status, read_us, metrics, .. }) => {
                 if has_client_ca && !identity.has_client() {
-                    observation.errors.push(response::OLD_CA.to_owned());
+                    Marker::OldCa.add_to(&mut observation);
                 }
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
                 let readings = Readings { revision, read_us };
@@ -254,7 +255,7 @@ impl MemberDetails {
     }
 
     fn is_read_denied(&self) -> bool {
-        self.observation.errors.iter().any(|error| error == verify::AUTH_ENABLED)
+        Marker::AuthEnabled.is_on(&self.observation)
     }
 }
 
@@ -286,7 +287,7 @@ impl EtcdClient<'_> {
         let mut second = self.query_with_login(extras)?;
         if second.write_path_timed_out {
             let stall = Stall::explain(first.position(), second.position());
-            second.observation.errors.push(stall.marker().to_owned());
+            stall.marker().add_to(&mut second.observation);
         }
         Ok(second)
     }
@@ -334,13 +335,13 @@ impl EtcdClient<'_> {
 
     fn query_with_old_ca(&mut self) -> Result<MemberDetails, RequestError> {
         let mut details = self.query_etcdctl()?;
-        details.observation.errors.push(response::OLD_CA.to_owned());
+        Marker::OldCa.add_to(&mut details.observation);
         Ok(details)
     }
 
     fn query_without_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
         let mut details = self.query_etcdctl()?;
-        details.observation.errors.push(verify::NO_GATEWAY.to_owned());
+        Marker::NoGateway.add_to(&mut details.observation);
         if extras.write_path && details.observation.reads {
             let mut answers = self.etcdctl(&[&Query::Alarms])?.into_iter();
             details.write_path_timed_out = answers.any(|answer| has_timed_out(&answer));
@@ -547,14 +548,15 @@ fn observe_member(
     list: MemberListResponse,
     read: Option<&Result<IgnoredAny, RequestError>>,
 ) -> Result<MemberSeen, RequestError> {
-    let seen = status
+    let mut seen = status
         .observation(&member.name, list)
         .ok_or_else(|| RequestError::Unusable("its answer is not one of etcd's".to_owned()))?;
     let refused = matches!(read, Some(Err(error)) if error.is_permission_denied());
-    let reads = refused || matches!(read, Some(Ok(_)));
-    let auth_error = refused.then(|| verify::AUTH_ENABLED.to_owned());
-    let errors = seen.errors.iter().cloned().chain(auth_error).collect();
-    Ok(MemberSeen { reads, errors, ..seen })
+    seen.reads = refused || matches!(read, Some(Ok(_)));
+    if refused {
+        Marker::AuthEnabled.add_to(&mut seen);
+    }
+    Ok(seen)
 }
 
 /// Whether the client or etcd has given up waiting. Any other error says nothing about writes.
