@@ -64,6 +64,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         request: Arc::default(),
         lock: None,
         backups: None,
+        status: None,
         reviewed: None,
         keep_open: false,
         nonce: "flood".to_owned(),

@@ -185,12 +185,14 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         || before.is_some_and(|before| is_renewal(before, &settings, &files));
     let instructions = instructions(loaded, &settings, lacks_pair, is_set_up);
 
+    let expires_unix = certificate.as_ref().map(|certificate| certificate.end_unix);
+    let previous_expires_unix = before.and_then(|before| before.expiry_before(expires_unix?));
     let connection = Connection {
         client: client.clone(),
         folder,
         install_dir,
-        expires_unix: certificate.as_ref().map(|certificate| certificate.end_unix),
-        way_in: ClientAccess { hosts, ..way_in },
+        expires_unix,
+        way_in: ClientAccess { hosts, previous_expires_unix, ..way_in },
     };
     follow_ups.extend(port_follow_ups(loaded, &connection, before, proof.as_ref()));
     let unrecorded = connections::remember(&loaded.file, &connection).err();

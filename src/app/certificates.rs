@@ -7,6 +7,7 @@ pub(crate) mod from_nodes;
 pub mod new_ca;
 pub mod renewal;
 pub mod root_user;
+pub(crate) mod served;
 pub mod sorting;
 
 use std::{
@@ -221,7 +222,10 @@ pub(crate) fn expiry_warning(loaded: &LoadedCluster, now: Timestamp) -> Option<(
 
     // Renewing the certificates does not help then.
     let ca_days = bundle.ca_ends().map(|end| (end - now).div_euclid(DAY_SECS));
-    let in_days = |days: i64| count(usize::try_from(days).unwrap_or(0), "day");
+    let in_days = |days: i64| match usize::try_from(days) {
+        Ok(days @ 1..) => count(days, "day"),
+        _ => "less than a day".to_owned(),
+    };
     let message = match (dates.verdict, ca_days.filter(|days| *days < i64::from(SOON))) {
         (Verdict::Ok, _) => return None,
         (_, Some(..0)) => "the CA has expired".to_owned(),
@@ -278,6 +282,7 @@ mod tests {
         assert_eq!(after(0), None);
         assert_eq!(after(27 * 24 + 12).unwrap(), "certificates expire in 12 days");
         assert_eq!(after(38 * 24 + 12).unwrap(), "certificates expire in 1 day");
+        assert_eq!(after(39 * 24 + 12).unwrap(), "certificates expire in less than a day");
         assert_eq!(after(41 * 24).unwrap(), "certificates are not valid (expired)");
         assert_eq!(after(20 * 365 * 24).unwrap(), "the CA has expired");
     }

@@ -1,6 +1,7 @@
 //! Finds the keys that a copy of a cluster's folder lacks, such as a git clone.
 
 pub(crate) mod ignore;
+pub(crate) mod previous;
 pub(crate) mod search;
 
 use std::{

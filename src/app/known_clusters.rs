@@ -3,19 +3,20 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::mpsc::channel,
+    sync::{Arc, mpsc::channel},
     thread,
 };
 
 use jiff::{Timestamp, Zoned};
 
 use super::{
-    certificates::expiry_warning,
+    certificates::{expiry_warning, served::ServedCertificates},
     cluster_file::{self, CLUSTER_FILE, LoadedCluster, find_file},
     cluster_list::{self, Folder, ListedCluster},
     connector::status_reader,
     course, disposable, keys,
     launch::open_vault,
+    lock_file,
     machines::options_if_all_off,
 };
 use crate::{
@@ -195,11 +196,18 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
     }
 
     let vault = open_vault(loaded).ok()?;
-    let status = status_reader(loaded, vault, None).poll();
+    let reader = status_reader(loaded, Arc::clone(&vault), None);
+    let status = reader.poll();
     if !was_up && status.members.iter().all(|member| member.response.is_err()) {
         return None;
     }
 
+    let served = ServedCertificates::new(
+        reader.served_chains(),
+        &vault,
+        &status,
+        lock_file::is_managed(loaded),
+    );
     let total = status.members.len();
     let up = status.members.iter().filter(|member| member.is_up()).count();
     Some(match status.health() {
@@ -208,6 +216,9 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
         // Nothing here logs in, so a firewall looks like a machine that is off.
         Health::Degraded if status.members.iter().any(|m| m.fails_with(NoAnswerKind::TimedOut)) => {
             (Verdict::Look, format!("{up} of {total} answer"))
+        }
+        Health::Healthy if served.awaits_installation() => {
+            (Verdict::Look, "renewal is not installed".to_owned())
         }
         Health::Healthy => expiry_warning(loaded, Timestamp::now())
             .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),

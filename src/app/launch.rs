@@ -166,6 +166,7 @@ fn config_with_vault(
             loaded.cluster.name.clone(),
             backup::default_dir(&loaded.file),
         ))),
+        status: None,
         reviewed: None,
         nonce: String::new(),
         expiry_warning_days: SOON,

@@ -60,6 +60,11 @@ pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
     }
 }
 
+/// `false` for an imported cluster that no run has changed yet.
+pub(crate) fn is_managed(loaded: &LoadedCluster) -> bool {
+    cluster_lock::read(&loaded.file).ok().flatten().is_none_or(|lock| lock.serial.is_some())
+}
+
 /// Whether one of these members' nodes was changed after the last run from this folder.
 pub(crate) fn is_behind(loaded: &LoadedCluster, reader: &StatusReader, members: &[&str]) -> bool {
     let seen = cluster_lock::read(&loaded.file).ok().flatten().and_then(|lock| lock.serial);

@@ -1,10 +1,15 @@
-//! Asks a cluster for its current health, and collects what else needs attention.
+//! Asks a cluster for its current health, and collects what else needs attention. `status`, the
+//! metrics, the end of a run and the screen all get their findings here.
+
+mod findings;
+pub(crate) mod for_run;
 
 use std::{collections::BTreeMap, sync::Arc, thread, time::Duration};
 
+use self::findings::Evidence;
 use super::{
-    Error, Exit, Result, applications, backups,
-    certificates::{client_expiry, expiry_warning},
+    Error, Exit, Result, backups,
+    certificates::served::ServedCertificates,
     cluster_file::LoadedCluster,
     connector::status_reader,
     launch::{open_vault, run_config},
@@ -15,7 +20,7 @@ use crate::{
     cluster::{Identity, Member, MemberName},
     event::{Intent, words::list},
     logic::{
-        connect::{Client, client_network, client_status::ClientStatus, members_ca::MembersCa},
+        connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, Tag, found, values},
         reconcile::{KnownCluster, tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{
@@ -25,21 +30,24 @@ use crate::{
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
     },
-    pki::Bundle,
+    pki::inspect::SOON,
     runtime::engine::{
-        Connector, connector::ssh::SshConnector, evaluate, status::without_root::PendingReports,
+        Connector, Vault, connector::ssh::SshConnector, evaluate,
+        status::without_root::PendingReports,
     },
 };
 
 /// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
 const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
 
-/// How much to find out. Each level after the first may log in to nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How much to find out. Each level adds to the one before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Depth {
-    /// Only what the members answer.
-    Metrics,
-    /// Also whether a restore or a move to TLS is unfinished, and whether a disk fills up.
+    /// The members and the applications. The screen lists the backups less often.
+    Screen,
+    /// Also the backups.
+    Run,
+    /// Also what a run finds by itself: an unfinished restore or move to TLS, and failed logins.
     Verdict,
     /// Also why a member is down or slow.
     Causes,
@@ -56,21 +64,29 @@ pub(crate) struct StatusReport {
     pub notes: Vec<String>,
     /// Everything that has a remedy, such as an unfinished operation or a slow machine.
     pub warnings: Vec<Diagnosis>,
-    /// A clause about the members' certificates, if they expire soon or are not valid.
-    pub certificate_warning: Option<String>,
+    /// When the first of the certificates that the members serve expires.
+    pub certificate_end_unix: Option<i64>,
     pub now_unix: i64,
 }
 
 impl StatusReport {
+    /// The one list of findings.
+    pub(crate) fn findings(&self) -> impl Iterator<Item = &Diagnosis> {
+        self.warnings.iter().chain(&self.backups.warnings)
+    }
+
+    /// The findings that count for the exit code.
+    pub(crate) fn problems(&self) -> impl Iterator<Item = &Diagnosis> {
+        self.findings().filter(|finding| !finding.has_tag(Tag::Informational))
+    }
+
     /// Whether the members are stopped for an exam.
     pub(crate) fn is_in_exam(&self) -> bool {
         self.warnings.iter().any(|warning| warning.id() == FindingId::ExamInProgress)
     }
 
     pub(crate) fn exit(&self) -> Exit {
-        let has_warnings = self.certificate_warning.is_some()
-            || self.warnings.iter().any(|warning| !warning.has_tag(Tag::Informational))
-            || !self.backups.warnings.is_empty();
+        let has_warnings = self.problems().next().is_some();
         match self.status.health() {
             Health::Healthy if !has_warnings => Exit::Success,
             Health::Healthy | Health::Degraded => Exit::NeedsAttention,
@@ -82,6 +98,7 @@ impl StatusReport {
 
 /// What the members and their nodes have answered.
 struct MemberAnswers {
+    served: ServedCertificates,
     status: Status,
     notes: Vec<String>,
     warnings: Vec<Diagnosis>,
@@ -127,37 +144,54 @@ impl Trust {
     }
 }
 
-/// Asks the members, and meanwhile lists the backups.
 pub(crate) fn query(
     loaded: &LoadedCluster,
     ssh: SshConnector,
     depth: Depth,
 ) -> Result<StatusReport> {
+    query_with_warning_days(loaded, ssh, depth, SOON)
+}
+
+/// Asks the members, and meanwhile their nodes.
+fn query_with_warning_days(
+    loaded: &LoadedCluster,
+    ssh: SshConnector,
+    depth: Depth,
+    warning_days: i32,
+) -> Result<StatusReport> {
+    let vault = open_vault(loaded)?;
     let is_switched_off = options_if_all_off(loaded).is_some();
     // Monitoring runs this every minute, so a login that fails must not be repeated.
     let ssh = Arc::new(if ssh.can_prompt() { ssh } else { ssh.non_interactive() });
-    let needs_reports =
-        !is_switched_off && (depth != Depth::Metrics || loaded.etcd.backup.is_some());
-    let start_reports =
-        || needs_reports.then(|| PendingReports::start(&loaded.cluster, &(Arc::clone(&ssh) as _)));
+
+    let script = NodeReport::script(&loaded.cluster, !vault.applications().is_empty());
+    let start_reports = || {
+        (!is_switched_off)
+            .then(|| PendingReports::start(&loaded.cluster, &script, &(Arc::clone(&ssh) as _)))
+    };
     let reports = start_reports();
     let (answers, backups) = thread::scope(|scope| {
-        let backups = scope.spawn(|| backups::status(loaded, &ssh));
+        let backups = scope.spawn(|| {
+            if depth == Depth::Screen {
+                BackupStatus::default()
+            } else {
+                backups::status(loaded, &ssh)
+            }
+        });
         let answers = if is_switched_off {
             Ok(switched_off_answers(loaded))
         } else {
-            query_members(loaded, &ssh, depth)
+            query_members(loaded, &vault, &ssh, depth)
         };
         (answers, backups.join())
     });
-    let MemberAnswers { status, mut notes, warnings: member_warnings } = answers?;
+    let MemberAnswers { served, status, mut notes, warnings: member_warnings } = answers?;
 
     // The user may have opened logins that the first attempt left out.
     let reports = if ssh.has_prompted() { start_reports() } else { reports };
     let mut reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
 
     let trust = Trust::check(loaded, &status, &ssh)?;
-    let has_local_fault = !trust.local_faults.is_empty();
 
     let backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
@@ -171,35 +205,34 @@ pub(crate) fn query(
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());
 
-    let now = jiff::Timestamp::now();
-    let now_unix = now.as_second();
-    let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
-    // `client_expiry` reports a list that cannot be read.
-    let applications = applications::client_statuses(loaded).unwrap_or_default();
-
-    let mut warnings = status.findings();
-    warnings.extend_from_slice(&trust.local_faults);
-    warnings.extend(member_warnings);
-    warnings.extend(disk_warnings(loaded, &reports));
-    if trust.is_refused && !has_local_fault {
-        warnings.push(found(Key::OTHER_CERTIFICATES, None, values!()));
+    let now_unix = jiff::Timestamp::now().as_second();
+    let evidence = Evidence {
+        loaded,
+        vault: &vault,
+        status: &status,
+        served: &served,
+        reports: &reports,
+        trust: &trust,
+        now_unix,
+        warning_days,
+    };
+    let mut warnings = evidence.findings(member_warnings, &ssh);
+    if depth >= Depth::Verdict {
+        warnings.extend(evidence.blind_spots(&backups));
     }
-    if !is_switched_off {
-        warnings.extend(backups.unreachable_warnings());
+    if warnings.is_empty() {
+        notes.extend(evidence.edit_note());
     }
-    warnings.extend(trust.application_warnings(&applications));
-    warnings.extend(client_network::finding(loaded));
-    warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
 
     let argument = loaded.argument();
     Ok(StatusReport {
         status,
         backups,
-        applications: trust.application_states(&applications),
+        applications: trust.application_states(vault.applications()),
         is_switched_off,
         notes,
         warnings: warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect(),
-        certificate_warning: if has_local_fault { None } else { certificate_warning },
+        certificate_end_unix: served.end_unix(),
         now_unix,
     })
 }
@@ -221,16 +254,6 @@ fn local_faults(loaded: &LoadedCluster, status: &Status) -> Result<Vec<Diagnosis
     Ok(evaluate::local_faults(&run_config(loaded, Intent::Check)?))
 }
 
-fn disk_warnings(
-    loaded: &LoadedCluster,
-    reports: &BTreeMap<MemberName, NodeReport>,
-) -> Vec<Diagnosis> {
-    reports
-        .iter()
-        .filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node))
-        .collect()
-}
-
 /// A sentence about the members that are up, but whose free disk space is unknown.
 fn unseen_disks(
     loaded: &LoadedCluster,
@@ -241,7 +264,7 @@ fn unseen_disks(
     let up = members.filter(|(_, polled)| polled.is_up()).map(|(member, _)| &member.name);
     let unseen: Vec<_> =
         up.filter(|name| reports.get(*name).is_none_or(|report| report.disk.is_none())).collect();
-    if unseen.is_empty() {
+    if unseen.is_empty() || status.health() != Health::Healthy {
         return None;
     }
     Some(format!(
@@ -312,16 +335,6 @@ fn locked_cluster(loaded: &LoadedCluster) -> Option<KnownCluster> {
     lock_file::open(loaded).ok()??.read()
 }
 
-/// When the first of the members' certificates expires, in Unix seconds.
-pub(crate) fn certificate_end(loaded: &LoadedCluster) -> Result<Option<i64>> {
-    let vault = open_vault(loaded)?;
-    let ends = loaded.cluster.members.iter().filter_map(|member| {
-        let (files, key) = vault.tls(&member.name)?;
-        Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()
-    });
-    Ok(ends.min())
-}
-
 /// Reports all members as down without contacting them: while the practice network is gone, their
 /// addresses may route to other hosts.
 fn switched_off_answers(loaded: &LoadedCluster) -> MemberAnswers {
@@ -335,25 +348,36 @@ fn switched_off_answers(loaded: &LoadedCluster) -> MemberAnswers {
         reach: Reach::Direct,
     };
     let status = Status { members: loaded.cluster.members.iter().map(member).collect() };
-    MemberAnswers { status, notes: Vec::new(), warnings: Vec::new() }
+    MemberAnswers {
+        served: ServedCertificates::default(),
+        status,
+        notes: Vec::new(),
+        warnings: Vec::new(),
+    }
 }
 
 fn query_members(
     loaded: &LoadedCluster,
+    vault: &Arc<Vault>,
     ssh: &Arc<SshConnector>,
     depth: Depth,
 ) -> Result<MemberAnswers> {
     let with_causes = depth == Depth::Causes;
-    let vault = open_vault(loaded)?;
     let can_log_in = switched_off(loaded).is_empty();
     let reader_with = |ssh: Arc<dyn Connector>| {
-        Arc::new(status_reader(loaded, Arc::clone(&vault), can_log_in.then_some(ssh)))
+        Arc::new(status_reader(loaded, Arc::clone(vault), can_log_in.then_some(ssh)))
     };
     // A cause is not worth a prompt, or the wait for a machine that is off.
     let diagnoser = reader_with(Arc::new(ssh.non_interactive()));
     let reader = reader_with(Arc::clone(ssh) as _);
 
     let mut status = reader.poll();
+    let served = ServedCertificates::new(
+        reader.served_chains(),
+        vault,
+        &status,
+        lock_file::is_managed(loaded),
+    );
     diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_stopped(member));
 
     let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
@@ -368,7 +392,12 @@ fn query_members(
     if let Some(cause) = planned_stop {
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);
-        return Ok(MemberAnswers { status, notes: Vec::new(), warnings: vec![cause] });
+        return Ok(MemberAnswers {
+            served: ServedCertificates::default(),
+            status,
+            notes: Vec::new(),
+            warnings: vec![cause],
+        });
     }
 
     let mut warnings = unfinished_operations(loaded, &status, recorded.is_in_restore);
@@ -379,7 +408,7 @@ fn query_members(
     }
 
     let notes = member_notes(loaded, &status, depth, was_plain);
-    Ok(MemberAnswers { status, notes, warnings })
+    Ok(MemberAnswers { served, status, notes, warnings })
 }
 
 /// Whether the member's machine answers, but its etcd does not listen.
@@ -402,7 +431,7 @@ fn record_filter(
     let may_stop_on_purpose = was_plain || loaded.practice;
 
     move |member| match &member.response {
-        _ if depth == Depth::Metrics || member.reach == Reach::Unreachable => false,
+        _ if depth < Depth::Verdict || member.reach == Reach::Unreachable => false,
         Ok(report) => report.cluster != expected_id,
         Err(_) if member.fails_with(NoAnswerKind::FormerCluster) => true,
         Err(_) => may_stop_on_purpose || (depth == Depth::Causes && is_stopped(member)),
@@ -445,8 +474,9 @@ fn member_notes(
         ));
     }
 
-    let lacks_cause =
-        status.members.iter().any(|member| is_stopped(member) && member.cause.is_none());
+    let lacks_cause = status.members.iter().any(|member| {
+        (is_stopped(member) || member.fails_with(NoAnswerKind::TimedOut)) && member.cause.is_none()
+    });
     if depth == Depth::Causes && lacks_cause {
         notes
             .push(format!("To find out why a member is down: quorate check {}", loaded.argument()));

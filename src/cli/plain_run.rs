@@ -32,6 +32,7 @@ use crate::{
         edits::PendingEdits,
         replacement::new_machine,
         run::{Claim, Run},
+        status::for_run::RunStatus,
     },
     cluster::ClusterName,
     event::Ended,
@@ -93,6 +94,9 @@ pub(crate) fn run_engine<W: Write>(
     edits.adapt_to_kept_cluster(loaded, &mut config)?;
     edits.add_certificates(loaded, &mut config)?;
 
+    if config.status.is_none() {
+        config.status = Some(RunStatus::new(loaded, &connector));
+    }
     let claim = Claim::new(loaded, &config, None)?;
     let (run, records) = Run::start(config, connector, edits, claim)?;
     forward_signals(run.commands())?;

@@ -75,9 +75,17 @@ pub struct ClientAccess {
     /// accepting it until the client has a new certificate.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_issuer: bool,
+    /// When the certificate expires that the client had before its last renewal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_expires_unix: Option<i64>,
 }
 
 impl Connection {
+    /// The [`ClientAccess::previous_expires_unix`] of the record that replaces this one.
+    pub(crate) fn expiry_before(&self, new_end_unix: i64) -> Option<i64> {
+        self.expires_unix.filter(|end| *end < new_end_unix).or(self.way_in.previous_expires_unix)
+    }
+
     pub fn has_certificate(&self) -> bool {
         self.expires_unix.is_some() || self.way_in.issuer.is_some()
     }

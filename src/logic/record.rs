@@ -139,6 +139,9 @@ pub enum Detail {
         /// The version that the member runs. `None` in older logs.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         version: Option<EtcdVersion>,
+        /// Whether an alarm blocks writes. `None` in older logs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        has_alarm: Option<bool>,
     },
     /// The text in a shell that the user has chosen to record; empty once that ends.
     ShellScreen {

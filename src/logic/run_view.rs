@@ -344,7 +344,8 @@ impl RunView {
             }
             (Detail::Diagnosis(diagnosis), RunEvent::Found { finding }) => {
                 if diagnosis.is(Key::ALARM_NOSPACE) {
-                    self.tracker.set_full();
+                    // etcd's own alarm shows a database at its quota only after the next write.
+                    self.tracker.set_refuses_writes(true);
                 }
                 self.diagnoses.retain(|(logged, _)| logged != finding);
                 self.diagnoses.push((finding.clone(), diagnosis.clone()));
@@ -361,10 +362,13 @@ impl RunView {
                 self.local_headlines.insert(finding.says.clone(), local_headline.clone());
             }
             (
-                Detail::Leadership { id, leader, version },
+                Detail::Leadership { id, leader, version, has_alarm },
                 RunEvent::Seen { what: Observation::Node(seen) },
             ) => {
                 self.tracker.set_leader(&seen.node, *id, *leader);
+                if let Some(has_alarm) = has_alarm {
+                    self.tracker.set_refuses_writes(*has_alarm);
+                }
                 if let Some(version) = version {
                     self.versions.insert(seen.node.to_string(), *version);
                 }
@@ -394,6 +398,11 @@ impl RunView {
     /// only the cluster's state, not `status`, `was_unhealthy` or the history.
     pub fn apply_poll_during_run(&mut self, ms: u64, status: &Status) {
         self.tracker.set_status(ms, status);
+    }
+
+    /// Applies a status poll that arrives while a plan waits for the user.
+    pub fn refresh_survey(&mut self, ms: u64, status: &Status) {
+        self.tracker.refresh(ms, status);
     }
 
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so

@@ -22,7 +22,7 @@ use self::{keys::KeyOffer, next_run::NextRun, reload::reload, services::RunServi
 use crate::{
     app::{
         Exit, FailedTo, Result, artifacts,
-        certificates::{ca_key, client_expiry, expiry_warning, new_ca},
+        certificates::{ca_key, new_ca},
         cluster_file::LoadedCluster,
         connector::{for_cluster, network, new_connector},
         disposable,
@@ -31,6 +31,7 @@ use crate::{
         launch::{run_config, set_course, set_start_time},
         replacement::new_machine,
         run::{Claim, Run},
+        status::for_run::RunStatus,
     },
     event::Intent,
     logic::{
@@ -245,6 +246,7 @@ fn run_once(
     let log_path = claim.log_path().to_owned();
     let mut services =
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
+    config.status = Some(RunStatus::new(loaded, &connector));
     let (run, events) = Run::start(config, connector, edits.clone(), claim)?;
     if continues_lab {
         services.enable_exercises(run.commands());
@@ -306,10 +308,8 @@ fn can_renew(loaded: &LoadedCluster, now: Timestamp) -> bool {
 
 /// The part of the screen's context that depends on the cluster and this computer, not on the run.
 fn cluster_context(loaded: &LoadedCluster, now: Timestamp) -> Context {
-    let members_are_due = expiry_warning(loaded, now).is_some();
     let zone = jiff::tz::TimeZone::system();
     Context {
-        expiring_clients: client_expiry::warnings(loaded, now.as_second(), members_are_due),
         spec: Some(loaded.spec.clone()),
         used_for: loaded.used_for,
         home: Some(ssh_config::home()),

@@ -8,7 +8,7 @@ use crate::{
         connect::Expiry,
         findings::{Diagnosis, Fix, Key, found, values},
     },
-    pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON, root_user},
+    pki::{Bundle, client::Client, credentials::read_pair, files, root_user},
     runtime::history::connections,
 };
 
@@ -56,6 +56,7 @@ pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>>
 pub(crate) fn warnings(
     loaded: &LoadedCluster,
     now_unix: i64,
+    warning_days: i32,
     members_are_due: bool,
 ) -> Vec<Diagnosis> {
     let certificates = match list(loaded) {
@@ -75,11 +76,30 @@ pub(crate) fn warnings(
         let expiry = Expiry { end_unix: certificate.end_unix, now_unix };
         let is_renewed_with_members = !matches!(certificate.renewed_by, RenewedBy::Connect(_));
         let is_covered = members_are_due && is_renewed_with_members;
-        if expiry.is_within(SOON) && !is_covered {
+        if expiry.is_within(warning_days) && !is_covered {
             warnings.push(expiry_warning(certificate, expiry, &cluster));
         }
     }
     warnings
+}
+
+/// Only an application's machines show whether it has its renewed certificate, so this reminder
+/// lasts until the previous one has expired.
+pub(crate) fn reminders(
+    loaded: &LoadedCluster,
+    now_unix: i64,
+    warning_days: i32,
+) -> Vec<Diagnosis> {
+    // `warnings` reports a list that cannot be read.
+    let connections = connections::read(&loaded.file).unwrap_or_default();
+    let reminders = connections.iter().filter_map(|connection| {
+        let client = &connection.client;
+        let expiry = Expiry { end_unix: connection.way_in.previous_expires_unix?, now_unix };
+        let values = values!(client = client, expiry = expiry, reload = client.reload_step());
+        let is_due = expiry.end_unix > now_unix && expiry.is_within(warning_days);
+        is_due.then(|| found(Key::CLIENT_CERTIFICATE_RENEWED, None, values))
+    });
+    reminders.collect()
 }
 
 fn expiry_warning(certificate: ClientCertificate, expiry: Expiry, cluster: &str) -> Diagnosis {

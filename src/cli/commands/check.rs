@@ -1,15 +1,17 @@
 //! `quorate check`: a read-only run of every step.
 
-use std::{
-    io::{self, Write},
-    sync::Arc,
-};
+use std::{io::Write, sync::Arc};
 
 use clap::Args;
 use color_eyre::eyre::Result;
 
+use super::status::text::fact_lines;
 use crate::{
-    app::{Exit, backups, launch::run_config, status},
+    app::{
+        Exit,
+        launch::run_config,
+        status::{self, for_run::RunStatus},
+    },
     cli::{
         args::{GlobalArgs, Target},
         keys::{self, Need},
@@ -17,8 +19,7 @@ use crate::{
         plain_run::{load_cluster, plain_connector, run_engine},
         stream,
     },
-    event::{Ended, Intent},
-    logic::{findings::FindingId, steps::backup::status::BackupStatus},
+    event::Intent,
     ui::plain::Reporter,
 };
 
@@ -41,6 +42,8 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
 
     let mut config = run_config(&loaded, Intent::Check)?;
     config.expiry_warning_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
+    let run_status = RunStatus::new(&loaded, &connector);
+    config.status = Some(Arc::clone(&run_status) as _);
     let mut reporter =
         Reporter::new(stream::stdout(), global.output_options()).with_width(terminal_width());
     let ended = run_engine(global, &loaded, config, Arc::clone(&connector), &mut reporter)?;
@@ -48,30 +51,12 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
         reporter.set_status(status::poll(&loaded, &connector)?);
     }
 
-    let mut exit = Exit::from(ended);
-    if ended != Ended::Stopped {
-        let is_damaged = print_backups(global, &backups::status(&loaded, &connector))?;
-        if is_damaged && exit == Exit::Success {
-            exit = Exit::NeedsAttention;
-        }
+    if !global.json
+        && !global.quiet
+        && let Some(report) = run_status.take_report()
+    {
+        write!(stream::stdout(), "{}", fact_lines(&report))?;
     }
-
     reporter.finish(ended, &terminal_table(reporter.state()))?;
-    Ok(exit)
-}
-
-/// Returns whether a backup is damaged. The run itself has reported failed and overdue backups.
-fn print_backups(global: &GlobalArgs, backups: &BackupStatus) -> io::Result<bool> {
-    if !global.json && !global.quiet {
-        writeln!(stream::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
-    }
-
-    let mut is_damaged = false;
-    for warning in &backups.warnings {
-        if warning.id() == FindingId::BackupDamaged {
-            writeln!(stream::stderr(), "! {}", warning.with_remedy())?;
-            is_damaged = true;
-        }
-    }
-    Ok(is_damaged)
+    Ok(ended.into())
 }

@@ -1,7 +1,7 @@
 //! `quorate status`: reports a cluster's current health to users, scripts and monitoring.
 
 mod json;
-mod text;
+pub(super) mod text;
 
 use std::io::Write;
 
@@ -13,8 +13,9 @@ use crate::{
         self, Exit,
         certificates::client_expiry,
         cluster_file::LoadedCluster,
+        keys::previous,
         machines::restart_command,
-        status::{Depth, StatusReport, certificate_end},
+        status::{Depth, StatusReport},
     },
     cli::{
         args::{GlobalArgs, Target},
@@ -23,7 +24,6 @@ use crate::{
         plain_run::{load_cluster, plain_connector},
         stream,
     },
-    event::words::capitalize,
     logic::findings::Diagnosis,
     ui::plain::{lines::Paint, prometheus, wrap::wrap},
 };
@@ -47,14 +47,14 @@ struct Summary {
 pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     let mut loaded = load_cluster(global, &args.target)?;
     let connector = plain_connector(global, &loaded, false);
-    keys::obtain(global, &args.target, &mut loaded, &connector, Need::Any)?;
+    let outdated_key = if args.target.copy_keys { None } else { previous::fall_back(&mut loaded) };
+    // Without a key, the metrics say that the status is unknown, so that an alert can fire.
+    let need = if args.prometheus { Need::None } else { Need::Any };
+    keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
 
-    let depth = match (args.prometheus, global.quiet) {
-        (true, _) => Depth::Metrics,
-        (_, true) => Depth::Verdict,
-        _ => Depth::Causes,
-    };
-    let report = app::status::query(&loaded, connector, depth)?;
+    let depth = if args.prometheus || global.quiet { Depth::Verdict } else { Depth::Causes };
+    let mut report = app::status::query(&loaded, connector, depth)?;
+    report.warnings.extend(outdated_key);
     if args.prometheus {
         stream::stdout().write_all(metrics(&loaded, &report)?.as_bytes())?;
         return Ok(Exit::Success);
@@ -70,7 +70,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         let rest = if global.quiet {
             text::reasons(&report, paint)
         } else {
-            text::details(&report, &summary, paint)
+            text::details(&report, paint)
         };
         wrap(&(verdict + &rest), terminal_width())
     };
@@ -88,12 +88,7 @@ fn summarize(loaded: &LoadedCluster, report: &StatusReport) -> Summary {
         report.status.headline()
     };
     let warnings = report.warnings.iter().map(Diagnosis::with_remedy);
-    Summary { headline, warnings: warnings.chain(certificate_warning(report)).collect() }
-}
-
-fn certificate_warning(report: &StatusReport) -> Option<String> {
-    let clause = report.certificate_warning.as_ref()?;
-    Some(format!("{}.", capitalize(clause)))
+    Summary { headline, warnings: warnings.collect() }
 }
 
 fn metrics(loaded: &LoadedCluster, report: &StatusReport) -> Result<String> {
@@ -107,8 +102,10 @@ fn metrics(loaded: &LoadedCluster, report: &StatusReport) -> Result<String> {
     };
     let timing = prometheus::Timing {
         now: report.now_unix,
-        certificate_end: certificate_end(loaded)?,
+        certificate_end: report.certificate_end_unix,
         client_certificates: clients.map(Iterator::collect),
     };
-    Ok(prometheus::format(&loaded.cluster.name, &report.status, &report.backups, &timing))
+    let name = &loaded.cluster.name;
+    let facts = prometheus::format(name, &report.status, &report.backups, &timing);
+    Ok(facts + &prometheus::findings(name, report.problems()))
 }

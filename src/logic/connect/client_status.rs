@@ -241,7 +241,13 @@ mod tests {
 
     fn way_in(hosts: &str, trusted: &str, issuer: &str, keeps_issuer: bool) -> ClientAccess {
         let issuer = set(issuer).pop_first();
-        ClientAccess { hosts: set(hosts), trusted_cas: set(trusted), issuer, keeps_issuer }
+        ClientAccess {
+            hosts: set(hosts),
+            trusted_cas: set(trusted),
+            issuer,
+            keeps_issuer,
+            previous_expires_unix: None,
+        }
     }
 
     #[test]

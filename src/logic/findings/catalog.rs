@@ -75,6 +75,8 @@ struct Overrides {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Tag {
+    /// Keeps an application out, now or soon, so no run ends with a plain "healthy".
+    AffectsApplications,
     /// Follows from another problem, such as a lost quorum from stopped members.
     Consequence,
     /// The user accepts it by starting the plan.
@@ -93,6 +95,8 @@ pub enum Tag {
     Reminder,
     /// No longer true after a successful `up`.
     ResolvedByUp,
+    /// `status` finds it too, so on the screen, a newer result replaces that of the run.
+    Rechecked,
     /// The node's change was rolled back.
     Rollback,
     /// A log line that many causes produce.
@@ -400,7 +404,7 @@ pub(crate) mod tests {
     fn every_advised_command_that_repairs_has_a_fix() {
         const READ_ONLY: [&str; 6] =
             ["check", "status", "members", "plan --live", "certs inspect", "backup --list"];
-        const EXCEPTIONS: [&str; 9] = [
+        const EXCEPTIONS: [&str; 11] = [
             // The screen cannot open this folder.
             "ca-not-in-folder",
             // The caller adds `Fix::Keep`.
@@ -411,6 +415,8 @@ pub(crate) mod tests {
             "host-key-unknown/replaced",
             "key-missing",
             "key-missing/no-lock",
+            "key-missing/soon",
+            "key-outdated",
             // A renewal replaces a CA that is not valid.
             "ca-expired",
             "certificate-postdated/ca",

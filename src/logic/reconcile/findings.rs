@@ -347,7 +347,7 @@ fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosi
     Some(found(key, Some(&member.name), values!(id = listed, mount = mount)))
 }
 
-fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosis {
+pub fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosis {
     let url = extra.peer_urls.join(", ");
     if !extra.name.is_empty() {
         let host = extra.peer_urls.first().and_then(|url| host_of(url));

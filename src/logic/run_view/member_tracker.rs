@@ -241,9 +241,8 @@ impl MemberTracker {
         }
     }
 
-    /// The database has reached its quota, which etcd's own alarm shows only after the next write.
-    pub(super) fn set_full(&mut self) {
-        self.refuses_writes = true;
+    pub(super) fn set_refuses_writes(&mut self, refuses_writes: bool) {
+        self.refuses_writes = refuses_writes;
         self.is_dirty = true;
     }
 
@@ -325,6 +324,26 @@ impl MemberTracker {
         self.age = Age::Established;
         self.refuses_writes = status.has_alarm();
         self.polled = Some(status.verdict());
+    }
+
+    /// Keeps a survey current. A poll asks at the addresses and with the certificates of the plan, so
+    /// its failure does not prove that a member is down. Such a member's state expires instead.
+    pub(super) fn refresh(&mut self, ms: u64, status: &Status) {
+        for member in &status.members {
+            match &member.response {
+                Ok(seen) => {
+                    // A survey names a member that is not in the cluster file by its ID.
+                    let id = seen.id.to_string();
+                    let name = if self.by_name.contains_key(&id) { &id } else { &member.name };
+                    self.apply_report(ms, name, seen);
+                    self.refuses_writes = status.has_alarm();
+                }
+                Err(_) => match self.state(&member.name) {
+                    MemberState::Up | MemberState::Unknown => {}
+                    state => self.set(ms, &member.name, state),
+                },
+            }
+        }
     }
 
     fn apply_report(&mut self, ms: u64, name: &str, seen: &MemberSeen) {
@@ -556,13 +575,21 @@ impl MemberTracker {
 
         let mut answers = run.nodes.iter().filter_map(|node| node.member.as_ref());
         let has_stall = answers.any(|seen| Stall::of(seen).is_some());
+        // A node that a waiting plan would add is not missing yet.
+        let is_plan =
+            !run.went && run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
+        let is_faulty = |member: &Member| match member.state {
+            MemberState::Up | MemberState::Unknown => false,
+            MemberState::Outside | MemberState::NotStarted => member.is_voter || !is_plan,
+            _ => true,
+        };
         let tally = Tally {
             voters: state.voters().count(),
             up: state.count(MemberState::Up) + state.count(MemberState::Electing),
             waiting,
             down: down + starting + state.count(MemberState::NotStarted),
             unknown,
-            has_fault: has_stall || !all(&[MemberState::Up, MemberState::Unknown]),
+            has_fault: has_stall || state.members.iter().any(is_faulty),
             is_simultaneous: false,
             refuses_writes: self.refuses_writes,
         };

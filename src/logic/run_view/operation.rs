@@ -63,6 +63,16 @@ impl RunView {
         self.findings.iter().any(|finding| finding.id == FindingId::EarlierAttempt)
     }
 
+    /// The findings that keep an application out, now or soon.
+    pub fn application_problems(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(|finding| has_tag(&finding.id, Tag::AffectsApplications))
+    }
+
+    /// Whether the run has only maintained a cluster, so that its members and proofs are no news.
+    pub fn is_routine(&self) -> bool {
+        self.was_running && self.ended == Some(Ended::Well) && !self.machines().is_lab()
+    }
+
     /// What the user still has to do after a successful run, such as restarting clients.
     pub fn reminders(&self) -> impl Iterator<Item = String> {
         let is_due = |finding: &&Finding| {

@@ -1,5 +1,6 @@
-//! What a node shows without root: its free disk space, and the state of its scheduled backups.
+//! What a node shows without root: its disk, its scheduled backups, its files and its client port.
 
+use super::{client_port::ClientPort, installed::InstalledFiles};
 use crate::{
     cluster::{Cluster, MemberName},
     logic::{
@@ -22,6 +23,8 @@ pub struct NodeReport {
     pub timer: Option<TimerState>,
     /// The timer's last backup, which it has verified when it saved it.
     pub backup: Option<BackupEntry>,
+    pub files: InstalledFiles,
+    pub client_port: ClientPort,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,11 +34,13 @@ pub struct DiskUsage {
 }
 
 impl NodeReport {
-    pub fn script(cluster: &Cluster) -> Script {
+    pub fn script(cluster: &Cluster, has_applications: bool) -> Script {
         Script::builder()
             .var("data", cluster.data_dir.display())
             .var("backup_summary", BACKUP_SUMMARY)
             .include(include_str!("node_report.sh"))
+            .include(InstalledFiles::script())
+            .include_if(has_applications, ClientPort::script(cluster))
             .build()
     }
 
@@ -45,6 +50,8 @@ impl NodeReport {
             disk: value("disk ").and_then(DiskUsage::parse),
             timer: value("timer ").and_then(TimerState::parse),
             backup: value("backup ").and_then(|line| BackupEntry::parse(node, line)),
+            files: InstalledFiles::parse(output),
+            client_port: ClientPort::parse(output),
         }
     }
 }

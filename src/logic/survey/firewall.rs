@@ -203,6 +203,27 @@ impl Firewall {
         !self.rules.is_empty()
     }
 
+    /// Whether a rule or a zone opens the client port, apart from quorate's rules for the members.
+    pub fn admits_a_client(&self) -> bool {
+        let is_for_member = |source| self.rules.contains_key(&Rule::Member(source));
+        let admits = |filter: &Filter| {
+            filter.allows
+                && filter.ports.iter().any(|ports| ports.contains(&CLIENT_PORT))
+                && !filter.source.is_some_and(is_for_member)
+        };
+        self.rules().any(Rule::is_client)
+            || self.filters.iter().any(admits)
+            || self.bindings.iter().any(|binding| binding.target == Target::Accepts)
+    }
+
+    /// Whether `source` needs a rule for the client port, and has none.
+    pub fn lacks_client(&self, source: Network) -> bool {
+        let rule = Rule::Client(source);
+        let is_undecided = |rule_set: &&str| self.decision(rule_set, source, CLIENT_PORT).is_none();
+        !self.rules.contains_key(&rule)
+            && self.rule_sets_needing(rule, None).iter().any(is_undecided)
+    }
+
     /// The rule sets that have the rule.
     pub fn rule_sets_with(&self, rule: Rule) -> impl Iterator<Item = &str> {
         self.rules.get(&rule).into_iter().flatten().map(String::as_str)

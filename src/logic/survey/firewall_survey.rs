@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use super::firewall::{Firewall, READ_FIREWALL};
 use crate::{cluster::Member, logic::script::Script};
 
-const PRINT_CALLER: &str = include_str!("firewall_survey.sh");
+pub(crate) const PRINT_CALLER: &str = include_str!("firewall_survey.sh");
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FirewallSurvey {

@@ -180,7 +180,9 @@ impl Bundle {
                 format!("{action}. If the clock is fast, on that node: timedatectl set-ntp true");
             CheckResult::problem(Verdict::Wrong, message, remedy).about(name).brief("expired")
         } else if left < soon_days {
-            let message = format!("expires in {left} {days}, at {end}");
+            let time =
+                if left == 0 { "less than a day".to_owned() } else { format!("{left} {days}") };
+            let message = format!("expires in {time}, at {end}");
             CheckResult::problem(Verdict::Look, message, format!("{action} before then."))
                 .about(name)
                 .brief(brief)

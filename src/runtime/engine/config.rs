@@ -7,6 +7,7 @@ use crate::{
     cluster::{Cluster, Identity, MemberName},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     logic::{
+        findings::Diagnosis,
         machine_kind::MachineKind,
         reconcile::KnownCluster,
         script::LocalFile,
@@ -41,6 +42,8 @@ pub struct RunConfig {
     pub lock: Option<Arc<dyn LockFile>>,
     /// Takes the snapshots that the run copies from a node.
     pub backups: Option<Arc<dyn BackupFolder>>,
+    /// Adds its findings to those of a check, and of a run that has succeeded.
+    pub status: Option<Arc<dyn StatusSource>>,
     /// If set, the run refuses to apply any other plan.
     pub reviewed: Option<Arc<ReviewedPlan>>,
     /// A unique value for the verify step's test write.
@@ -61,6 +64,12 @@ pub trait LockFile: Send + Sync {
     fn write(&self, known: Option<KnownCluster>) -> io::Result<()>;
     /// Lets the next run drop the CAs that this one has kept for unknown clients.
     fn release_former_cas(&self) -> io::Result<()>;
+}
+
+/// What `quorate status` finds, also in files on this computer that the engine does not read.
+pub trait StatusSource: Send + Sync {
+    /// Asks the cluster now. Warns of the certificates that expire within `warning_days`.
+    fn findings(&self, warning_days: i32) -> Vec<Diagnosis>;
 }
 
 /// The cluster's backups on this computer.

@@ -9,6 +9,7 @@ mod output;
 mod reconcile;
 mod remedy;
 mod start_over;
+mod status;
 mod stop;
 
 use std::{
@@ -107,6 +108,7 @@ pub(super) struct Coordinator {
     surveyed_at: Option<Instant>,
     /// Findings that `check` reports with its verdict, because they may explain a failure.
     deferred: Vec<Diagnosis>,
+    status_query: Option<JoinHandle<Vec<Diagnosis>>>,
     drill: Option<drill::Drill>,
     /// Kept for starting the drill's clients.
     connector: Option<Arc<dyn Connector>>,
@@ -140,6 +142,7 @@ impl Coordinator {
             overview: None,
             surveyed_at: None,
             deferred: Vec::new(),
+            status_query: None,
             drill: None,
             connector: None,
             inbox: None,
@@ -240,6 +243,7 @@ impl Coordinator {
     fn is_over(&mut self) -> bool {
         if self.verdict.is_none() {
             let ended = self.evaluate();
+            let ended = self.add_status_findings(ended);
             self.verdict = Some(ended);
             if self.config.keep_open && !self.leaving {
                 self.emit(self.verdict_entry(RunEvent::Judged { ended }, ended));
@@ -447,6 +451,9 @@ impl Coordinator {
         self.log_decision(&overview, Outcome::Planned(overview.plan.clone()));
 
         let has_blocker = self.report_preflight(&overview);
+        if self.config.intent == Intent::Check && overview.should_serve() {
+            self.start_status_query();
+        }
         let is_up = self.config.intent == Intent::Up;
         let is_refused = has_blocker
             || (is_up && overview.plan.refusal().is_some())

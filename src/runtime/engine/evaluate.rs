@@ -87,6 +87,13 @@ impl Overview {
         self.plan.has(ChangeKind::SetUp) || self.assessment.situation().has_no_trace_of_cluster()
     }
 
+    /// Whether there may be a cluster that was not stopped on purpose.
+    pub(super) fn should_serve(&self) -> bool {
+        !self.has_no_cluster()
+            && !self.assessment.is_in_tls_move()
+            && !self.surveys.values().any(|node| node.facts.is_in_exam)
+    }
+
     /// The members, if they have moved to TLS or their standard ports since `cluster.lock` was written.
     pub(super) fn members_after_tls_move(&self, config: &RunConfig) -> Option<&[KnownMember]> {
         let now = self.assessment.new_lock().filter(|now| !now.lacks_tls())?;

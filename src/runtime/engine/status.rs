@@ -46,6 +46,7 @@ use crate::{
             etcd::{
                 RequestError,
                 client::{PolledMember, identity_for, query_as_client},
+                identity::ServedChains,
             },
             exec::unix_ms,
             node::{Failure, Node},
@@ -86,6 +87,7 @@ pub struct StatusReader {
     constants: Mutex<BTreeMap<Address, Constants>>,
     /// From each member's first answer.
     strain: Mutex<BTreeMap<Address, OverloadMetrics>>,
+    served: Arc<Mutex<ServedChains>>,
     /// The polls since the first, or since one found a stall.
     quiet_polls: AtomicUsize,
 }
@@ -125,6 +127,7 @@ impl StatusReader {
             causes: Mutex::default(),
             constants: Mutex::default(),
             strain: Mutex::default(),
+            served: Arc::default(),
             quiet_polls: AtomicUsize::new(0),
         }
     }
@@ -222,6 +225,11 @@ impl StatusReader {
         versions.map(|version| version.serial).max()
     }
 
+    /// The certificates that the members have presented to the polls so far.
+    pub fn served_chains(&self) -> ServedChains {
+        self.served.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
     /// The counters of the members that have answered a poll.
     pub fn strain_metrics(&self) -> BTreeMap<Address, OverloadMetrics> {
         self.strain.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -264,7 +272,7 @@ impl StatusReader {
 
     /// Runs a read-only script on the nodes that `ask` selects. Returns the outputs that arrive
     /// within `wait`.
-    fn read_all(
+    pub fn read_all(
         self: &Arc<Self>,
         status: &Status,
         script: &Script,
@@ -386,7 +394,7 @@ impl StatusReader {
     }
 
     fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
-        let identity = identity_for(&self.vault, &member.name)?;
+        let identity = identity_for(&self.vault, &member.name)?.recording(&self.served);
         let cached = self.constants().remove(&member.address);
         let version = cached.map(|cached| cached.version);
         let write_path = cached.is_none() || self.tests_write_path(member);

@@ -278,12 +278,25 @@ impl<W: ByteStream> PendingHandshake<W> {
     /// # Errors
     /// If the TLS handshake fails.
     pub fn finish(self) -> Result<Connection<W>, HttpsError> {
+        self.finish_and_inspect(drop)
+    }
+
+    /// Like [`Self::finish`]. `inspect` gets the server's chain, even one that is rejected.
+    pub(crate) fn finish_and_inspect(
+        self,
+        inspect: impl FnOnce(Vec<X509>),
+    ) -> Result<Connection<W>, HttpsError> {
         let Self { stream: mut transport, host } = self;
         let Transport::Tls(stream) = &mut transport else {
             return Ok(Connection { stream: BufReader::new(transport), host });
         };
         stream.get_mut().reads_enabled = true;
-        if let Err(error) = stream.connect() {
+        let connected = stream.connect();
+        if let Some(chain) = stream.ssl().peer_cert_chain() {
+            inspect(chain.iter().map(ToOwned::to_owned).collect());
+        }
+
+        if let Err(error) = connected {
             let verdict = stream.ssl().verify_result();
             if verdict != X509VerifyResult::OK {
                 let reason = verdict.error_string().to_owned();

@@ -18,6 +18,7 @@ use crate::{
         recordings,
         report_file::{self, SavedReport},
         run::Run,
+        status::{self, Depth, for_run::RunStatus},
         user_files::completion::complete,
     },
     base::parallel::in_parallel,
@@ -36,6 +37,7 @@ use crate::{
         export::report::{self, Detail, answers, verify},
         screen::{
             Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, ReplaySource,
+            findings::StatusFindings,
             live::{
                 exercise::{ExerciseJob, ExerciseReport},
                 repair_options::RepairOptions,
@@ -91,7 +93,8 @@ impl RunServices {
 
     /// Runs a check that is neither shown nor logged, and never prompts.
     fn check_repair(&self) -> Result<RepairOptions> {
-        let config = run_config(&self.loaded, Intent::Check)?;
+        let mut config = run_config(&self.loaded, Intent::Check)?;
+        config.status = Some(RunStatus::new(&self.loaded, &self.connector));
         let connector = Arc::new(self.connector.non_interactive());
         let (run, records) = Run::start_unlogged(&self.loaded, config, connector)?;
         let mut view = RunView::default();
@@ -100,6 +103,15 @@ impl RunServices {
         }
         run.finish()?;
         Ok(RepairOptions::of(&view))
+    }
+
+    fn check_status(&self) -> Option<StatusFindings> {
+        let report =
+            status::query(&self.loaded, self.connector.non_interactive(), Depth::Screen).ok()?;
+        Some(StatusFindings {
+            findings: report.warnings,
+            certificate_end_unix: report.certificate_end_unix,
+        })
     }
 
     fn read_firewalls(&self) -> Vec<Result<FirewallSurvey, JobError>> {
@@ -247,6 +259,7 @@ impl Services for RunServices {
             Job::CheckApplications => {
                 JobResult::ApplicationsChecked(applications::client_statuses(&self.loaded).ok())
             }
+            Job::CheckStatus => JobResult::StatusChecked(self.check_status()?),
             Job::ReadFirewalls => JobResult::FirewallsRead(self.read_firewalls()),
             Job::ListConnections => JobResult::ConnectionsListed(
                 connections::read(&self.loaded.file).map_err(JobError::new),

@@ -1,10 +1,14 @@
 //! Formats a cluster's status in Prometheus's text format, for `node_exporter`'s textfile collector.
 
-use std::fmt::{Display, Write};
+use std::{
+    collections::BTreeSet,
+    fmt::{Display, Write},
+};
 
 use crate::{
     cluster::ClusterName,
     logic::{
+        findings::Diagnosis,
         status::{Health, MemberStatus, Status},
         steps::backup::status::BackupStatus,
     },
@@ -30,6 +34,22 @@ pub(crate) fn format(
     metrics.health(status, timing.now);
     metrics.certificates(timing);
     metrics.backups(backups, timing.now);
+    metrics.text
+}
+
+/// One sample for each kind of problem, and their number.
+pub(crate) fn findings<'a>(
+    cluster: &ClusterName,
+    problems: impl Iterator<Item = &'a Diagnosis>,
+) -> String {
+    let ids: BTreeSet<_> = problems.map(Diagnosis::id).collect();
+    let mut metrics = Metrics { cluster, text: String::new() };
+    metrics.gauge("findings", "How many kinds of problem need attention.", single(Some(ids.len())));
+    metrics.gauge(
+        "finding",
+        "A problem that needs attention, with its ID for quorate explain.",
+        ids.into_iter().map(|id| labeled("id", id, 1)).collect(),
+    );
     metrics.text
 }
 
@@ -99,12 +119,12 @@ impl Metrics<'_> {
     fn certificates(&mut self, Timing { now, certificate_end, client_certificates }: &Timing) {
         self.gauge(
             "certificate_remaining_seconds",
-            "The time until the first of the members' certificates expires.",
+            "The time until the first certificate that a member serves expires.",
             single(certificate_end.map(|end| end - now)),
         );
         self.gauge(
             "certificate_expiry_timestamp_seconds",
-            "When the first of the members' certificates expires.",
+            "When the first certificate that a member serves expires.",
             single(*certificate_end),
         );
         self.gauge(
@@ -114,7 +134,7 @@ impl Metrics<'_> {
         );
         self.gauge(
             "client_certificate_expiry_timestamp_seconds",
-            "When the certificate that quorate issued to the client expires.",
+            "When the certificate that quorate last issued to the client expires, as recorded in the folder.",
             client_certificates
                 .iter()
                 .flatten()

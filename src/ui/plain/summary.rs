@@ -51,6 +51,9 @@ fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
             "{name} was reset on {}. Data and files were moved aside, not deleted.",
             all(count, "node")
         ),
+        (Intent::Up, Ended::Well) if state.application_problems().next().is_some() => {
+            format!("{}{name} is up, but needs attention.", state.restore_result())
+        }
         // "Healthy" requires a test value that was written and read back.
         (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
             let restored = state.restore_result();
@@ -170,6 +173,8 @@ pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose
     if is_brief {
         out.push_str("For the member table and each check, add -v.\n");
         write_kubeadm(state, &mut out);
+    } else if started.intent == Intent::Up && !verbose && state.is_routine() {
+        write_kubeadm(state, &mut out);
     } else if state.nodes.iter().any(|n| n.member.is_some()) {
         write_proofs(state, table, &mut out);
     }
@@ -190,7 +195,11 @@ fn describe_result(state: &RunView, started: &RunStarted, ended: Ended, paint: P
             let changes: usize = steps.map(|step| state.changed(*step).count()).sum();
             let prefix = if changes == 0 { "No changes. " } else { "" };
             let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
-            paint.green(&format!("✓ {prefix}{verdict} Done in {duration}."))
+            let result = format!("{prefix}{verdict} Done in {duration}.");
+            match state.application_problems().next() {
+                Some(problem) => paint.yellow(&format!("! {result} {}", problem.says)),
+                None => paint.green(&format!("✓ {result}")),
+            }
         }
         Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
         Ended::Stopped | Ended::Incomplete | Ended::WithFindings if is_change => {

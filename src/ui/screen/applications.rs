@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, Job, PageId};
+use super::{Context, Effect, Job, PageId, live};
 use crate::logic::{
     connect::{Client, client_status::ClientStatus},
-    findings::Diagnosis,
+    findings::{Diagnosis, Fix},
 };
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change
@@ -20,28 +20,41 @@ pub struct State {
 }
 
 /// Starts a check whenever the Cluster page opens, and then from time to time.
-pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
+pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
     let can_check = cx.capabilities.save && cx.capabilities.refresh && cx.replay.is_none();
     if !can_check || cx.page != PageId::Cluster {
         cx.applications.checked_at = None;
-        return None;
+        return Vec::new();
     }
     if cx.applications.checked_at.is_some_and(|last| cx.now < last + CHECK_INTERVAL) {
-        return None;
+        return Vec::new();
     }
 
     cx.applications.checked_at = Some(cx.now);
-    Some(Effect::Job(Job::CheckApplications))
+    let mut effects = vec![Effect::Job(Job::CheckApplications)];
+    if live::is_visible(cx) {
+        effects.push(Effect::Job(Job::CheckStatus));
+    }
+    effects
 }
 
 pub(crate) fn on_checked(cx: &mut Context, statuses: Option<Vec<ClientStatus>>) {
     cx.applications.statuses = statuses;
 }
 
+/// The findings from before a change in the cluster's health are outdated.
+pub(crate) fn on_health_changed(cx: &mut Context) {
+    cx.applications.checked_at = None;
+    cx.status_findings = None;
+}
+
 /// The last check is outdated for a client that has received new files since.
 pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
     if let Some(statuses) = &mut cx.applications.statuses {
         statuses.retain(|status| status.client != *client);
+    }
+    if let Some(found) = &mut cx.status_findings {
+        found.findings.retain(|finding| !finding.fixes().contains(&Fix::Connect));
     }
 }
 

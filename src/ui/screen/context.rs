@@ -13,7 +13,9 @@ use jiff::tz::Offset;
 use super::{
     Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
     answers::Answers,
-    applications, backups, firewalls,
+    applications, backups,
+    findings::StatusFindings,
+    firewalls,
     input::{mouse::Mouse, word::Word},
     live, predictions, replay,
     widgets::scroll::Scroll,
@@ -23,7 +25,6 @@ use crate::{
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
-        findings::Diagnosis,
         machine_kind::MachineKind,
         run_view::{
             RunView,
@@ -222,8 +223,8 @@ pub struct Context {
     pub live: live::State,
     pub backups: backups::State,
     pub applications: applications::State,
-    /// The warnings about client certificates when this run began.
-    pub expiring_clients: Vec<Diagnosis>,
+    /// `None` until the Cluster page has asked.
+    pub status_findings: Option<StatusFindings>,
     pub other_ca: super::other_ca::State,
     pub predicting: predictions::State,
     /// The name to build practice machines for.
@@ -545,10 +546,21 @@ impl Context {
         }
     }
 
-    /// The day the first certificate expires, and how many days after the run that is.
+    /// The day the folder's first certificate expires, and how many days after the run that is.
     pub fn certificate_expiry(&self) -> Option<(String, i64)> {
-        let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
-        let days_left = end.duration_since(self.start_time()?).as_hours().div_euclid(24);
+        self.expiry_at(self.run.certificates_end?)
+    }
+
+    /// Like [`Self::certificate_expiry`], for the certificates that the members serve.
+    pub(crate) fn served_expiry(&self) -> Option<(String, i64)> {
+        // The date could reveal the cause of an exercise's fault.
+        let found = self.status_findings.as_ref().filter(|_| !self.live.hides_cause())?;
+        self.expiry_at(found.certificate_end_unix?)
+    }
+
+    fn expiry_at(&self, end_unix: i64) -> Option<(String, i64)> {
+        let end = jiff::Timestamp::from_second(end_unix).ok()?;
+        let days_left = end.duration_since(self.start_time()?).as_secs().div_euclid(86_400);
         Some((self.local_time(end, TimeStyle::DayAndYear), days_left))
     }
 }

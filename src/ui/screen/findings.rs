@@ -9,10 +9,18 @@ use crate::{
     event::Finding,
     logic::{
         connect::client_status::ClientStatus,
-        findings::{Diagnosis, FindingId, Tag},
+        findings::{Diagnosis, FindingId, Fix, Tag},
         run_view::RunView,
     },
 };
+
+/// What `quorate status` would report now. It is checked along with the applications.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StatusFindings {
+    pub findings: Vec<Diagnosis>,
+    /// When the first of the certificates that the members serve expires.
+    pub certificate_end_unix: Option<i64>,
+}
 
 /// A finding with its typed source. An older log's finding cannot be worded again from that source.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,13 +58,41 @@ pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {
     }
 }
 
+/// The current findings that keep an application out, now or soon.
+pub(crate) fn application_problems(cx: &Context) -> Vec<Finding> {
+    let all = current(cx).into_iter();
+    all.filter(|found| found.diagnosis.has_tag(Tag::AffectsApplications))
+        .map(|found| found.finding)
+        .collect()
+}
+
+/// Whether a change has not reached every node, and `up` finishes it.
+pub(crate) fn has_unapplied_change(cx: &Context) -> bool {
+    let is_older_file = cx.run.findings.iter().any(|finding| finding.id == FindingId::OlderFile);
+    !is_older_file
+        && of_status(cx)
+            .iter()
+            .any(|found| found.has_tag(Tag::Rechecked) && found.fixes().contains(&Fix::Up))
+}
+
+/// Empty during an exercise, which changes the nodes on purpose.
+fn of_status(cx: &Context) -> &[Diagnosis] {
+    match &cx.status_findings {
+        Some(found) if cx.live.exercise.is_none() => &found.findings,
+        _ => &[],
+    }
+}
+
 /// What needs attention although all members are up.
 fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
     let mut all: Vec<_> = applications::diagnoses(cx).map(DiagnosedFinding::from).collect();
     all.extend(of_run(&cx.run).into_iter().filter(|found| !is_outdated(cx, &found.diagnosis)));
 
     let mut others = live::status(cx).map(Status::findings).unwrap_or_default();
-    others.extend(cx.expiring_clients.iter().cloned());
+    let is_news = |found: &&Diagnosis| {
+        !has_newer_source(cx, found) && all.iter().all(|listed| listed.diagnosis.id() != found.id())
+    };
+    others.extend(of_status(cx).iter().filter(is_news).cloned());
     if let Some((listing, _)) = backups::listing(cx) {
         others.extend(listing.warnings.iter().cloned());
     }
@@ -73,7 +109,13 @@ fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
 /// Whether newer information replaces a finding of the run, given that all members are up.
 fn is_outdated(cx: &Context, diagnosis: &Diagnosis) -> bool {
     let has_recovered = !cx.succeeded();
+    let is_rechecked = cx.status_findings.is_some() && diagnosis.has_tag(Tag::Rechecked);
+    has_recovered || is_rechecked || has_newer_source(cx, diagnosis)
+}
+
+/// Whether the polls, or the quicker check of the applications, keep this kind of finding current.
+fn has_newer_source(cx: &Context, diagnosis: &Diagnosis) -> bool {
     let is_rechecked = applications::are_checked(cx) && ClientStatus::is_client_finding(diagnosis);
     let is_polled = diagnosis.id() == FindingId::DatabaseNearlyFull && live::status(cx).is_some();
-    has_recovered || is_rechecked || is_polled
+    is_rechecked || is_polled
 }

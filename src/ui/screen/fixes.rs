@@ -84,7 +84,7 @@ fn for_state(cx: &Context) -> Vec<FixOffer> {
     let mut add = |fix, urgency| offers.push(FixOffer { fix, urgency });
     let has_fault = shows_failure(cx) || repair_options::has_fault(cx);
 
-    if repair_options::can_repair(cx) {
+    if repair_options::can_repair(cx) || (!has_fault && findings::has_unapplied_change(cx)) {
         add(Fix::Up, if has_fault { Urgency::Fault } else { Urgency::Warning });
     }
     if repair_options::exercise_needs_restore(cx) {

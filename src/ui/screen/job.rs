@@ -6,6 +6,7 @@ use super::{
     answers::nodes::{LoginResult, SshRoute},
     backups::{BackupJob, BackupReport},
     edits::{NewMember, NewMemberError},
+    findings::StatusFindings,
     importing::{ImportJob, ImportReport},
     live::{
         exercise::{ExerciseJob, ExerciseReport},
@@ -112,6 +113,8 @@ pub enum Job {
     /// Compare the applications' files with the cluster file; responds with
     /// [`JobResult::ApplicationsChecked`].
     CheckApplications,
+    /// Find what `quorate status` would report; responds with [`JobResult::StatusChecked`].
+    CheckStatus,
     /// Test and write an application's files; responds with [`JobResult::Connected`].
     Connect(Client),
     /// Write a report of this run; responds with [`JobResult::ReportWritten`].
@@ -213,6 +216,7 @@ pub enum JobResult {
     ConnectionsListed(Result<Vec<Connection>, JobError>),
     /// `None` if `cluster.clients` cannot be read.
     ApplicationsChecked(Option<Vec<ClientStatus>>),
+    StatusChecked(StatusFindings),
     Connected(Result<Box<Outcome>, JobError>),
     /// The path of the saved report.
     ReportWritten(Result<SavedReport, JobError>),

@@ -31,6 +31,7 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
+const PLAN_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct State {
@@ -106,7 +107,7 @@ pub(crate) fn has_polls(cx: &Context) -> bool {
 }
 
 /// Whether the current page shows the status.
-fn is_visible(cx: &Context) -> bool {
+pub(crate) fn is_visible(cx: &Context) -> bool {
     let has_source =
         (cx.capabilities.refresh || cx.live.is_recorded) && !cx.live.is_set_aside_for_exam();
 
@@ -141,13 +142,25 @@ pub(crate) fn awaits_first_poll(cx: &Context) -> bool {
         && matches!(cx.cluster().health, Degraded | NoQuorum | NoWrites)
 }
 
+/// Whether the plan for an existing cluster waits for the user, while its survey grows old.
+fn waits_at_plan(cx: &Context) -> bool {
+    cx.capabilities.refresh
+        && cx.page == PageId::Review
+        && cx.running()
+        && cx.run.was_running
+        && !cx.run.went
+}
+
 fn is_drilling(cx: &Context) -> bool {
     cx.run.drill.as_ref().is_some_and(|drill| !drill.ended)
 }
 
 fn can_poll(cx: &Context) -> bool {
     let is_injecting = cx.live.fault().is_some_and(Attempt::is_setting_up);
-    is_visible(cx) && !cx.live.is_recorded && !cx.live.poll_pending && !is_injecting
+    (is_visible(cx) || waits_at_plan(cx))
+        && !cx.live.is_recorded
+        && !cx.live.poll_pending
+        && !is_injecting
 }
 
 /// Whether there is a cluster to poll. No member responds before the first setup is done.
@@ -195,6 +208,10 @@ fn time_until_stale(cx: &Context) -> Option<Duration> {
 
 /// The time until the next poll. A healthy verdict counts as the first poll.
 fn time_until_poll(cx: &Context) -> Duration {
+    if waits_at_plan(cx) {
+        let last = cx.live.polled_at.or(cx.run_started_at).unwrap_or_default();
+        return (last + PLAN_POLL_INTERVAL).saturating_sub(cx.now);
+    }
     let last = cx.live.polled_at.or_else(|| healthy_verdict_at(cx));
     last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
 }
@@ -219,8 +236,10 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     if !cx.running() {
         return apply_poll_after_run(cx, status);
     }
-    if cx.run.guidance.pause().is_some() {
-        let ms = cx.clock_ms();
+    let ms = cx.clock_ms();
+    if waits_at_plan(cx) {
+        cx.run.refresh_survey(ms, &status);
+    } else if cx.run.guidance.pause().is_some() {
         cx.run.apply_poll_during_run(ms, &status);
     }
     Vec::new()
@@ -237,6 +256,9 @@ fn apply_poll_after_run(cx: &mut Context, status: Status) -> Vec<Effect> {
     let is_first_poll = cx.run.status.is_none();
     if health != Health::Unknown {
         cx.live.vitals.add(ms, &status);
+    }
+    if cx.run.status.as_ref().is_some_and(|(_, previous)| previous.health() != health) {
+        super::applications::on_health_changed(cx);
     }
     cx.run.set_status(ms, status);
 

@@ -215,6 +215,7 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
 
         // Its applications.
         JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
+        JobResult::StatusChecked(found) => cx.status_findings = Some(found),
         JobResult::ApplicationsChecked(statuses) => applications::on_checked(cx, statuses),
         JobResult::Connected(result) => {
             if let Ok(outcome) = &result {

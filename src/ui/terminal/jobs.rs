@@ -50,7 +50,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::Import(_) => "import",
         Job::SaveArtifact(_) => "save-artifact",
         Job::Exercise(_) => "exercise",
-        Job::Refresh => "status",
+        Job::Refresh | Job::CheckStatus => "status",
         Job::ReadJournal { .. } => "journal",
         Job::Observe { .. } => "observe",
         Job::CheckRepair => "check-repair",

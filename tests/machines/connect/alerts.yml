@@ -109,6 +109,22 @@ tests:
           - {value: 1, labels: '{alertname="EtcdCertificateExpiring"}'}
           - {value: 1, labels: '{alertname="EtcdClientCertificateExpiring",client="patroni"}'}
 
+  - name: the monitoring host loses its key
+    interval: 1m
+    input_series:
+      - {series: 'quorate_status_timestamp_seconds{cluster="icc-etcd"}', values: 0+60x40}
+      - {series: 'quorate_status_known{cluster="icc-etcd"}', values: 1x9 0x30}
+      - {series: 'quorate_finding{cluster="icc-etcd",id="key-missing"}', values: _x10 1x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 24m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {value: 1, labels: '{alertname="EtcdNeedsAttention"}'}
+          - {value: 1, labels: '{alertname="EtcdStatusUnknown"}'}
+
   - name: the list of clients becomes unreadable
     interval: 1m
     input_series:

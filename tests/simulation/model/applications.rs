@@ -123,7 +123,7 @@ fn new_files(operator: &Operator) -> ClientAccess {
         hosts: operator.file.iter().map(ToString::to_string).collect(),
         trusted_cas: BTreeSet::from([operator.ca.to_string()]),
         issuer: Some(operator.ca.to_string()),
-        keeps_issuer: false,
+        ..ClientAccess::default()
     }
 }
 

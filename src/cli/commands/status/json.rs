@@ -8,6 +8,7 @@ use crate::{
     cluster::{Address, ClusterName, EtcdVersion, MemberId, MemberName, application::Application},
     logic::{
         connect::Client,
+        findings::Diagnosis,
         status::MemberStatus,
         steps::backup::status::{BackupEntry, BackupStatus},
     },
@@ -22,6 +23,9 @@ struct StatusJson<'a> {
     notes: Vec<&'a String>,
     backups: BackupsJson<'a>,
     applications: Vec<ApplicationJson<'a>>,
+    /// The IDs of the findings that count for the exit code.
+    findings: Vec<&'a str>,
+    certificate_expires_unix: Option<i64>,
     can_lose: usize,
     members: Vec<MemberJson<'a>>,
 }
@@ -85,6 +89,8 @@ pub(super) fn format(
             .iter()
             .map(|(client, state)| application(client, state))
             .collect(),
+        findings: report.problems().map(Diagnosis::id).collect(),
+        certificate_expires_unix: report.certificate_end_unix,
         can_lose: report.status.spare_voters(),
         members: report.status.members.iter().map(member).collect(),
     };

@@ -2,17 +2,15 @@
 
 use itertools::Itertools;
 
-use super::{Summary, certificate_warning};
+use super::Summary;
 use crate::{
     app::{Exit, status::StatusReport},
     base::columns::Columns,
     cluster::ClusterName,
     event::observation::MemberSeen,
     logic::{
-        connect::Client,
-        findings::{Diagnosis, Tag},
+        connect::Expiry,
         status::{MemberStatus, Status},
-        steps::backup::status::BackupStatus,
     },
     ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
 };
@@ -30,20 +28,16 @@ pub(super) fn verdict(name: &ClusterName, exit: Exit, summary: &Summary, paint: 
 
 /// What `--quiet` prints below the verdict: the warnings that count for the exit code.
 pub(super) fn reasons(report: &StatusReport, paint: Paint) -> String {
-    let warnings = report.warnings.iter().filter(|warning| !warning.has_tag(Tag::Informational));
-    let warnings = warnings.chain(&report.backups.warnings).map(Diagnosis::with_remedy);
-    let lines = warnings
-        .chain(certificate_warning(report))
-        .map(|warning| format!("{} {warning}\n", paint.yellow("!")));
-    lines.collect()
+    let mark = paint.yellow("!");
+    report.problems().map(|problem| format!("{mark} {}\n", problem.with_remedy())).collect()
 }
 
 /// The lines below the verdict.
-pub(super) fn details(report: &StatusReport, summary: &Summary, paint: Paint) -> String {
+pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
     let mark = paint.yellow("!");
-    let mut parts = vec![table(&report.status), application_line(&report.applications)];
-    parts.extend(summary.warnings.iter().map(|warning| format!("\n{mark} {warning}\n")));
-    parts.push(backup_lines(&report.backups, report.now_unix, paint));
+    let mut parts = vec![table(&report.status)];
+    parts.extend(report.findings().map(|finding| format!("\n{mark} {}\n", finding.with_remedy())));
+    parts.push(fact_lines(report));
     parts.extend(report.notes.iter().map(|note| format!("\n{note}\n")));
     parts.concat()
 }
@@ -91,17 +85,24 @@ fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
     ]
 }
 
-/// quorate knows only the files that it has written, and nothing about an application's health.
-fn application_line(applications: &[(Client, &str)]) -> String {
-    let all =
-        applications.iter().map(|(client, state)| format!("for {client}: {state}")).join("; ");
-    if all.is_empty() { all } else { format!("\nConnection files {all}.\n") }
-}
+/// The certificates, the applications and the last backup, after a blank line.
+pub(crate) fn fact_lines(report: &StatusReport) -> String {
+    let now_unix = report.now_unix;
+    let mut lines = Vec::new();
+    if let Some(end_unix) = report.certificate_end_unix {
+        lines.push(format!("Certificates in use: the first {}.", Expiry { end_unix, now_unix }));
+    }
 
-fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
-    let warnings = backups
-        .warnings
+    // quorate knows only the files that it has written, and not those on an application's machines.
+    let applications = report
+        .applications
         .iter()
-        .map(|warning| format!("{} {}\n", paint.yellow("!"), warning.with_remedy()));
-    format!("\n{}\n{}", backups.headline(now_unix), warnings.collect::<String>())
+        .map(|(client, state)| format!("for {client}: {state}"))
+        .join("; ");
+    if !applications.is_empty() {
+        lines.push(format!("Connection files {applications} (as recorded in this folder)."));
+    }
+
+    lines.push(report.backups.headline(now_unix));
+    format!("\n{}\n", lines.join("\n"))
 }

@@ -95,6 +95,20 @@ groups:
           summary: "quorate cannot ask any node of @CLUSTER@ about its backups."
           description: "The job that runs `quorate status` needs an SSH login without a prompt."
 
+      - alert: EtcdNeedsAttention
+        expr: quorate_finding{cluster="@CLUSTER@"} == 1
+        for: 15m
+        labels: {severity: warning, cluster: "@CLUSTER@"}
+        annotations:
+          summary: "quorate has found a problem with @CLUSTER@: {{ $labels.id }}."
+          description: "For the remedy: quorate status @CLUSTER@"
+      - alert: EtcdStatusUnknown
+        expr: quorate_status_known{cluster="@CLUSTER@"} == 0
+        for: 15m
+        labels: {severity: warning, cluster: "@CLUSTER@"}
+        annotations:
+          summary: "quorate cannot ask the members of @CLUSTER@, so their certificates are not watched."
+          description: "For the reason, on the machine that writes these metrics: quorate status @CLUSTER@"
       - alert: EtcdStatusMissing
         expr: absent(time() - quorate_status_timestamp_seconds{cluster="@CLUSTER@"} < 900)
         for: 15m

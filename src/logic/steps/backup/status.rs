@@ -212,9 +212,10 @@ impl BackupStatus {
     }
 
     /// A warning for each reason why nodes could not be asked about their schedule.
-    pub fn unreachable_warnings(&self) -> Vec<Diagnosis> {
+    /// A node whose member `is_down` gets none, because the outage is the news.
+    pub fn unreachable_warnings(&self, is_down: impl Fn(&MemberName) -> bool) -> Vec<Diagnosis> {
         let mut reasons: Vec<(&String, Vec<&MemberName>)> = Vec::new();
-        for (node, reason) in &self.unreachable {
+        for (node, reason) in self.unreachable.iter().filter(|(node, _)| !is_down(node)) {
             match reasons.iter_mut().find(|(listed, _)| *listed == reason) {
                 Some((_, nodes)) => nodes.push(node),
                 None => reasons.push((reason, vec![node])),

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// A reusable connection to a member's client port or peer port. Requests are never retried.
-pub(crate) struct EtcdConnection<'h>(Connection<Box<dyn ByteStream + 'h>>);
+pub(crate) struct EtcdConnection<'h>(pub(super) Connection<Box<dyn ByteStream + 'h>>);
 
 impl<'h> EtcdConnection<'h> {
     pub(crate) fn from_handshake(

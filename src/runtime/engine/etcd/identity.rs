@@ -1,8 +1,13 @@
 //! The certificates that quorate presents to etcd, and the endpoints at which it does.
 
-use std::{collections::BTreeMap, net::IpAddr, time::Duration};
+use std::{
+    collections::BTreeMap,
+    net::IpAddr,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
-use openssl::error::ErrorStack;
+use openssl::{error::ErrorStack, x509::X509};
 
 use super::{connection::EtcdConnection, error::RequestError};
 use crate::{
@@ -31,6 +36,9 @@ pub enum IdentityError {
     Rejected(#[from] ErrorStack),
 }
 
+/// The certificate that each member has last presented on its client port, with its intermediates.
+pub type ServedChains = BTreeMap<MemberName, Vec<X509>>;
+
 /// TLS clients for the members' peer ports and client ports.
 pub struct TlsIdentity {
     /// `None` if the cluster has no certificates from a CA.
@@ -42,6 +50,7 @@ pub struct TlsIdentity {
     has_root_user: bool,
     listed: Vec<KnownMember>,
     listeners: BTreeMap<MemberName, IpAddr>,
+    served: Option<Arc<Mutex<ServedChains>>>,
 }
 
 impl TlsIdentity {
@@ -65,6 +74,7 @@ impl TlsIdentity {
                 has_root_user,
                 listed,
                 listeners,
+                served: None,
             });
         }
 
@@ -74,7 +84,21 @@ impl TlsIdentity {
         let client_for = |cert, key| vault.tls_client(&ca, cert, key);
         let client = vault.client_pair().map(|(cert, key)| client_for(cert, key));
         let member = Some(client_for(cert, key)?);
-        Ok(Self { member, client: client.transpose()?, old_ca, has_root_user, listed, listeners })
+        Ok(Self {
+            member,
+            client: client.transpose()?,
+            old_ca,
+            has_root_user,
+            listed,
+            listeners,
+            served: None,
+        })
+    }
+
+    /// Notes the certificate of each member that this identity connects to in `served`.
+    #[must_use]
+    pub fn recording(self, served: &Arc<Mutex<ServedChains>>) -> Self {
+        Self { served: Some(Arc::clone(served)), ..self }
     }
 
     /// Whether there is a separate client certificate.
@@ -121,7 +145,17 @@ impl TlsIdentity {
         timeout: Duration,
     ) -> Result<EtcdConnection<'h>, RequestError> {
         let wire = host.dial(self.endpoint(member, port).address, timeout)?;
-        EtcdConnection::from_handshake(self.start_handshake(wire, member, port)?)
+        let record = |chain| {
+            if let Some(served) = &self.served
+                && port == Port::Client
+            {
+                served
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .insert(member.name.clone(), chain);
+            }
+        };
+        Ok(EtcdConnection(self.start_handshake(wire, member, port)?.finish_and_inspect(record)?))
     }
 
     pub(crate) fn start_handshake<W: ByteStream>(

@@ -58,14 +58,14 @@ impl StatusReader {
 pub struct PendingReports(BTreeMap<MemberName, Receiver<Option<NodeReport>>>);
 
 impl PendingReports {
-    pub fn start(cluster: &Cluster, connector: &Arc<dyn Connector>) -> Self {
+    pub fn start(cluster: &Cluster, script: &Script, connector: &Arc<dyn Connector>) -> Self {
         let mut pending = BTreeMap::new();
         for member in cluster.members.clone() {
             let (sender, receiver) = channel();
             pending.insert(member.name.clone(), receiver);
 
             let connector = Arc::clone(connector);
-            let script = NodeReport::script(cluster);
+            let script = script.clone();
             // A thread that cannot start is like a node that does not answer.
             let _ = thread::Builder::new().name("report".to_owned()).spawn(move || {
                 let _ = sender.send(read_report(connector.as_ref(), &member, &script));

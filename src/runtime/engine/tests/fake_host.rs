@@ -167,6 +167,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         request: Arc::default(),
         lock: None,
         backups: None,
+        status: None,
         reviewed: None,
         nonce: "1".to_owned(),
         expiry_warning_days: 1,

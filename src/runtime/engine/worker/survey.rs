@@ -129,6 +129,7 @@ impl Worker {
                 id: etcd.id,
                 leader: etcd.leader,
                 version: etcd.version,
+                has_alarm: Some(etcd.is_full || etcd.is_corrupt),
             });
             self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
         }

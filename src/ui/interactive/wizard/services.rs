@@ -88,6 +88,7 @@ impl Services for WizardServices {
             | Job::ReadFirewalls
             | Job::ListConnections
             | Job::CheckApplications
+            | Job::CheckStatus
             | Job::Connect(_)
             | Job::SignReport { .. }
             | Job::Report => return None,

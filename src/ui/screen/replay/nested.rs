@@ -77,6 +77,7 @@ fn is_for_parent(msg: &Msg) -> bool {
                     | JobResult::Observed(_)
                     | JobResult::Backup(_)
                     | JobResult::ApplicationsChecked(_)
+                    | JobResult::StatusChecked(_)
                     | JobResult::Exercise(_),
             )
             | Msg::Shell(..)

@@ -7,7 +7,9 @@ use crate::{
     event::{Finding, Intent, words::number},
     logic::findings::FindingId,
     ui::screen::{
-        Model, live,
+        Model,
+        findings::application_problems,
+        live,
         operations::{self, lab_command},
         problems,
         verification::{VerificationLevel, verification_level},
@@ -66,8 +68,13 @@ pub(crate) fn leftover_lock(model: &Model) -> Option<&Finding> {
 }
 
 fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
-    let mut lines = member_table::lines(&model.run, model.window.0.into());
+    let mut lines = Vec::new();
+    if !model.run.is_routine() {
+        lines = member_table::lines(&model.run, model.window.0.into());
+    }
     lines.push(model.run.restore_result() + &verdict(model, name));
+    let problems = application_problems(model);
+    lines.extend(problems.iter().map(|problem| format!("{} {}", problem.says, problem.remedy)));
     lines.extend(model.run.reminders());
     lines.extend(change_line(model));
 
@@ -83,6 +90,11 @@ fn verdict(model: &Model, name: &ClusterName) -> String {
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     match verification_level(&model.run) {
+        VerificationLevel::Healthy | VerificationLevel::Consistent
+            if !application_problems(model).is_empty() =>
+        {
+            format!("{name} is up{time}, but needs attention. Done in {duration}.")
+        }
         VerificationLevel::Healthy => {
             format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
         }

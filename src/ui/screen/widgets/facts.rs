@@ -19,7 +19,10 @@ use super::{
 };
 use crate::{
     base::units::{self, TimeStyle},
-    event::words::{count, list},
+    event::{
+        Step, StepOutcome,
+        words::{count, list},
+    },
     logic::{
         findings::FindingId,
         run_view::cluster::ClusterHealth,
@@ -213,8 +216,10 @@ fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
         all.iter().partition(|status| status.problem.is_some());
     if troubled.is_empty() {
         let names = all.iter().map(|status| &status.client).join(", ");
-        let value = fitting_or(names, width, format!("{} connected", all.len()));
-        return Some(Fact::new("applications", value));
+        let value = fitting_or(names, width, format!("{} recorded", all.len()));
+        return Some(
+            Fact::new("applications", value).with_aside(", as recorded in the folder".to_owned()),
+        );
     }
 
     let has_file_cas = applications::has_file_cas(cx);
@@ -261,12 +266,26 @@ fn version(cx: &Context) -> Option<Fact> {
 }
 
 fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
-    let (day, days_left) = cx.certificate_expiry()?;
-    if days_left < 0 {
+    let served = cx.served_expiry();
+    let is_installed = cx.succeeded()
+        && cx
+            .run
+            .nodes
+            .iter()
+            .all(|node| node.outcome(Step::Certificates) != Some(StepOutcome::Differs));
+    let source = if served.is_some() || is_installed { "" } else { " in the folder" };
+    let (day, days_left) = served.or_else(|| cx.certificate_expiry())?;
+    if days_left < 0
+        || live::status(cx).is_some_and(|status| days_left == 0 && status.has_expired())
+    {
         return Some(Fact::with_symbol("certificates", theme.error(), format!("expired {day}")));
     }
 
-    let value = format!("{days_left} {} left", if days_left == 1 { "day" } else { "days" });
+    let value = match days_left {
+        0 => format!("under a day left{source}"),
+        1 => format!("1 day left{source}"),
+        _ => format!("{days_left} days left{source}"),
+    };
     let day = format!(" ({day})");
     Some(if days_left < i64::from(SOON) {
         Fact::with_symbol("certificates", theme.warning(), value).with_note(day)

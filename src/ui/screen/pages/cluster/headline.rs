@@ -10,7 +10,7 @@ use crate::{
         status::{Health, healthy_sentences},
     },
     ui::screen::{
-        Context, live,
+        Context, findings, live,
         verification::{VerificationLevel, verification_level},
         widgets::{text, theme::Theme},
     },
@@ -18,8 +18,8 @@ use crate::{
 
 pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let symbol = match cx.cluster().health {
-        ClusterHealth::Healthy => theme.ok(),
-        ClusterHealth::Degraded => theme.warning(),
+        ClusterHealth::Healthy if findings::application_problems(cx).is_empty() => theme.ok(),
+        ClusterHealth::Healthy | ClusterHealth::Degraded => theme.warning(),
         ClusterHealth::NoQuorum | ClusterHealth::NoWrites => theme.error(),
         ClusterHealth::Unknown | ClusterHealth::NotStarted | ClusterHealth::Forming => "?".into(),
     };

@@ -55,7 +55,8 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
         EditKind::Setting => setting_help(file),
         EditKind::Renew => format!(
             "{}The new ones keep all names. The old files are renamed, with the date added.",
-            cx.certificate_expiry()
+            cx.served_expiry()
+                .or_else(|| cx.certificate_expiry())
                 .map(|(day, _)| format!("The current ones expire {day}. "))
                 .unwrap_or_default()
         ),

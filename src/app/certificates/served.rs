@@ -1,0 +1,142 @@
+//! The certificates that the members serve, compared with those in the cluster's folder.
+
+use std::collections::BTreeMap;
+
+use openssl::x509::X509;
+
+use crate::{
+    base::units::{TimeStyle, utc_time},
+    cluster::MemberName,
+    event::words::list,
+    logic::{
+        connect::Expiry,
+        findings::{Diagnosis, Key, found, values},
+        status::{NoAnswerKind, Status},
+    },
+    pki::{Bundle, pem},
+    runtime::engine::{Vault, etcd::identity::ServedChains},
+};
+
+/// Has no entry for a member that has presented no certificate.
+#[derive(Default)]
+pub(crate) struct ServedCertificates(Vec<ServedCertificate>);
+
+struct ServedCertificate {
+    member: MemberName,
+    /// The earliest expiry in its chain.
+    end_unix: i64,
+    ca_end_unix: Option<i64>,
+    folder: FolderCopy,
+}
+
+/// How the folder's certificate for a member relates to the one that it serves.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum FolderCopy {
+    /// Nothing waits to be installed.
+    Same,
+    Renewed,
+    Older,
+    /// The move to a new CA has its own findings, with the order of its steps.
+    OtherCa,
+}
+
+impl ServedCertificates {
+    /// Unless the cluster `is_managed`, its members may well have certificates of their own.
+    pub(crate) fn new(
+        chains: ServedChains,
+        vault: &Vault,
+        status: &Status,
+        is_managed: bool,
+    ) -> Self {
+        let mut with_other_ca = status.with_other_ca();
+        let mismatched = status
+            .members
+            .iter()
+            .filter(|member| member.fails_with(NoAnswerKind::CertificateMismatch));
+        with_other_ca.extend(mismatched.map(|member| member.name.as_str()));
+
+        let compare = |(member, chain): (MemberName, Vec<X509>)| {
+            let files = vault.files_for(&member)?;
+            let (leaf, intermediates) = chain.split_first()?;
+            let local = pem::certificates(files.cert.as_bytes()).ok()?;
+            let folder = match FolderCopy::compare(local.first()?, leaf, is_managed) {
+                FolderCopy::Same => FolderCopy::Same,
+                _ if with_other_ca.contains(&member.as_str()) => FolderCopy::OtherCa,
+                folder => folder,
+            };
+
+            let cas = pem::certificates(files.ca.as_bytes()).ok()?;
+            let bundle = Bundle::of(cas, leaf.clone(), intermediates.to_vec(), None);
+            Some(ServedCertificate {
+                member,
+                end_unix: bundle.ends()?,
+                ca_end_unix: bundle.ca_ends(),
+                folder,
+            })
+        };
+        Self(chains.into_iter().filter_map(compare).collect())
+    }
+
+    /// When the first of them expires.
+    pub(crate) fn end_unix(&self) -> Option<i64> {
+        self.0.iter().map(|served| served.end_unix).min()
+    }
+
+    pub(crate) fn awaits_installation(&self) -> bool {
+        self.0.iter().any(|served| served.folder == FolderCopy::Renewed)
+    }
+
+    pub(crate) fn findings(&self, now_unix: i64, warning_days: i32) -> Vec<Diagnosis> {
+        let is_due = |end_unix| Expiry { end_unix, now_unix }.is_within(warning_days);
+        let mut groups: BTreeMap<FolderCopy, Vec<&ServedCertificate>> = BTreeMap::new();
+        for served in &self.0 {
+            if is_due(served.end_unix)
+                || matches!(served.folder, FolderCopy::Renewed | FolderCopy::Older)
+            {
+                groups.entry(served.folder).or_default().push(served);
+            }
+        }
+
+        let findings = groups.into_iter().filter_map(|(folder, group)| {
+            let nodes = list(&group.iter().map(|served| &served.member).collect::<Vec<_>>());
+            let expiry =
+                Expiry { end_unix: group.iter().map(|served| served.end_unix).min()?, now_unix };
+            let ca_end = group.iter().filter_map(|served| served.ca_end_unix).min();
+            let report = |key| found(key, None, values!(nodes = nodes, expiry = expiry));
+            Some(match (folder, ca_end) {
+                (FolderCopy::Same, Some(end)) if is_due(end) => ca_expiry(end, now_unix)?,
+                (FolderCopy::Same, _) => report(Key::CERTIFICATE_DATES_SERVED),
+                (FolderCopy::OtherCa, _) if expiry.end_unix > now_unix => {
+                    report(Key::CERTIFICATE_NOT_INSTALLED_NEW_CA)
+                }
+                (FolderCopy::Renewed | FolderCopy::OtherCa, _) => {
+                    report(Key::CERTIFICATE_NOT_INSTALLED)
+                }
+                (FolderCopy::Older, _) => report(Key::CERTIFICATE_NOT_INSTALLED_OLDER),
+            })
+        });
+        findings.map(Diagnosis::look).collect()
+    }
+}
+
+impl FolderCopy {
+    fn compare(local: &X509, served: &X509, is_managed: bool) -> Self {
+        // Installers issue a member's certificates for peers and for clients on the same day.
+        let lasts_longer = served.not_after().diff(local.not_after()).is_ok_and(|gap| gap.days > 0);
+        let is_newer = local.not_before() > served.not_before();
+        if local == served || !(is_managed || (lasts_longer && is_newer)) {
+            Self::Same
+        } else if local.not_before() < served.not_before() && local.not_after() < served.not_after()
+        {
+            Self::Older
+        } else {
+            Self::Renewed
+        }
+    }
+}
+
+fn ca_expiry(end_unix: i64, now_unix: i64) -> Option<Diagnosis> {
+    let day = utc_time(jiff::Timestamp::from_second(end_unix).ok()?, TimeStyle::IsoDay);
+    let key = if end_unix < now_unix { Key::CA_EXPIRED } else { Key::CA_EXPIRES };
+    Some(found(key, None, values!(day = day)))
+}

@@ -1,0 +1,212 @@
+//! Turns what the members, their nodes and the folder have shown into the list of findings.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use itertools::Itertools;
+
+use super::{DIAGNOSIS_WAIT, Trust, locked_cluster};
+use crate::{
+    app::{
+        certificates::{client_expiry, served::ServedCertificates},
+        cluster_file::LoadedCluster,
+        connector::status_reader,
+        keys, lock_file,
+    },
+    cluster::{Member, MemberName},
+    event::{observation::KnownMember, words::list},
+    logic::{
+        connect::{client_network, members_ca::MembersCa},
+        findings::{Diagnosis, FindingId, Key, found, values},
+        reconcile::unlisted_member,
+        status::{
+            Health, MemberStatus, NoAnswerKind, Status,
+            client_port::{ClientPort, ClientPorts},
+            installed,
+            node_report::NodeReport,
+        },
+        steps::backup::status::BackupStatus,
+        survey::records::FileVersion,
+    },
+    pki::extra_names,
+    runtime::engine::{Vault, connector::ssh::SshConnector},
+};
+
+pub(super) struct Evidence<'a> {
+    pub loaded: &'a LoadedCluster,
+    pub vault: &'a Arc<Vault>,
+    pub status: &'a Status,
+    pub served: &'a ServedCertificates,
+    pub reports: &'a BTreeMap<MemberName, NodeReport>,
+    pub trust: &'a Trust,
+    pub now_unix: i64,
+    pub warning_days: i32,
+}
+
+impl Evidence<'_> {
+    /// `of_members` has the unfinished operations and the slow machines.
+    pub(super) fn findings(
+        &self,
+        of_members: Vec<Diagnosis>,
+        ssh: &SshConnector,
+    ) -> Vec<Diagnosis> {
+        let Self { loaded, status, trust, now_unix, warning_days, .. } = *self;
+        let mut all = status.findings();
+        all.extend_from_slice(&trust.local_faults);
+        // A faulty certificate in the folder has to be replaced before anything is installed.
+        if trust.local_faults.is_empty() {
+            all.extend(self.served.findings(now_unix, warning_days));
+        }
+        all.extend(of_members);
+        all.extend(
+            self.reports
+                .iter()
+                .filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node)),
+        );
+        all.extend(self.unapplied_changes());
+
+        let renewals = [FindingId::CertificateDates, FindingId::CaExpires, FindingId::CaExpired];
+        let members_are_due =
+            all.iter().any(|finding| renewals.iter().any(|id| finding.id() == *id));
+        all.extend(trust.application_warnings(self.vault.applications()));
+        all.extend(client_network::finding(loaded));
+        all.extend(client_expiry::warnings(loaded, now_unix, warning_days, members_are_due));
+        all.extend(self.lockouts(ssh));
+        all.extend(client_expiry::reminders(loaded, now_unix, warning_days));
+        all
+    }
+
+    /// What could not be seen for lack of a key or a login.
+    pub(super) fn blind_spots(&self, backups: &BackupStatus) -> Vec<Diagnosis> {
+        let Self { loaded, status, trust, .. } = *self;
+        let is_down = |node: &MemberName| {
+            status.members.iter().any(|member| member.name == node.as_str() && !member.is_up())
+        };
+        let mut all = backups.unreachable_warnings(is_down);
+
+        if trust.is_refused && trust.local_faults.is_empty() {
+            all.push(found(Key::OTHER_CERTIFICATES, None, values!()));
+        }
+        let was_not_asked =
+            |member: &MemberStatus| member.fails_with(NoAnswerKind::LocalCertificate);
+        if status.members.iter().any(was_not_asked) && !keys::missing(loaded).is_empty() {
+            all.push(found(Key::KEY_MISSING, None, values!()));
+        }
+        all
+    }
+
+    /// A sentence about an edit that only a full comparison can find on the nodes.
+    pub(super) fn edit_note(&self) -> Option<String> {
+        (self.status.health() == Health::Healthy && self.is_folder_edited()).then(|| {
+            format!(
+                "This folder has changed since its last run. To compare it with the nodes: quorate check {}",
+                self.loaded.argument()
+            )
+        })
+    }
+
+    fn is_folder_edited(&self) -> bool {
+        let loaded = self.loaded;
+        let digest =
+            FileVersion::digest(&loaded.cluster, loaded.firewall.as_ref(), self.vault.node_files());
+        locked_cluster(loaded).and_then(|lock| lock.file).is_some_and(|file| file.digest != digest)
+    }
+
+    /// Empty during an outage or a move to a new CA, where this advice would compete with the remedy.
+    fn unapplied_changes(&self) -> Vec<Diagnosis> {
+        let takes_writes = matches!(self.status.health(), Health::Healthy | Health::Degraded);
+        if !takes_writes
+            || !self.trust.members_ca.is_some_and(MembersCa::is_applied)
+            || !lock_file::is_managed(self.loaded)
+        {
+            return Vec::new();
+        }
+
+        let files = self.vault.node_files();
+        let mut all = installed::findings(files, self.status, self.reports);
+        all.extend(self.membership_changes());
+
+        let names: BTreeSet<_> = files
+            .values()
+            .flat_map(|files| {
+                extra_names::missing_in(files.cert.as_bytes(), &self.loaded.extra_names)
+            })
+            .collect();
+        if !names.is_empty() {
+            all.push(found(
+                Key::EXTRA_NAMES_MISSING,
+                None,
+                values!(names = names.iter().join(", ")),
+            ));
+        }
+        all
+    }
+
+    fn membership_changes(&self) -> Vec<Diagnosis> {
+        let in_file = &self.loaded.cluster.members;
+        let listed = self.status.member_list();
+        let is_same = |member: &Member, entry: &KnownMember| {
+            entry.name == member.name.as_str()
+                || entry.peer_urls.contains(&member.address.peer_url())
+        };
+
+        let added =
+            in_file.iter().filter(|member| !listed.iter().any(|entry| is_same(member, entry)));
+        let added =
+            added.map(|member| found(Key::NOT_A_MEMBER, Some(&member.name), values!()).look());
+        let removed = listed.iter().filter(|entry| {
+            !entry.name.is_empty() && !in_file.iter().any(|member| is_same(member, entry))
+        });
+        added.chain(removed.map(|entry| unlisted_member(entry, listed))).collect()
+    }
+
+    /// What keeps the connected applications out, as the nodes see it.
+    fn lockouts(&self, ssh: &SshConnector) -> Vec<Diagnosis> {
+        let applications = self.vault.applications().iter();
+        let clients: Vec<_> = applications
+            .filter(|status| status.expires_unix.is_some())
+            .map(|status| &status.client)
+            .collect();
+        if clients.is_empty() {
+            return Vec::new();
+        }
+
+        let ports = ClientPorts {
+            nodes: self.read_client_ports(ssh),
+            cluster: &self.loaded.cluster,
+            status: self.status,
+            policy: self.loaded.firewall.as_ref(),
+            is_folder_edited: self.is_folder_edited(),
+        };
+        let mut all = ports.closed(&list(&clients));
+        // If a member's own certificate has expired, its clients are not to blame.
+        if self.served.end_unix().is_some_and(|end| end > self.now_unix) {
+            all.extend(ports.refusals());
+        }
+        all
+    }
+
+    /// Reads them again as root, where sudo works without a prompt.
+    fn read_client_ports(&self, ssh: &SshConnector) -> BTreeMap<MemberName, ClientPort> {
+        let mut ports: BTreeMap<_, _> = self
+            .reports
+            .iter()
+            .map(|(node, report)| (node.clone(), report.client_port.clone()))
+            .collect();
+        let lacks_root = |member: &MemberStatus| {
+            ports.iter().any(|(node, port)| node.as_str() == member.name && !port.is_read_as_root)
+        };
+
+        let reader = status_reader(
+            self.loaded,
+            Arc::clone(self.vault),
+            Some(Arc::new(ssh.non_interactive())),
+        );
+        let script = ClientPort::script(&self.loaded.cluster).build();
+        let outputs = Arc::new(reader).read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root);
+        ports.extend(outputs.into_iter().map(|(node, output)| (node, ClientPort::parse(&output))));
+        ports
+    }
+}
