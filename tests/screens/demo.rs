@@ -1,7 +1,8 @@
 //! The recorded run that ships with quorate: no frame is empty, still, or at odds with its caption.
 
-use std::convert::Infallible;
+use std::{convert::Infallible, time::Duration};
 
+use crossterm::event::KeyCode;
 use quorate::{
     logic::record::Record,
     runtime::history::{
@@ -10,12 +11,16 @@ use quorate::{
     ui::{
         export::frames::{RenderOptions, render_frames},
         screen::{
-            Context, Model,
+            Context, Model, Msg,
             replay::{self, State},
+            update,
         },
     },
 };
-use ratatui::buffer::{Buffer, Cell};
+use ratatui::{
+    buffer::{Buffer, Cell},
+    style::Modifier,
+};
 
 use super::draw;
 use crate::shared::demo_frames::{assert_presentable, narration};
@@ -73,4 +78,36 @@ fn every_second_of_the_picture_is_presentable() {
     let shown_at =
         |ms| frames.iter().rfind(|(at_ms, _)| *at_ms <= ms).unwrap_or(&frames[0]).1.clone();
     assert_presentable(&(0..end_ms + 1000).step_by(1000).map(shown_at).collect::<Vec<_>>());
+}
+
+/// A talk that begins with the chapter of this index, paused.
+fn talk(first: usize) -> Model {
+    let reader = demo();
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
+    let (timeline, chapters) = timeline.with_chapters(chapters(&reader).split_off(first));
+    let state =
+        State { timeline, chapters, speed: 100, pause_at_chapters: true, ..State::default() };
+    let (run, _) = reader.seek(state.run_ms());
+    replay::open(Model::from(Context { window: (80, 24), ..Context::default() }), state, run, false)
+}
+
+#[test]
+fn the_first_space_leaves_a_still_picture_but_plays_a_step() {
+    let all = chapters(&demo());
+    for (title, paused_in) in
+        [("quorate", 1), ("Which machines?", 1), ("The plan", 1), ("Install", 0)]
+    {
+        let mut model = talk(all.iter().position(|chapter| chapter.title == title).expect(title));
+        update(&mut model, Msg::Key(KeyCode::Char(' ').into()));
+        update(&mut model, Msg::Tick(Duration::from_secs(100)));
+        assert_eq!(model.replay.as_ref().and_then(State::chapter), Some(paused_in), "{title}");
+    }
+}
+
+#[test]
+fn the_caption_is_bold() {
+    let screen = draw(&talk(0), 80, 24);
+    let buffer = screen.backend().buffer();
+    let row = rows(buffer).iter().position(|row| row.starts_with(" From bare machines"));
+    assert_eq!(buffer.content[row.expect("a caption") * 80 + 1].modifier, Modifier::BOLD);
 }

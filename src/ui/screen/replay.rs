@@ -18,6 +18,8 @@ use crate::{
 const SEEK_STEP_MS: u64 = 5000;
 /// Within this time of a chapter's start, Page Up jumps to the previous chapter.
 const CHAPTER_GRACE_MS: u64 = 1500;
+/// A chapter that shows no more run time than this is a still picture.
+const MAX_STILL_MS: u64 = 50;
 /// In percent of the original speed.
 const MIN_SPEED: u32 = 25;
 /// In percent of the original speed.
@@ -136,6 +138,19 @@ impl State {
         }
         let last_frames = self.chapters.iter().map(|next| next.ms.saturating_sub(1));
         last_frames.filter(|ms| *ms > self.position_ms && *ms <= to).min()
+    }
+
+    /// Where Space continues. A talk that opens on a still picture must not pause on it again.
+    fn resume_ms(&self) -> u64 {
+        match self.chapters.as_slice() {
+            _ if self.position_ms == self.length() => 0,
+            [first, second, ..] if self.pause_at_chapters && self.position_ms == 0 => {
+                let last_ms = second.ms.saturating_sub(1);
+                let shown_ms = self.timeline.to_run_ms(last_ms).saturating_sub(self.run_ms());
+                if first.key == "ready" || shown_ms <= MAX_STILL_MS { last_ms } else { 0 }
+            }
+            _ => self.position_ms,
+        }
     }
 
     /// Where Page Up jumps to.
@@ -292,7 +307,7 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
     match command {
         Command::Play if replay.playing_since.is_some() => replay.playing_since = None,
         Command::Play => {
-            let from = if position_ms == replay.length() { 0 } else { position_ms };
+            let from = replay.resume_ms();
             replay.playing_since = Some((now, from));
             return seek(model, from);
         }
