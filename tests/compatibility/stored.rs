@@ -8,6 +8,7 @@ mod v0_3_dev;
 mod v0_4;
 mod v0_5;
 mod v0_6;
+mod v0_6_lab;
 
 use std::{
     fs,

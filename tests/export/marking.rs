@@ -2,6 +2,7 @@
 
 mod nothing_lost;
 mod ownership;
+mod university;
 
 use std::{
     collections::BTreeMap,

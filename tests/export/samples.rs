@@ -6,6 +6,7 @@ use quorate::{
     cluster::Identity,
     event::RunEvent,
     logic::{
+        machine_kind::MachineKind,
         record::{Detail, Record},
         steps::OperationKind,
         student::Student,
@@ -42,7 +43,8 @@ pub(crate) fn report(
     );
 
     let (kind, student) = (OperationKind::Apply, student.map(Student::to_string));
-    let course = Some(Box::new(course.syllabus.clone()));
+    let machines = if student.is_some() { MachineKind::Practice } else { MachineKind::Lab };
+    let course = Some(Box::new(course.syllabus_on(machines)));
     first.detail = Some(Box::new(Detail::Operation {
         kind,
         installs_release: false,

@@ -6,6 +6,7 @@ mod delete;
 mod hostile;
 mod mouse;
 mod replay;
+mod report;
 mod welcome;
 mod wizard;
 

@@ -278,3 +278,15 @@ fn the_gaps_have_a_legend_and_a_second_visit_shows_no_old_results() {
     assert!(screen.contains("▸ Stop icc-etcd-1") && screen.contains("▸ choose"), "{screen}");
     assert!(!screen.contains("was lost") && !screen.contains(" ok, "), "{screen}");
 }
+
+#[test]
+fn the_drill_fills_a_large_window() {
+    for ms in [8_000, 12_000] {
+        let model = drill(ms);
+        for height in 30..=50 {
+            let screen = draw(&model, 120, height).backend().to_string();
+            let empty = screen.lines().filter(|row| row.trim_matches(['"', ' ']).is_empty());
+            assert!(empty.count() <= 3, "{screen}");
+        }
+    }
+}

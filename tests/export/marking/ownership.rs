@@ -86,7 +86,7 @@ fn labs_with_the_same_ids_are_neither_accused_nor_vouched_for() {
     let (code, table) = class.verify(&["class"]);
     assert!(code == Some(0) && !table.contains("same cluster"), "{table}");
     assert!(table.contains("✓  José Núñez") && table.contains("✓  Zoë Müller"), "{table}");
-    assert_eq!(table.matches("not checked: whose cluster this is").count(), 2, "{table}");
+    assert_eq!(table.matches("whose cluster").count(), 1, "{table}");
 }
 
 #[test]

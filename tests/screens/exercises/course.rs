@@ -178,3 +178,35 @@ fn the_report_and_the_farewell_follow_the_cluster_after_the_verdict() {
         assert_eq!(farewell.contains("Since then"), !down.is_empty(), "{farewell}");
     }
 }
+
+#[test]
+fn without_a_course_the_list_has_no_locked_exercise() {
+    let mut lab = on_own_machines();
+    lab.model.course = Course::handout();
+    lab.choose(ClusterAction::Exercises);
+    assert_snapshot!("course-handout", lab.text());
+}
+
+#[test]
+fn a_report_from_a_universitys_machines_asks_for_the_name() {
+    let mut lab = on_own_machines();
+    let saved = SavedReport { path: "report.md".into(), unanswered: None, lacks_name: true };
+    lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
+    lab.assert_shows(&["Your name"], &["token"]);
+
+    lab.press(&[Char('J'), Char('o')]);
+    let effects = update(&mut lab.model, Msg::Key(Enter.into()));
+    assert!(matches!(&effects[..], [Effect::Job(Job::SignReport { path, student })]
+        if path.ends_with("report.md") && student.to_string() == "Jo"));
+}
+
+#[test]
+fn a_lab_on_a_universitys_machines_starts_over_only_with_its_name_typed() {
+    let mut lab = on_own_machines();
+    lab.choose(ClusterAction::StartOver);
+    lab.press(&[Enter, Enter]);
+    assert_eq!(lab.exit, None);
+
+    lab.press(&"icc-etcd".chars().map(Char).chain([Enter]).collect::<Vec<_>>());
+    assert_eq!(lab.exit, Some(Exit::StartOver));
+}

@@ -44,6 +44,19 @@ fn assert_story(log: &str, story: &[(u64, &str)]) {
 }
 
 #[test]
+fn the_packages_own_etcd_wins_no_election_in_the_new_cluster() {
+    let mut view = play(SETUP, 3_000);
+    let alone = "8e9e05c52164694d".parse().unwrap();
+    for node in ["icc-etcd-3", "icc-etcd-5"] {
+        view.tracker.set_leader(&node.parse().unwrap(), alone, Some(alone));
+    }
+
+    let records = SETUP.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+    records.filter(|record| record.ms > 3_000).for_each(|record| view.apply(&record));
+    assert_eq!(view.history.transitions(), play(SETUP, u64::MAX).history.transitions());
+}
+
+#[test]
 fn the_members_of_a_new_cluster_come_up() {
     assert_story(
         SETUP,

@@ -52,6 +52,7 @@ fn the_built_in_course_keeps_the_rules_of_a_teachers_folder() {
     let course = Course::parse(BUILT_IN_FILES.clone()).unwrap();
     assert_eq!(course.syllabus, Course::built_in().syllabus);
     assert!(!course.syllabus.questions.is_empty());
+    assert_eq!(Course::parse(HANDOUT_FILES.clone()).unwrap().syllabus, Course::handout().syllabus);
 }
 
 #[test]
