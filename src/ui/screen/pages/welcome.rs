@@ -95,7 +95,7 @@ impl Welcome {
     /// Whether the selected choice is a real cluster, whose operator needs no lesson.
     pub(crate) fn is_about_production(&self, cx: &Context) -> bool {
         self.selected(cx) == Some(MenuItem::Import)
-            || self.selected_cluster(cx).is_some_and(|cluster| !cluster.practice)
+            || self.selected_cluster(cx).is_some_and(|cluster| !cluster.machines.is_lab())
     }
 
     /// The first check that keeps practice from starting.
