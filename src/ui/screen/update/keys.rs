@@ -1,6 +1,6 @@
 //! Sends each key to the topmost layer: the shell, a dialog, an overlay or the page's form.
 
-use crossterm::event::{KeyEvent, KeyEventKind, KeyModifiers};
+use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
 use super::{on_command, pager, words};
@@ -32,6 +32,7 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return by_hand.on_key(&mut model.cx, key);
     }
 
+    let was_quit_pending = std::mem::take(&mut model.is_quit_pending);
     if let Some(edit) = edit_for(key)
         && is_for_field(model, edit)
     {
