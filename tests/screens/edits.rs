@@ -403,6 +403,7 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
     assert!(enter(&mut model).is_empty(), "a healthy member needs no replacement");
     assert_eq!(model.overlay, Some(Overlay::Log));
     let mut model = on_member();
+    model.capabilities.refresh = true;
     let status = Box::new(super::live::status(&model, &[2]));
     update(&mut model, Msg::Done(JobResult::Refreshed(status)));
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));

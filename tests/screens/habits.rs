@@ -369,7 +369,8 @@ fn an_overlay_takes_the_keys_of_less() {
     let mut model = model_at(HEALTHY, 3000);
     let mut after = |keys: &str| {
         assert!(!exits(&type_text(&mut model, keys)));
-        ui_text(&model)
+        // The first row has the clock.
+        ui_text(&model).lines().skip(1).collect::<Vec<_>>().join("\n")
     };
     let top = after("?");
     for (down, up) in [("j", "k"), (" ", "b"), ("d", "u"), ("G", "g")] {
