@@ -53,6 +53,11 @@ mod shared {
     pub(crate) mod sweep;
 }
 
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex},
+};
+
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
@@ -80,12 +85,24 @@ fn model_at(log: &str, ms: u64) -> Model {
     play(log, &[], ms)
 }
 
+/// The sweeps play the same few logs thousands of times.
+fn parse_once(log: &str) -> Arc<[Record]> {
+    static LOGS: Mutex<BTreeMap<String, Arc<[Record]>>> = Mutex::new(BTreeMap::new());
+    if let Some(records) = LOGS.lock().expect("the logs").get(log) {
+        return Arc::clone(records);
+    }
+
+    let parse = |line| serde_json::from_str::<Record>(line).expect("an event of a run");
+    let records = log.lines().map(parse).collect();
+    LOGS.lock().expect("the logs").insert(log.to_owned(), Arc::clone(&records));
+    records
+}
+
 /// Plays a run log up to `ms`, pressing `keys` at the given times.
 fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
     let mut model = Model::from(Context { window: (80, 24), ..Context::default() });
     let mut keys = keys.iter().peekable();
-    for line in log.lines() {
-        let record: Record = serde_json::from_str(line).expect("an event of a run");
+    for record in parse_once(log).iter() {
         while let Some((_, pressed)) = keys.next_if(|(at, _)| *at < record.ms) {
             pressed.iter().for_each(|code| key(&mut model, *code));
         }
@@ -95,7 +112,7 @@ fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
             model.mode = RunMode::Practice;
         }
         if record.ms <= ms {
-            update(&mut model, Msg::Run(Box::new(record)));
+            update(&mut model, Msg::Run(Box::new(record.clone())));
         }
     }
     let now = std::time::Duration::from_millis(model.run.ms);
