@@ -26,7 +26,7 @@ use quorate::{
 
 use super::{HEALTHY, draw, key, model_at, snapshot};
 
-const NOW: i64 = 100_000;
+pub(super) const NOW: i64 = 100_000;
 
 fn report(model: &mut Model, report: BackupReport) -> Vec<Effect> {
     update(model, Msg::Done(JobResult::Backup(Box::new(report))))
@@ -36,7 +36,7 @@ fn enter(model: &mut Model) -> Vec<Effect> {
     update(model, Msg::Key(KeyCode::Enter.into()))
 }
 
-fn listing() -> BackupStatus {
+pub(super) fn listing() -> BackupStatus {
     let node = "icc-etcd-2".parse().expect("a name");
     let entry = |line: &str| BackupEntry::parse(&node, line).expect("a backup");
     let failed =

@@ -16,13 +16,19 @@ use quorate::{
     app::user_files::completion::Completion,
     runtime::ssh::{connect::RootAccess, prompt::Reply},
     ui::screen::{
-        Choice, Context, Dialog, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand,
-        RunMode, backups::BackupJob, input::outline::Control, update,
+        Choice, Context, Dialog, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
+        RunCommand, RunMode,
+        backups::{BackupJob, BackupReport},
+        importing::ImportReport,
+        input::outline::Control,
+        update,
     },
 };
 
 use super::{
-    HEALTHY, key, model_at,
+    HEALTHY,
+    backups::{NOW, listing},
+    key, model_at,
     shared::sweep::sweep,
     sizes::{all_pages, page_states},
     ui_text,
@@ -158,6 +164,13 @@ fn late_results(model: &Model) -> Vec<Msg> {
         JobResult::PathCompleted { prefix: "/earlier".to_owned(), completion },
         JobResult::ApplicationsChecked(Some(Vec::new())),
         JobResult::ConnectionsListed(Ok(Vec::new())),
+        JobResult::FirewallsRead(Vec::new()),
+        JobResult::Backup(Box::new(BackupReport::Listed { status: listing(), now_unix: NOW })),
+        JobResult::Backup(Box::new(BackupReport::Finished(Err(JobError::new("late"))))),
+        JobResult::Edit(Err(JobError::new("late"))),
+        JobResult::Import(ImportReport::Failed(JobError::new("late"))),
+        JobResult::CsrsWritten(Err(JobError::new("late"))),
+        JobResult::ReportWritten(Err(JobError::new("late"))),
     ];
     // The last login would end the page that asks for it.
     for address in model.answers.nodes.logins.keys().skip(1) {
