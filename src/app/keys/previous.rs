@@ -4,7 +4,7 @@
 
 use std::{fs, io, path::PathBuf};
 
-use super::{LocalPair, is_set_up, local_pairs, missing, roles_without_key};
+use super::{LocalPair, MissingKey, is_set_up, local_pairs, missing, roles_without_key};
 use crate::{
     app::cluster_file::LoadedCluster,
     base::atomic_file,
@@ -19,23 +19,27 @@ use crate::{
     },
 };
 
-/// Saves the certificates whose keys are here, and lets a saved one stand in for one whose key is
-/// not. Returns the finding about that.
-pub(crate) fn fall_back(loaded: &mut LoadedCluster) -> Option<Diagnosis> {
+/// Keeps a copy of each certificate whose key is here.
+pub(crate) fn save_current(loaded: &LoadedCluster) {
     if !is_set_up(loaded) {
-        return None;
+        return;
     }
+    for pair in local_pairs(loaded) {
+        if let Err(error) = save(&pair) {
+            tracing::debug!(%error, "failed to keep a copy of a certificate");
+        }
+    }
+}
+
+/// Lets a saved certificate stand in for one whose key is not here. Returns the finding about that.
+pub(crate) fn fall_back(loaded: &mut LoadedCluster) -> Option<Diagnosis> {
     let now_unix = jiff::Timestamp::now().as_second();
     let missing = missing(loaded);
     let needed = roles_without_key(loaded, &missing);
 
     let mut ends = Vec::new();
-    for pair in local_pairs(loaded).into_iter().filter(|pair| pair.role != Role::RootUser) {
-        if missing.iter().all(|key| key.pair != pair) {
-            if let Err(error) = save(&pair) {
-                tracing::warn!(%error, "failed to keep a copy of the certificate");
-            }
-        } else if needed.contains(&pair.role)
+    for MissingKey { pair, .. } in missing {
+        if needed.contains(&pair.role)
             && let Some((stand_in, end_unix)) = load(loaded, &pair)
             && end_unix > now_unix
         {
@@ -70,7 +74,8 @@ fn save(pair: &LocalPair) -> io::Result<()> {
     }
 
     let path = copy_path(pair)?;
-    if files::read(&path).is_ok_and(|saved| saved == text) {
+    let is_saved = files::read(&path).is_ok_and(|saved| saved == text);
+    if is_saved || !pem::is_key_of(&Secret::new(files::read_pem(&pair.key)?), &text) {
         return Ok(());
     }
     if let Some(folder) = path.parent() {

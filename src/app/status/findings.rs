@@ -125,7 +125,8 @@ impl Evidence<'_> {
         }
 
         let files = self.vault.node_files();
-        let mut all = installed::findings(files, self.status, self.reports);
+        let mut all =
+            installed::findings(files, &self.loaded.cluster.data_dir, self.status, self.reports);
         all.extend(self.membership_changes());
 
         let names: BTreeSet<_> = files

@@ -51,6 +51,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     // Without a key, the metrics say that the status is unknown, so that an alert can fire.
     let need = if args.prometheus { Need::None } else { Need::Any };
     keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
+    previous::save_current(&loaded);
 
     let depth = if args.prometheus || global.quiet { Depth::Verdict } else { Depth::Causes };
     let mut report = app::status::query(&loaded, connector, depth)?;

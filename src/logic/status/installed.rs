@@ -1,6 +1,9 @@
 //! Finds the changes that have not reached every node, without root. `check` compares every file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 use super::{Status, node_report::NodeReport};
 use crate::{
@@ -54,12 +57,14 @@ impl InstalledFiles {
         }
     }
 
-    fn differences(&self, wanted: &NodeFiles) -> Vec<&'static str> {
+    fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<&'static str> {
         let etcd = &wanted.etcd;
         let renamed =
             etcd.version.and_then(|version| kubeadm::with_renamed_settings(etcd, version));
         let has_other_settings = self.lacks_settings(etcd)
             && renamed.is_none_or(|renamed| self.lacks_settings(&renamed));
+        let has_other_dir =
+            self.settings.get("ETCD_DATA_DIR").is_some_and(|dir| Path::new(dir) != data_dir);
         // A missing timer has its own finding.
         let has_other_schedule = self.schedule.as_ref().is_some_and(|installed| {
             etcd.backup.as_ref().is_none_or(|policy| policy.schedule != *installed)
@@ -72,6 +77,7 @@ impl InstalledFiles {
 
         subjects([
             (has_other_settings, "etcd's settings"),
+            (has_other_dir, "the data directory"),
             (has_other_schedule, "the backup schedule"),
             (
                 wanted.root_user.as_ref().is_some_and(|root| lacks(ROOT_USER_CERT, &root.cert)),
@@ -95,6 +101,7 @@ impl InstalledFiles {
 /// One finding for each group of nodes with the same differences.
 pub fn findings(
     wanted: &BTreeMap<MemberName, NodeFiles>,
+    data_dir: &Path,
     status: &Status,
     reports: &BTreeMap<MemberName, NodeReport>,
 ) -> Vec<Diagnosis> {
@@ -103,7 +110,7 @@ pub fn findings(
         let Some(files) = wanted.get(&seen.node) else { continue };
         let mut differences = differences_in_answer(files, seen, status);
         if let Some(report) = reports.get(&seen.node) {
-            differences.extend(report.files.differences(files));
+            differences.extend(report.files.differences(files, data_dir));
         }
         if !differences.is_empty() {
             groups.entry(differences).or_default().push(&seen.node);
