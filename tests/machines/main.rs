@@ -148,6 +148,7 @@ mod support {
 }
 
 mod tui {
+    pub(crate) mod any_order;
     pub(crate) mod attempts;
     pub(crate) mod by_hand;
     pub(crate) mod checklist;
@@ -167,6 +168,7 @@ mod tui {
     pub(crate) mod faults;
     pub(crate) mod guided;
     pub(crate) mod handout;
+    pub(crate) mod lab_student;
     pub(crate) mod operator;
     pub(crate) mod other_ways;
     pub(crate) mod own_certificates;

@@ -1,0 +1,325 @@
+//! A student does the handout on every machine, in their own order. The report says who did what.
+
+use std::{env, ops::Range};
+
+use quorate::{cluster::quorum, event::Step};
+
+use super::{
+    by_hand::{F2, STEP_TIMEOUT_FACTOR},
+    common_mistakes::lab_commands,
+    lab_student::{ENTER, SIZE, Student, has_prompt, list_command, report, settings_command},
+};
+use crate::{
+    simulation::model::random::Random,
+    support::{
+        fixture::bare,
+        lab::{Lab, wait_until},
+        pool::Test,
+        university::{PASSWORD, University, press_each},
+    },
+};
+
+const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
+/// `QUORATE_ORDER_SEED` replaces them with one other seed.
+const SEEDS: Range<u64> = 1..5;
+
+const BY_STUDENT: &str = "**by you";
+const BY_QUORATE: &str = "by quorate";
+const IN_PLACE: &str = "already in place";
+
+pub(crate) fn the_handout_step_by_step(lab: &Lab) {
+    let nodes = lab.nodes().len();
+    in_quorates_shells(lab, STEPS.iter().flat_map(|_| 0..nodes));
+}
+
+pub(crate) fn the_handout_node_by_node(lab: &Lab) {
+    in_quorates_shells(lab, (0..lab.nodes().len()).flat_map(|node| STEPS.map(|_| node)));
+}
+
+pub(crate) fn three_machines_are_set_up_by_hand_one_after_another(lab: &Lab) {
+    the_handout_node_by_node(lab);
+}
+
+/// Does the next step on each node of `order`.
+fn in_quorates_shells(lab: &Lab, order: impl Iterator<Item = usize>) {
+    let mut setup = Setup::begin(lab, University::prepare(lab));
+    for node in order {
+        setup.work_in_shell(node);
+    }
+
+    setup.list_members();
+    assert_eq!(setup.student.sudo_prompts, lab.nodes().len());
+    assert_complete(&setup.finish());
+}
+
+pub(crate) fn the_handout_in_the_students_own_terminals(lab: &Lab) {
+    let mut setup = Setup::begin(lab, University::prepare(lab));
+    for node in (0..lab.nodes().len()).rev() {
+        for _ in STEPS {
+            setup.work_in_own_terminal(node);
+            setup.wait_for_progress();
+        }
+    }
+
+    setup.student.read("quorate cannot see a list in another terminal");
+    setup.list_members();
+    assert_complete(&setup.finish());
+}
+
+pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab: &Lab) {
+    let university = University::prepare(lab);
+    let mut student = Student::begin(&university);
+    student.open_shell();
+    type_step(&mut student, lab, Step::Install);
+    student.wait_for_marks(0, "·✓··");
+    type_step(&mut student, lab, Step::Certificates);
+    type_step(&mut student, lab, Step::Configure);
+    student.read("etcd starts at boot");
+
+    student.run(&settings_command(lab));
+    student.run("sudo mv etcd.default /etc/default/etcd");
+    student.read("is a tag for Puppet");
+    student.wait_for_marks(0, "✓✓··");
+
+    type_step(&mut student, lab, Step::Configure);
+    type_step(&mut student, lab, Step::Start);
+    student.wait_for_marks(0, "✓✓✓…");
+    student.hand_over("do the rest");
+    student.read_table(lab);
+    let credits = [BY_STUDENT, BY_QUORATE, BY_QUORATE].map(|credit| vec![credit; STEPS.len()]);
+    assert_credits(lab, &report(&university), &credits);
+}
+
+pub(crate) fn random_orders() -> Vec<Test> {
+    let chosen = env::var("QUORATE_ORDER_SEED").map(|seed| seed.parse::<u64>().expect("a number"));
+    let test = |seed: u64| Test {
+        name: format!("tui::any_order::a_random_order_gives_a_true_report::seed_{seed}"),
+        fixture: bare(if seed.is_multiple_of(4) { 5 } else { 3 }),
+        body: Box::new(move |lab| play_random_order(lab, Random::new(seed))),
+    };
+    chosen.map_or(SEEDS, |seed| seed..seed + 1).map(test).collect()
+}
+
+/// The student quits at a random moment, and again as soon as there is a quorum.
+fn play_random_order(lab: &Lab, mut random: Random) {
+    let nodes = lab.nodes().len();
+    let university = University::prepare(lab);
+    let early = random.below(nodes);
+    type_step(&mut Student::in_own_terminal(lab, lab.nodes()[early]), lab, Step::Certificates);
+    let mut setup = Setup::begin(lab, university);
+    setup.credits[early].push(IN_PLACE);
+    setup.wait_for_progress();
+
+    let first_break = 1 + random.below(2 * nodes);
+    let mut has_left_a_quorum = false;
+    for turn in 0.. {
+        let open: Vec<_> =
+            (0..nodes).filter(|node| setup.credits[*node].len() < STEPS.len()).collect();
+        if open.is_empty() {
+            break;
+        }
+        let node = open[random.below(open.len())];
+
+        if turn == first_break || (setup.has_quorum() && !has_left_a_quorum) {
+            has_left_a_quorum = setup.has_quorum();
+            setup.take_break((!random.one_in(3)).then_some(node));
+            continue;
+        }
+        match random.below(8) {
+            0 => setup.hand_over_node(node),
+            1 | 2 => setup.hand_over_step(node),
+            3 | 4 => setup.work_in_own_terminal(node),
+            _ => setup.work_in_shell(node),
+        }
+        setup.wait_for_progress();
+    }
+
+    setup.list_members();
+    setup.finish();
+}
+
+struct Setup<'a> {
+    lab: &'a Lab,
+    university: University<'a>,
+    student: Student,
+    /// For each node: how the report has to credit the steps that are done.
+    credits: Vec<Vec<&'static str>>,
+    /// The nodes whose shell is busy with `systemctl start`.
+    waiting_shells: Vec<usize>,
+}
+
+impl<'a> Setup<'a> {
+    fn begin(lab: &'a Lab, university: University<'a>) -> Self {
+        let mut student = Student::begin(&university);
+        student.open_shell();
+        let credits = vec![Vec::new(); lab.nodes().len()];
+        Self { lab, university, student, credits, waiting_shells: Vec::new() }
+    }
+
+    /// Credits the node's next step, and returns it.
+    fn take_step(&mut self, node: usize, credit: &'static str) -> Step {
+        let step = STEPS[self.credits[node].len()];
+        self.credits[node].push(credit);
+        println!("{}: {} {credit}", self.lab.nodes()[node], step.title());
+        step
+    }
+
+    fn has_quorum(&self) -> bool {
+        let started = self.credits.iter().filter(|done| done.len() == STEPS.len());
+        started.count() >= quorum(self.credits.len())
+    }
+
+    fn work_in_shell(&mut self, node: usize) {
+        let step = self.take_step(node, BY_STUDENT);
+        self.student.switch_to(node);
+        self.student.session.wait_longer(&format!("╭ {} ─", step.title()), STEP_TIMEOUT_FACTOR);
+        type_step(&mut self.student, self.lab, step);
+        self.wait_for_progress();
+
+        if self.has_quorum() {
+            for released in std::mem::take(&mut self.waiting_shells) {
+                self.student.switch_to(released);
+                self.student.wait_for_prompt();
+            }
+        } else if step == Step::Start {
+            self.student.read("waits for a quorum");
+            let screen = self.student.session.text();
+            assert!(!has_prompt(&screen), "{screen}");
+            self.waiting_shells.push(node);
+        }
+    }
+
+    fn work_in_own_terminal(&mut self, node: usize) {
+        let step = self.take_step(node, BY_STUDENT);
+        let name = self.lab.nodes()[node];
+        let mut terminal = Student::in_own_terminal(self.lab, name);
+        type_step(&mut terminal, self.lab, step);
+        if step == Step::Start {
+            wait_until("etcd", || self.lab.try_run_on(name, "pgrep -x etcd\n").status.success());
+        }
+    }
+
+    fn hand_over_step(&mut self, node: usize) {
+        let step = self.take_step(node, BY_QUORATE);
+        self.student.switch_to(node);
+        self.student.hand_over(&format!("do {} on {}", step.title(), self.lab.nodes()[node]));
+    }
+
+    fn hand_over_node(&mut self, node: usize) {
+        if STEPS[self.credits[node].len()] == Step::Start {
+            return self.hand_over_step(node);
+        }
+        while self.take_step(node, BY_QUORATE) != Step::Start {}
+        self.student.switch_to(node);
+        self.student.hand_over("finish");
+    }
+
+    /// Quits, does the next step on `node` without quorate, and returns.
+    fn take_break(&mut self, node: Option<usize>) {
+        println!("a break");
+        self.student.session.press(&format!("{F2}q"));
+        self.student.session.wait_for_exit();
+        self.waiting_shells.clear();
+        if let Some(node) = node {
+            self.work_in_own_terminal(node);
+        }
+
+        let mut session = self.university.start(&["up", &self.university.file()], SIZE);
+        press_each(&mut session, &[("assword", &format!("{PASSWORD}{ENTER}"))]);
+        session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+        println!("{}", session.text());
+        press_each(&mut session, &[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
+        session.wait_longer(":~$", STEP_TIMEOUT_FACTOR);
+        self.student = Student::new(session);
+        self.wait_for_progress();
+    }
+
+    /// Waits until the tabs show exactly the steps that are done.
+    #[track_caller]
+    fn wait_for_progress(&mut self) {
+        for node in 0..self.credits.len() {
+            let marks = match self.credits[node].len() {
+                done if done == STEPS.len() && !self.has_quorum() => "✓✓✓…".to_owned(),
+                done => "✓".repeat(done) + &"·".repeat(STEPS.len() - done),
+            };
+            self.student.wait_for_marks(node, &marks);
+        }
+    }
+
+    fn list_members(&mut self) {
+        let command = list_command(self.lab).replace("--ca-file", "--cacert").replace("-file", "");
+        self.student.read("the cluster answers you");
+        self.student.run(&command.replace("etcd/etcd", "etcd/kubernetes"));
+        for node in self.lab.nodes() {
+            self.student.read(&format!("| started | {node} |"));
+        }
+        self.student.read("All done.");
+    }
+
+    /// Lets quorate check the cluster, and returns the report.
+    fn finish(mut self) -> String {
+        self.student.session.press(ENTER);
+        self.student.read_table(self.lab);
+        self.university.assert_serves_with_own_ca();
+
+        let report = report(&self.university);
+        assert_credits(self.lab, &report, &self.credits);
+        let own_steps = self.credits.iter().flatten().filter(|credit| **credit == BY_STUDENT);
+        assert_eq!(
+            report.matches(BY_STUDENT).count(),
+            own_steps.count() + 1,
+            "with Verify: {report}"
+        );
+        report
+    }
+}
+
+/// Types the handout's commands for `step`, with their corrections. Start is left running.
+#[track_caller]
+fn type_step(student: &mut Student, lab: &Lab, step: Step) {
+    match step {
+        Step::Install => {
+            student.run("sudo apt-get update");
+            student.run("sudo apt-get install -y etcd-server etcd-client");
+            student.run("sudo systemctl stop etcd");
+        }
+        Step::Configure => {
+            let settings = settings_command(lab).replace("<%= $internal_ip %>", "$INTERNAL_IP");
+            student.run("INTERNAL_IP=$(hostname -I | cut -d' ' -f1)");
+            student.run(&settings.replace(":2380", "2380").replace("2380", ":2380"));
+            student.run("sudo mv etcd.default /etc/default/etcd");
+            student.run("sudo chgrp etcd /etc/etcd/*key.pem; sudo chmod 640 /etc/etcd/*key.pem");
+        }
+        Step::Start => {
+            student.run("sudo systemctl daemon-reload");
+            student.run("sudo systemctl enable etcd");
+            student.start("sudo systemctl start etcd");
+        }
+        _ => lab_commands(step).split(ENTER).for_each(|command| student.run(command)),
+    }
+}
+
+#[track_caller]
+fn assert_credits(lab: &Lab, report: &str, credits: &[Vec<&str>]) {
+    let (_, table) = report.split_once("## Who did what").expect("the table");
+    let cells = |first: &str| -> Vec<_> {
+        let row = table.lines().find(|row| row.starts_with(&format!("| {first} |")));
+        row.expect(first).split(" | ").collect()
+    };
+
+    let titles = cells("node");
+    for (node, credits) in lab.nodes().into_iter().zip(credits) {
+        for (step, credit) in STEPS.map(Step::title).into_iter().zip(credits) {
+            let column = titles.iter().position(|title| *title == step).expect(step);
+            assert!(cells(node)[column].starts_with(credit), "{node}, {step}: {credit}\n{report}");
+        }
+    }
+}
+
+#[track_caller]
+fn assert_complete(report: &str) {
+    assert!(
+        report.contains("✓ icc-etcd is healthy") && !report.contains("| missing |"),
+        "{report}"
+    );
+}

@@ -1,0 +1,221 @@
+//! A student at the lab's page, on a university's machines.
+
+use std::{fs, path::Path};
+
+use quorate::event::Step;
+
+use super::{
+    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, select},
+    checklist::{rows, shown_command},
+    common_mistakes::{CTRL_Y, lab_commands},
+};
+use crate::{
+    shared::session::Session,
+    support::{
+        lab::Lab,
+        university::{PASSWORD, USER, University, press_each},
+    },
+};
+
+pub(super) const ENTER: &str = "\r";
+pub(super) const SIZE: (u16, u16) = (80, 24);
+
+/// The handout's settings, without the list of members.
+const SETTINGS: [(&str, &str); 16] = [
+    ("NAME", "$(hostname -s)"),
+    ("DATA_DIR", "/var/lib/etcd"),
+    ("LISTEN_PEER_URLS", "https://<%= $internal_ip %>:2380"),
+    ("LISTEN_CLIENT_URLS", "https://<%= $internal_ip %>:2379,https://localhost:2379"),
+    ("INITIAL_ADVERTISE_PEER_URLS", "https://<%= $internal_ip %>:2380"),
+    ("INITIAL_CLUSTER_STATE", "new"),
+    ("INITIAL_CLUSTER_TOKEN", "etcd-cluster-0"),
+    ("ADVERTISE_CLIENT_URLS", "https://<%= $internal_ip %>:2379"),
+    ("CERT_FILE", "/etc/etcd/kubernetes.pem"),
+    ("KEY_FILE", "/etc/etcd/kubernetes-key.pem"),
+    ("CLIENT_CERT_AUTH", "true"),
+    ("TRUSTED_CA_FILE", "/etc/etcd/ca.pem"),
+    ("PEER_CERT_FILE", "/etc/etcd/kubernetes.pem"),
+    ("PEER_KEY_FILE", "/etc/etcd/kubernetes-key.pem"),
+    ("PEER_CLIENT_CERT_AUTH", "true"),
+    ("PEER_TRUSTED_CA_FILE", "/etc/etcd/ca.pem"),
+];
+
+/// quorate's screen, or a terminal with plain ssh.
+pub(super) struct Student {
+    pub(super) session: Session,
+    /// How often sudo has asked for the password.
+    pub(super) sudo_prompts: usize,
+}
+
+impl Student {
+    pub(super) fn new(session: Session) -> Self {
+        Self { session, sudo_prompts: 0 }
+    }
+
+    /// Goes through the wizard, to the lesson of Certificates.
+    pub(super) fn begin(university: &University<'_>) -> Self {
+        let mut session = university.start(&[], SIZE);
+        university.walk_to_review(&mut session);
+        press_each(
+            &mut session,
+            &[("Enter guided", ENTER), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", ENTER)],
+        );
+        Self::new(session)
+    }
+
+    pub(super) fn in_own_terminal(lab: &Lab, node: &str) -> Self {
+        let known_hosts = format!("-oUserKnownHostsFile={}/known_hosts", lab.dir().display());
+        let host = format!("{USER}@{}", lab.address(node));
+        let arguments = ["-Fnone", "-oPubkeyAuthentication=no", &known_hosts, &host];
+        let mut session = Session::start(Path::new("/usr/bin/ssh"), &arguments, SIZE);
+        press_each(&mut session, &[("password:", &format!("{PASSWORD}{ENTER}"))]);
+        Self::new(session)
+    }
+
+    pub(super) fn open_shell(&mut self) {
+        select(&mut self.session, "Do it by hand");
+        answer_if_asked(&mut self.session);
+        self.session.press(ENTER);
+        self.session.wait_longer(":~$", STEP_TIMEOUT_FACTOR);
+    }
+
+    /// Nodes count from 0.
+    pub(super) fn switch_to(&mut self, node: usize) {
+        let number = node + 1;
+        self.session.press(&format!("{CTRL_Y}{number}"));
+        self.session.wait_for(&format!("@icc-etcd-{number} ─"));
+    }
+
+    /// Takes the menu's entry "Let quorate `work`".
+    pub(super) fn hand_over(&mut self, work: &str) {
+        let entry = format!("Let quorate {work}");
+        self.session.press(F2);
+        self.session.wait_longer(&entry, STEP_TIMEOUT_FACTOR);
+        self.session.choose(DOWN, &format!("▸ {entry}"));
+        self.session.wait_until("the entry's hint", 1, |screen| {
+            screen.contains("This skips work") || screen.contains("stay yours")
+        });
+
+        let skips_work = self.session.text().contains("This skips work");
+        self.session.press(ENTER);
+        if skips_work {
+            press_each(&mut self.session, &[("Skip required work?", "y\r")]);
+        }
+    }
+
+    /// Runs a command on a cleared screen, and gives sudo the password.
+    #[track_caller]
+    pub(super) fn run(&mut self, command: &str) {
+        let asks_password =
+            |screen: &str| shell_rows(screen).last().is_some_and(|row| row.starts_with("[sudo]"));
+
+        self.start(command);
+        self.session.wait_until(command, STEP_TIMEOUT_FACTOR, |screen| {
+            asks_password(screen) || (has_prompt(screen) && shell_rows(screen).len() > 1)
+        });
+        if asks_password(&self.session.text()) {
+            self.sudo_prompts += 1;
+            self.session.press(&format!("{PASSWORD}{ENTER}"));
+            self.wait_for_prompt();
+        }
+    }
+
+    /// Types a command on a cleared screen, and does not wait for its end.
+    #[track_caller]
+    pub(super) fn start(&mut self, command: &str) {
+        self.wait_for_prompt();
+        self.session.press("\x0c");
+        self.session.wait_until("a cleared shell", 1, |screen| {
+            has_prompt(screen) && shell_rows(screen).len() == 1
+        });
+        self.session.press(&format!("{command}{ENTER}"));
+    }
+
+    #[track_caller]
+    pub(super) fn wait_for_prompt(&mut self) {
+        self.session.wait_until("a prompt", STEP_TIMEOUT_FACTOR, has_prompt);
+    }
+
+    /// Waits until the node's tab begins with `marks`, which has one symbol for each step.
+    #[track_caller]
+    pub(super) fn wait_for_marks(&mut self, node: usize, marks: &str) {
+        let tab = format!("{} {marks}", node + 1);
+        self.session.wait_until(&tab, STEP_TIMEOUT_FACTOR, |screen| {
+            screen.lines().nth(1).is_some_and(|tabs| tabs.contains(&tab))
+        });
+    }
+
+    #[track_caller]
+    pub(super) fn read(&mut self, text: &str) {
+        self.session.wait_until(text, STEP_TIMEOUT_FACTOR, |screen| prose(screen).contains(text));
+    }
+
+    /// Runs the command that is shown with `complaint`, which has to go away.
+    #[track_caller]
+    pub(super) fn correct(&mut self, complaint: &str) {
+        self.read(complaint);
+        let screen = self.session.text();
+        let command = shown_command(&screen).unwrap_or_else(|| panic!("no command on\n{screen}"));
+        self.run(&command.join(ENTER));
+        self.session.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| {
+            !prose(screen).contains(complaint)
+        });
+    }
+
+    /// Reads the member table on the cluster's page, and quits.
+    pub(super) fn read_table(mut self, lab: &Lab) {
+        self.session.wait_longer("✓ Your cluster is up.", STEP_TIMEOUT_FACTOR);
+        for node in lab.nodes() {
+            self.read(&format!("started {node} https://{}:2380", lab.address(node)));
+        }
+        self.session.press("q");
+        let (code, farewell) = self.session.wait_for_exit();
+        assert_eq!(code, 0, "{farewell}");
+    }
+}
+
+pub(super) fn report(university: &University<'_>) -> String {
+    let mut report = university.start(&["report", "last", "-o", "report.md", "--yes"], SIZE);
+    assert_eq!(report.wait_for_exit().0, 0);
+    fs::read_to_string(university.home().join("report.md")).expect("a report")
+}
+
+/// Writes the handout's file. As there, the fourth member's URL lacks a colon.
+pub(super) fn settings_command(lab: &Lab) -> String {
+    let members = lab.nodes().into_iter().map(|node| {
+        let colon = if node == "icc-etcd-4" { "" } else { ":" };
+        format!("{node}=https://{}{colon}2380", lab.address(node))
+    });
+    let members = members.collect::<Vec<_>>().join(",");
+
+    let settings = SETTINGS.into_iter().chain([("INITIAL_CLUSTER", members.as_str())]);
+    let lines: Vec<_> = settings.map(|(key, value)| format!("ETCD_{key}=\"{value}\"")).collect();
+    format!("cat > etcd.default <<EOF\r{}\rEOF", lines.join(ENTER))
+}
+
+/// The handout's last command. Its endpoint is a real machine, and becomes the lab's last node.
+pub(super) fn list_command(lab: &Lab) -> String {
+    let handout = lab_commands(Step::Verify);
+    let endpoint = handout.split_whitespace().find(|word| word.starts_with("--endpoints"));
+    let last = lab.address(lab.nodes().last().expect("a node"));
+    handout.replace(endpoint.expect("an endpoint"), &format!("--endpoints={last}:2379"))
+}
+
+/// The rows of the shell that have text.
+fn shell_rows(screen: &str) -> Vec<&str> {
+    let all: Vec<_> = match screen.rsplit_once(&format!("╭ {USER}@")) {
+        Some((_, panel)) => rows(panel).collect(),
+        None => screen.lines().collect(),
+    };
+    let trimmed = all.into_iter().map(|row| row.trim_end_matches([' ', '█']));
+    trimmed.filter(|row| !row.is_empty()).collect()
+}
+
+pub(super) fn has_prompt(screen: &str) -> bool {
+    shell_rows(screen).last().is_some_and(|row| row.ends_with(":~$"))
+}
+
+/// The text inside the panels, on one line.
+fn prose(screen: &str) -> String {
+    rows(screen).flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")
+}
