@@ -3,6 +3,7 @@
 mod election;
 #[cfg(test)]
 pub(crate) mod fake_host;
+mod follow;
 mod manual_step;
 mod peer_copy;
 mod start;

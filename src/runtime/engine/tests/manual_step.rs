@@ -6,7 +6,7 @@ use super::{fake_host::*, *};
 use crate::event::By;
 
 /// Simulates the user completing a task, so that its probe passes.
-fn complete_task(world: &FakeCluster, node: &MemberName, probe: &str) {
+pub(super) fn complete_task(world: &FakeCluster, node: &MemberName, probe: &str) {
     if let Some(change) = world.changes.get(probe) {
         world.executed.lock().unwrap().push((node.clone(), change.clone()));
     }
