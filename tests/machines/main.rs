@@ -175,6 +175,7 @@ mod tui {
     pub(crate) mod replay;
     pub(crate) mod review;
     pub(crate) mod student;
+    pub(crate) mod terminal;
     pub(crate) mod visits;
     pub(crate) mod walkthroughs;
     pub(crate) mod wizard;

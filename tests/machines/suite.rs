@@ -224,6 +224,8 @@ fn tui() -> Vec<Test> {
         walkthroughs::a_presenter_records_replays_and_exports_a_talk => image(),
         by_hand::the_setup_of_one_node_is_done_by_typing_what_the_screen_shows => bare(5),
         by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
+        terminal::every_key_reaches_the_node_as_it_does_through_ssh => bare(3),
+        terminal::the_puppet_tags_are_replaced_with_nano_and_with_vi => bare(3),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         other_ways::a_setup_accepts_other_ways_and_names_wrong_ones => bare(3),
         other_ways::a_rejoin_accepts_other_ways_and_names_wrong_ones => cluster(3),

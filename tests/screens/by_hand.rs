@@ -3,7 +3,7 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use quorate::{
     cluster::MemberName,
-    event::{Ended, Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
+    event::{By, Ended, Finding, RunEvent, Severity, Step, StepOutcome, TaskId, TaskPlan},
     logic::{
         record::{Detail, Entry, Record, guidance::ManualMode},
         run_view::by_hand::CommandsSeen,
@@ -21,23 +21,34 @@ pub(super) fn member(number: usize) -> MemberName {
     format!("icc-etcd-{number}").parse().expect("a name")
 }
 
+/// Guided mode, with all nodes before `next`.
+fn before(next: Step) -> Model {
+    let mut model = play(HEALTHY, &[], 500);
+    (model.capabilities.shell, model.page) = (true, PageId::Guided);
+    model.pages.guided.step = Some(next);
+    receive(&mut model, RunEvent::Went);
+    for step in Step::BOOTSTRAP.into_iter().skip(1).take_while(|step| *step < next) {
+        for node in (1..=5).map(member) {
+            let (outcome, by) = (StepOutcome::Done, By::Quorate);
+            receive(&mut model, RunEvent::StepEnded { node, step, outcome, took_ms: 1, by });
+        }
+    }
+    model
+}
+
 /// Covers finished and open tasks, a diagnosed mistake, and the shell.
 #[test]
 #[expect(clippy::too_many_lines, reason = "one sitting, from the first look to the last")]
 fn a_step_in_the_persons_own_hands() {
     let node: MemberName = "icc-etcd-1".parse().expect("a name");
-    let at = |step, ms| {
-        let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], ms);
-        model.capabilities.shell = true;
-        update(&mut model, Msg::Resized(80, 24));
-        model.page = PageId::Guided;
-        model.pages.guided.step = Some(step);
+    let at = |step| {
+        let mut model = before(step);
         let ways = model.pages.guided.choices(&model);
         let hand =
             ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
         (0..hand).for_each(|_| key(&mut model, KeyCode::Right));
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-        let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { .. }), ..] =
+        let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Follow(_)), ..] =
             effects.as_slice()
         else {
             panic!("a shell, and somebody who looks");
@@ -86,7 +97,7 @@ fn a_step_in_the_persons_own_hands() {
         evidence: vec![evidence.to_owned()],
         remedy: "Install etcd-server and etcd-client.".to_owned(),
     };
-    let mut model = at(Step::Install, 1110);
+    let mut model = at(Step::Install);
     watch(
         &mut model,
         Step::Install,
@@ -120,15 +131,17 @@ fn a_step_in_the_persons_own_hands() {
     let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
     assert_snapshot!("by-hand-hint", draw(&model, 80, 24).backend());
+    key(&mut model, KeyCode::F(2));
     let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
     let [Effect::Send(RunCommand::RecordHint { .. }), Effect::Send(RunCommand::RunUntil { .. })] =
         effects.as_slice()
     else {
         panic!("it is done for them");
     };
+    key(&mut model, KeyCode::F(2));
     key(&mut model, KeyCode::Char('v'));
     snapshot("by-hand-looked", model);
-    let mut model = at(Step::Start, 6000);
+    let mut model = at(Step::Start);
     watch(
         &mut model,
         Step::Start,
@@ -154,7 +167,7 @@ fn a_step_in_the_persons_own_hands() {
     assert!(effects.is_empty(), "it asks first");
     key(&mut model, KeyCode::Esc);
     key(&mut model, KeyCode::Esc);
-    assert_eq!(model.page, PageId::Guided);
+    assert!(model.shell_has_focus());
 }
 
 /// As [`snapshot`], with the shell fitted to each size.
@@ -173,10 +186,8 @@ fn hand_snapshot(name: &str, model: &mut Model) {
 /// Configure by hand on practice machines, where the settings' probe has printed `output`.
 fn configuring(output: &str, hides_commands: bool) -> Model {
     let (node, step): (MemberName, _) = ("icc-etcd-1".parse().expect("a name"), Step::Configure);
-    let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], 1110);
-    (model.capabilities.shell, model.mode, model.page) = (true, RunMode::Practice, PageId::Guided);
-    model.pages.guided.step = Some(step);
-    update(&mut model, Msg::Resized(80, 24));
+    let mut model = before(step);
+    model.mode = RunMode::Practice;
     if hides_commands {
         press(&mut model, KeyCode::Char('h'));
         assert_eq!(model.lab_work().hides_commands, Some(true));
@@ -253,7 +264,7 @@ fn a_wrong_list_of_five_members_is_shown_whole_at_80_columns() {
 #[test]
 fn a_correction_stays_while_it_is_typed_and_goes_when_it_has_run() {
     let mut model = configuring("", false);
-    let correction = format!("Type:  INTERNAL_IP={}", model.run.nodes[0].plan.address);
+    let correction = format!("   INTERNAL_IP={}", model.run.nodes[0].plan.address);
     for output in ["facter\n-bash: facter: command not found\n# ", "\n# ", "INTERNAL_IP=\\\n> "] {
         print(&mut model, output);
         assert!(ui_text(&model).contains(&correction), "{}", ui_text(&model));
@@ -261,7 +272,7 @@ fn a_correction_stays_while_it_is_typed_and_goes_when_it_has_run() {
 
     print(&mut model, "1\n# ");
     let screen = ui_text(&model);
-    assert!(screen.contains("Type:  mv") && !screen.contains("not installed"), "{screen}");
+    assert!(screen.contains("   mv") && !screen.contains("not installed"), "{screen}");
 }
 
 #[test]
@@ -282,7 +293,7 @@ fn a_command_is_typed_without_function_keys_and_only_at_a_prompt() {
 fn an_enlarged_shell_has_the_whole_width() {
     let mut model = configuring("", false);
     update(&mut model, Msg::Resized(120, 40));
-    for expected in [116, 76] {
+    for expected in [116, 80] {
         press(&mut model, KeyCode::F(4));
         assert_eq!(model.pages.by_hand.shell.terminal.screen().size().1, expected);
     }
@@ -299,7 +310,7 @@ fn a_hidden_command_appears_after_the_hint_and_asking_is_logged() {
     assert!(screen.contains("Hint: ") && !screen.contains("mv etcd.default"), "{screen}");
     assert_eq!(seen(&model), Some(CommandsSeen::None));
     press(&mut model, KeyCode::F(3));
-    assert!(ui_text(&model).contains("Type:  mv etcd.default"));
+    assert!(ui_text(&model).contains("   mv etcd.default"));
     assert_eq!(seen(&model), Some(CommandsSeen::OnRequest(1)));
     assert!(model.run.typed_commands.is_empty());
 }
@@ -307,15 +318,8 @@ fn a_hidden_command_appears_after_the_hint_and_asking_is_logged() {
 #[test]
 fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
     let mut model = configuring("/etc/default/etcd is not written yet", false);
-    model
-        .run
-        .state
-        .nodes
-        .iter_mut()
-        .flat_map(|node| &mut node.tasks)
-        .for_each(|t| t.running = false);
     update(&mut model, Msg::ShellEnded(member(1), None));
-    assert!(ui_text(&model).contains("opens a new one"));
+    assert!(ui_text(&model).contains("▸ Open a new shell"));
     let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
     receive(&mut model, RunEvent::StopAsked { at_once: false });
@@ -345,7 +349,7 @@ fn a_course_can_hide_the_commands_and_then_no_other_key_shows_them() {
             press(&mut model, KeyCode::F(2));
             (model.course, model.page) = (course, page);
             model.pages.guided.step = Some(Step::Install);
-            model.pages.by_hand.step = Some(Step::Install);
+            model.run.state.nodes[0].ended.retain(|(step, ..)| *step < Step::Install);
             keys.chars().for_each(|key| press(&mut model, KeyCode::Char(key)));
             let screen = draw(&model, 80, 60).backend().to_string();
             assert_eq!(screen.contains("systemctl unmask etcd"), is_shown, "{keys}\n{screen}");

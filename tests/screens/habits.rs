@@ -306,6 +306,31 @@ fn until_a_plan_is_confirmed_repeated_enter_changes_no_real_machine() {
 }
 
 #[test]
+fn repeated_enter_never_leaves_a_students_work_to_quorate() {
+    let mut dice = Dice(TestRunner::default());
+    for round in 0..ROUNDS {
+        for mut model in [PageId::Guided, PageId::ByHand].into_iter().flat_map(page_states) {
+            (model.mode, model.capabilities.shell) = (RunMode::Live, true);
+            model.run.course = Some(Box::new(
+                quorate::logic::training::course::Course::handout().syllabus.clone(),
+            ));
+            // In the shell's menu, moving to an entry is the deliberate choice.
+            if round > 0 && model.page == PageId::Guided {
+                dice.wander(&mut model);
+            }
+            for _ in 0..12 {
+                let screen = ui_text(&model);
+                assert_eq!(
+                    super::lab_page::handed_over(&press(&mut model, KeyCode::Enter)),
+                    None,
+                    "{screen}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
 fn a_password_on_a_question_without_fields_does_nothing() {
     let questions = [
         PageId::HostKeys,

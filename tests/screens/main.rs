@@ -22,6 +22,7 @@ mod guided;
 mod habits;
 mod history;
 mod import;
+mod lab_page;
 mod legibility;
 mod life;
 mod live;

@@ -168,7 +168,7 @@ fn the_bar_and_the_chapters_seek() {
 }
 
 #[test]
-fn a_drag_says_how_to_copy_and_a_shell_leaves_the_mouse_to_the_terminal() {
+fn a_drag_says_how_to_copy_and_a_click_returns_to_the_shell() {
     let mut model = model_at(HEALTHY, 3000);
     let (column, row) = find(&mut model, "icc-etcd-2");
     send(&mut model, Kind::Down(Left), (column, row));
@@ -180,5 +180,5 @@ fn a_drag_says_how_to_copy_and_a_shell_leaves_the_mouse_to_the_terminal() {
     let mut model = page_states(PageId::ByHand).remove(1);
     assert!(model.takes_mouse());
     click(&mut model, "ls /etc/etcd");
-    assert!(model.shell_has_focus() && !model.takes_mouse());
+    assert!(model.shell_has_focus());
 }

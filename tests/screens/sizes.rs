@@ -104,8 +104,16 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
                 model_at(HEALTHY, 100),
             ]
         }
-        PageId::Guided => vec![play(HEALTHY, enter, 1110), play(HEALTHY, enter, 500)],
-        PageId::ByHand => vec![by_hand(true), by_hand(false), exercises::tutorial_shell()],
+        PageId::Guided => vec![
+            play(HEALTHY, enter, 1110),
+            play(HEALTHY, enter, 500),
+            super::lab_page::at_lesson(),
+        ],
+        PageId::ByHand => {
+            let mut states = vec![by_hand(true), by_hand(false), exercises::tutorial_shell()];
+            states.extend(super::lab_page::states());
+            states
+        }
         PageId::Cluster => vec![
             failure(),
             model_at(NO_PACKAGES, end),

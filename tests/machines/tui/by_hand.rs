@@ -10,7 +10,7 @@ use std::{
 use tempfile::TempDir;
 
 use super::{
-    checklist::{follow_checklist, is_over, type_next_command},
+    checklist::{follow_checklist, is_over, shown_step, type_next_command},
     guided::inspector,
 };
 use crate::{
@@ -25,7 +25,7 @@ use crate::{
 pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
-const F4: &str = "\x1bOS";
+const STEPS: [&str; 5] = ["Certificates", "Install", "Configure", "Start", "Verify"];
 const LEFT: &str = "\x1b[D";
 const RIGHT: &str = "\x1b[C";
 pub(super) const DOWN: &str = "\x1b[B";
@@ -43,15 +43,75 @@ pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session
     session
 }
 
-/// Runs the current step on the remaining nodes, and opens the lesson of step `next`.
+fn is_in_shell(session: &Session) -> bool {
+    session.text().contains(" BY HAND ")
+}
+
+/// Lets quorate do the step before `next` on the remaining nodes, and waits at `next`.
 pub(super) fn run_step(session: &mut Session, next: &str) {
-    start_step(session);
-    open_next_step(session, next);
+    if !is_in_shell(session) {
+        start_step(session);
+        return open_next_step(session, next);
+    }
+
+    let done = STEPS.iter().position(|step| *step == next).expect("a step");
+    hand_over(session, &format!("do {} on all machines", STEPS[done - 1]));
+    wait_for_step(session, next);
+    let ticks = "✓".repeat(done);
+    session.wait_until("the other nodes", STEP_TIMEOUT_FACTOR, |screen| {
+        let mut tabs =
+            screen.lines().nth(1).unwrap_or_default().split_whitespace().skip(1).step_by(2);
+        if screen.contains("✓ Preflight") {
+            !screen.contains("quorate does it")
+        } else {
+            tabs.all(|marks| marks.starts_with(&ticks))
+        }
+    });
+}
+
+/// Waits until the checklist is that of `step`.
+#[track_caller]
+pub(super) fn wait_for_step(session: &mut Session, step: &str) {
+    session.wait_until(step, STEP_TIMEOUT_FACTOR, |screen| shown_step(screen) == Some(step));
+}
+
+/// Shows the shell on the node with this number, counted from one.
+pub(super) fn switch_to(session: &mut Session, number: usize) {
+    session.press(&format!("\x19{number}"));
+    session.wait_longer(&format!("@icc-etcd-{number} ─"), STEP_TIMEOUT_FACTOR);
+}
+
+fn select_in_menu(session: &mut Session, label: &str) {
+    session.press(F2);
+    session.wait_for("Enter choose");
+    session.wait_for(label);
+    session.choose(DOWN, &format!("▸ {label}"));
+}
+
+pub(super) fn choose_in_menu(session: &mut Session, label: &str) {
+    select_in_menu(session, label);
+    press_enter_and_confirm(session);
+    session.wait_until_gone("Enter choose");
+}
+
+pub(super) fn hand_over(session: &mut Session, work: &str) {
+    choose_in_menu(session, &format!("Let quorate {work}"));
+}
+
+/// Takes the selected choice, even if it skips required work.
+pub(super) fn press_enter_and_confirm(session: &mut Session) {
+    let is_asked = session.text().contains("This skips");
+    session.press("\r");
+    if is_asked {
+        session.wait_for("Skip required work?");
+        session.press("y\r");
+        session.wait_until_gone("Skip required work?");
+    }
 }
 
 pub(super) fn start_step(session: &mut Session) {
     select(session, "Let quorate do it");
-    session.press("\r");
+    press_enter_and_confirm(session);
 }
 
 /// Moves the pointer of guided mode to the choice that begins with `label`.
@@ -109,9 +169,12 @@ pub(super) fn wait_for_prompt(session: &mut Session) {
     }
 }
 
+/// Continues after the last checklist of a setup, or after that of a change.
 pub(super) fn leave_shell(session: &mut Session) {
     session.press(F2);
-    session.wait_for("Enter continue");
+    session.wait_until("the way on", 1, |screen| {
+        screen.contains("Enter continue") || screen.contains("▸ Continue")
+    });
     session.press("\r");
 }
 
@@ -119,7 +182,7 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
     open_shell(&mut session);
-    session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("mkdir -p /etc/etcd", STEP_TIMEOUT_FACTOR);
     use_hints_and_undo(&mut session);
     // Input at a password prompt must not be logged.
     session.press("stty -echo; echo go''on; read secret; stty echo\r");
@@ -127,36 +190,17 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     session.press("hunter2-is-typed\r");
     wait_for_prompt(&mut session);
     assert_eq!(do_step(lab, &mut session).len(), 3, "the undo has left the directory");
-    session.wait_for("✓ by you");
-    assert!(session.text().contains("as you did on icc-etcd-1"), "{}", session.text());
     run_step(&mut session, "Install");
-
-    open_shell(&mut session);
     assert_eq!(do_step(lab, &mut session).len(), 4);
     run_step(&mut session, "Configure");
 
-    open_shell(&mut session);
-    edit_starter_file_in_enlarged_shell(&mut session);
-    assert!(do_step(lab, &mut session).contains(&"blanks filled in".to_owned()));
+    edit_starter_file(&mut session);
+    assert!(do_step(lab, &mut session).contains(&"etcd.default is written".to_owned()));
     run_step(&mut session, "Start");
-
-    open_shell(&mut session);
-    assert!(
-        follow_checklist(&mut session, "icc-etcd-1", &inspector(lab))
-            .contains(&"running".to_owned())
-    );
-    session.press(F2);
-    session.wait_longer("Enter start the other four", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    follow_checklist(&mut session, "icc-etcd-1", &inspector(lab));
-    session.wait_for("Enter continue");
-    session.press("\r");
-    session.wait_longer("▸ Next: Verify", STEP_TIMEOUT_FACTOR);
-    assert!(session.text().contains("✓ by you"), "{}", session.text());
-    session.press("\r");
-    open_shell(&mut session);
+    assert!(do_step(lab, &mut session).contains(&"etcd runs".to_owned()));
+    run_step(&mut session, "Verify");
     assert_eq!(do_step(lab, &mut session), ["the cluster answers you"]);
+    leave_shell(&mut session);
     finish_run(session);
     let log = read_run_log(state.path());
     let node = "icc-etcd-1";
@@ -184,11 +228,18 @@ fn complete_with_f3(session: &mut Session) {
     }
 }
 
+pub(super) fn copy_certificates_with_f3(session: &mut Session) {
+    for _ in ["directory", "CA", "certificate", "key"] {
+        type_next_command(session);
+    }
+    wait_for_step(session, "Install");
+}
+
 /// Runs the command that F3 types. A tick can come before the prompt, and until then F3 is refused.
 pub(super) fn run_with_f3(session: &mut Session) {
     let deadline = Instant::now() + TIMEOUT * STEP_TIMEOUT_FACTOR;
     let has_typed = "Not typed: the line is not empty";
-    while !session.text().contains(has_typed) && !session.text().contains("All done.") {
+    while !session.text().contains(has_typed) && !is_over(&session.text()) {
         assert!(Instant::now() < deadline, "F3 types nothing on\n{}", session.text());
         session.press(F3);
         session.read(Duration::from_millis(200));
@@ -204,20 +255,9 @@ pub(crate) fn f3_and_enter_complete_every_step_and_repair_every_fault(lab: &Lab)
     lab.run_on("icc-etcd-1", "command -v nano && command -v vi && command -v less\n");
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
-    for next in ["Install", "Configure", "Start"] {
-        open_shell(&mut session);
-        complete_with_f3(&mut session);
-        leave_shell(&mut session);
-        run_step(&mut session, next);
-    }
     open_shell(&mut session);
     complete_with_f3(&mut session);
-    session.press(F2);
-    for offer in ["Enter start the other four", "Enter continue", "▸ Next: Verify"] {
-        session.wait_longer(offer, STEP_TIMEOUT_FACTOR);
-        session.press("\r");
-    }
-    open_shell(&mut session);
+    run_step(&mut session, "Verify");
     complete_with_f3(&mut session);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
     leave_shell(&mut session);
@@ -227,32 +267,24 @@ pub(crate) fn f3_and_enter_complete_every_step_and_repair_every_fault(lab: &Lab)
 
 /// Uses both levels of help once, undoes the step, and inspects the checks.
 fn use_hints_and_undo(session: &mut Session) {
+    choose_in_menu(session, "Hint");
+    session.wait_for("Hint: mkdir creates a directory");
     session.press(F2);
-    for (offered, expected) in [
-        ("h hint", "Hint: mkdir creates a directory"),
-        ("h do it for you", "✓ key copied, private"),
-    ] {
-        session.wait_for(offered);
-        session.press("h");
-        session.wait_longer(expected, STEP_TIMEOUT_FACTOR);
-    }
-    session.wait_for("All done.");
+    session.wait_for("h do it for you");
+    session.press("h");
+    wait_for_step(session, "Install");
+
+    session.wait_longer("systemctl mask", STEP_TIMEOUT_FACTOR);
+    session.press(&format!("{F2}u"));
+    session.wait_for("This undoes Certificates on icc-etcd-1");
+    session.press("y\r");
+    session.wait_longer("✓ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("· ca.pem copied   cp", STEP_TIMEOUT_FACTOR);
+
     session.press("v");
     session.wait_for("exit 0: yes");
-    session.press("\x1b");
-    session.wait_for("Enter continue");
-    session.press("u");
-    session.wait_for("Undo this step?");
-    session.press(&format!("{DOWN}\r"));
-    // During the undo, the key's row is already open again.
-    // The checklist is then empty until the next check, and `v` is ignored. So wait for that check.
-    session.wait_until("the first check after the undo", STEP_TIMEOUT_FACTOR, |screen| {
-        screen.contains("· key copied, private") && screen.contains("done on icc-etcd-1.")
-    });
-    session.press("v");
-    session.wait_for("Create /etc/etcd");
-    session.press(&DOWN.repeat(12));
     session.wait_for("| [ -d /etc/etcd ]");
+    session.press(&DOWN.repeat(12));
     session.wait_for("exit 1: no");
     session.press("\x1b");
     session.wait_for("h hint");
@@ -260,26 +292,20 @@ fn use_hints_and_undo(session: &mut Session) {
     wait_for_prompt(session);
 }
 
-/// Follows the checklist on icc-etcd-1, and leaves the shell. Returns the goals that were reached.
+/// Follows the checklist of one step on icc-etcd-1. Returns the goals that were reached.
 pub(super) fn do_step(lab: &Lab, session: &mut Session) -> Vec<String> {
-    let reached = follow_checklist(session, "icc-etcd-1", &inspector(lab));
-    leave_shell(session);
-    reached
+    follow_checklist(session, "icc-etcd-1", &inspector(lab))
 }
 
 /// nano gets most of the window, and shows the blanks.
-fn edit_starter_file_in_enlarged_shell(session: &mut Session) {
+fn edit_starter_file(session: &mut Session) {
     session.wait_longer("etcd.default has __IP__ __NAME__ __STATE__", STEP_TIMEOUT_FACTOR);
-    session.press(F4);
-    session.wait_for("F4 shrink");
     session.press("nano etcd.default\r");
     session.wait_for(r#"ETCD_NAME="__NAME__""#);
     session.wait_for("# STATE: new if all members start together");
     session.wait_for(r#"ETCD_INITIAL_CLUSTER_STATE="__STATE__""#);
     session.press("\x18");
     session.wait_until_gone("GNU nano");
-    session.press(F4);
-    session.wait_for("F4 enlarge");
     wait_for_prompt(session);
 }
 
@@ -294,12 +320,10 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (60, 16));
     open_shell(&mut session);
-    session.wait_longer("Type:  mkdir", STEP_TIMEOUT_FACTOR);
-    assert!(row(&session, "Type:  mkdir -p /etc/etcd") < row(&session, "root@icc-etcd-1:~#"));
+    session.wait_longer("mkdir -p", STEP_TIMEOUT_FACTOR);
+    assert!(row(&session, "mkdir -p /etc/etcd") < row(&session, "root@icc-etcd-1:~#"));
     session.press("mkdir -p /etc/etcd; cp *.pem /etc/etcd/\r");
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    leave_shell(&mut session);
-    session.wait_for("✓ by you");
+    session.wait_longer("icc-etcd-1 ✓···", STEP_TIMEOUT_FACTOR);
 
     // Plain mode: first on a node that still needs the step, then on one that has finished it.
     let program = &program();

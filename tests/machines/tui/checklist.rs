@@ -29,14 +29,16 @@ fn confirmation(goal: &str) -> &'static str {
         "etcd allowed to start" => "! systemctl is-enabled etcd | grep masked",
         "data directory" => "runuser -u etcd -- test -w /var/lib/etcd",
         "etcd can read its key" => "runuser -u etcd -- cat /etc/etcd/kubernetes-key.pem",
-        "blanks filled in" => "grep -q \"NAME=.$(hostname)\" /root/etcd.default /etc/default/etcd",
+        "etcd.default is written" => {
+            "grep -q \"NAME=.$(hostname)\" /root/etcd.default /etc/default/etcd"
+        }
         "the settings are right" => {
             r#". /etc/default/etcd; [ "$ETCD_NAME $ETCD_LISTEN_PEER_URLS" = "$(hostname) https://$own:2380" ]"#
         }
         "etcdctl knows the certificates" => "bash -lc 'type etcdctl' | grep \"https://$own:2379\"",
-        "settings loaded" => "! systemctl status etcd 2>&1 | grep 'changed on disk'",
-        "starts at boot" => "ls /etc/systemd/system/multi-user.target.wants/etcd.service",
-        "running" => "grep -qsx etcd /proc/[0-9]*/comm",
+        "systemd has reloaded" => "! systemctl status etcd 2>&1 | grep 'changed on disk'",
+        "etcd starts at boot" => "ls /etc/systemd/system/multi-user.target.wants/etcd.service",
+        "etcd runs" => "grep -qsx etcd /proc/[0-9]*/comm",
         "has a leader" => "ctl endpoint status -w json | grep '\"leader\":[1-9]'",
         "never starts empty" => {
             r#"grep -A1 '^# Rewritten after the join' /etc/default/etcd | grep "=.$(hostname)=https://$own:2380.$""#
@@ -58,26 +60,75 @@ fn confirmation(goal: &str) -> &'static str {
 
 /// The text of each row inside the panels, without the sidebar.
 pub(super) fn rows(screen: &str) -> impl Iterator<Item = &str> {
-    screen.lines().filter_map(|line| Some(line.strip_prefix("│ ")?.split('│').next()?.trim_end()))
+    screen.lines().filter_map(|line| {
+        Some(line.trim_start().strip_prefix("│ ")?.split('│').next()?.trim_end())
+    })
+}
+
+/// The checklist's title and rows, whether it is above the shell or beside it.
+fn checklist(screen: &str) -> Option<(&str, Vec<&str>)> {
+    let lines: Vec<_> = screen.lines().collect();
+    let is_edge = |line: &&str| line.trim_start().starts_with(['╭', '├']);
+    let shell = lines.iter().position(|line| is_edge(line) && line.contains('@'))?;
+
+    let (title, rows, column) = match lines[shell].split_once("╮╭") {
+        Some((left, title)) if left.starts_with(' ') => (title, &lines[shell..], 3),
+        _ => {
+            let top = lines[..shell].iter().rposition(is_edge)?;
+            (lines[top].split_once('╭')?.1, &lines[top..shell], 1)
+        }
+    };
+    let rows = rows.iter().copied().filter(|row| row.trim_start().starts_with('│'));
+    let rows =
+        rows.filter_map(|row| Some(row.split('│').nth(column)?.strip_prefix(' ')?.trim_end()));
+    Some((title.split('─').next()?.trim(), rows.collect()))
+}
+
+/// The title of the checklist.
+pub(super) fn shown_step(screen: &str) -> Option<&str> {
+    Some(checklist(screen)?.0)
+}
+
+fn checklist_rows(screen: &str) -> Vec<&str> {
+    checklist(screen).map(|(_, rows)| rows).unwrap_or_default()
+}
+
+/// On the screen, only its color tells a command from a remark.
+fn is_command(text: &str) -> bool {
+    const PROGRAMS: &str = "apt-get cat chgrp chmod chown cp dpkg etcdctl etcdutl install mkdir mv nano rm sed sudo systemctl";
+    let first = text.split(' ').next().unwrap_or_default();
+    let is_assignment = first.starts_with("INTERNAL_IP=") || first.starts_with("ETCDCTL_API=");
+    is_assignment || text.ends_with('\\') || PROGRAMS.split(' ').any(|program| program == first)
 }
 
 /// The lines that the screen tells the user to type.
 pub(crate) fn shown_command(screen: &str) -> Option<Vec<String>> {
-    let mut rows = rows(screen);
-    let first = rows.next()?;
-    if let Some(command) = first.strip_prefix("Type:  ") {
-        return Some(vec![command.to_owned()]);
+    let mut rows = checklist_rows(screen).into_iter().skip_while(|row| row.starts_with('✓'));
+    let mut last = rows
+        .by_ref()
+        .take_while(|row| !row.starts_with("! ") || row.contains("   "))
+        .find_map(|row| {
+            let text = if row.starts_with(['·', '✗']) {
+                row.split_once("   ")?.1
+            } else {
+                row.strip_prefix("  ").unwrap_or(row)
+            };
+            is_command(text).then_some(text)
+        })?;
+
+    let mut command = vec![last.to_owned()];
+    while last.ends_with('\\') {
+        last = rows.next()?;
+        command.push(last.to_owned());
     }
-    let mut continues = first.starts_with("Type these lines");
-    let is_part = |row: &&str| std::mem::replace(&mut continues, row.ends_with('\\'));
-    Some(rows.take_while(is_part).map(str::to_owned).collect::<Vec<_>>())
-        .filter(|all| !all.is_empty())
+    Some(command)
 }
 
 /// The goals in the checklist that have this symbol.
 fn goals(screen: &str, symbol: &str) -> Vec<String> {
     let goal = |row: &str| row.split("   ").next().unwrap_or_default().to_owned();
-    rows(screen).filter_map(|row| row.strip_prefix(symbol)).map(goal).collect()
+    let rows = checklist_rows(screen).into_iter().filter(|row| !row.contains("As you predicted"));
+    rows.filter_map(|row| row.strip_prefix(symbol)).map(goal).collect()
 }
 
 /// The goals that are untouched or wrong, in their order.
@@ -92,10 +143,28 @@ pub(super) fn is_at_prompt(screen: &str) -> bool {
     })
 }
 
-/// Whether the checklist is done, or etcd waits for members that have not started.
+/// Whether nothing is left to type on this node.
 pub(super) fn is_over(screen: &str) -> bool {
-    let is_alone = screen.contains("✓ starts at boot") && screen.contains("Not stuck");
-    is_alone || screen.contains("All done.")
+    let is_alone = ["Not stuck", "Next: Ctrl-Y"].iter().any(|text| screen.contains(text));
+    (is_alone && screen.contains("✓ etcd starts at boot")) || screen.contains("All done.")
+}
+
+/// Ends a `systemctl start` that waits for a quorum. etcd keeps waiting.
+fn interrupt_waiting_start(session: &mut Session) {
+    let screen = session.text();
+    if screen.contains("… etcd runs") && !is_at_prompt(&screen) {
+        session.press("\x03");
+    }
+}
+
+fn wait_for_command(session: &mut Session, has_ended: impl Fn(&str) -> bool) {
+    let is_ready =
+        |screen: &str| has_ended(screen) || shown_command(screen).is_some() && is_at_prompt(screen);
+    session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
+        is_ready(screen) || screen.contains("… etcd runs")
+    });
+    interrupt_waiting_start(session);
+    session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, is_ready);
 }
 
 /// etcd refuses a change of its members until they have been connected for a while.
@@ -105,7 +174,7 @@ fn is_too_early(screen: &str) -> bool {
     is_at_prompt(screen) && (last.contains("unhealthy cluster") || last.contains("in sync with"))
 }
 
-/// Types each command that the open shell on `node` shows, until the checklist is done or etcd waits
+/// Types each command that the open shell on `node` shows, until its step is done or etcd waits
 /// for members that have not started. Returns the goals that were reached.
 pub(crate) fn follow_checklist(
     session: &mut Session,
@@ -116,11 +185,11 @@ pub(crate) fn follow_checklist(
     let confirm = |goal: &str, screen: &str| {
         assert!(is_true(goal), "{goal:?} is not true on {node}:\n{screen}");
     };
+    let first = session.text();
+    let is_over = |screen: &str| is_over(screen) || shown_step(screen) != shown_step(&first);
     let (mut reached, mut ticked) = (Vec::new(), Vec::new());
     loop {
-        session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
-            is_over(screen) || shown_command(screen).is_some() && is_at_prompt(screen)
-        });
+        wait_for_command(session, is_over);
         let screen = session.text();
         assert!(screen.contains(&format!("root@{node}")), "{screen}");
         if let Some(goal) = goals(&screen, "✓ ").into_iter().find(|goal| !is_true(goal)) {
@@ -152,9 +221,7 @@ pub(crate) fn follow_checklist(
 
 /// Presses F3 and Enter at the next prompt, unless the checklist is done by then.
 pub(super) fn type_next_command(session: &mut Session) {
-    session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
-        is_over(screen) || shown_command(screen).is_some() && is_at_prompt(screen)
-    });
+    wait_for_command(session, is_over);
     let screen = session.text();
     let Some(command) = shown_command(&screen) else { return };
     run_with_f3(session);

@@ -6,7 +6,7 @@ use quorate::logic::training::course::Course;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    by_hand::{STEP_TIMEOUT_FACTOR, open_shell, run_with_f3},
+    by_hand::{STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, open_shell},
     exercises::{RIGHT, shell_node},
     guided::open,
 };
@@ -164,11 +164,7 @@ pub(crate) fn disposable_machines_host_a_course_until_they_are_other_machines(la
     wait_until("the files are supplied", || {
         lab.try_run_on("icc-etcd-1", "test -e /root/kubernetes-key.pem\n").status.success()
     });
-    for done in 0..4 {
-        session.wait_longer(&format!("{done} of 4 done"), STEP_TIMEOUT_FACTOR);
-        run_with_f3(&mut session);
-    }
-    session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
+    copy_certificates_with_f3(&mut session);
     session.close();
 
     up(members.file()).assert_exit(0).assert_prints("\"practice\":true");

@@ -163,10 +163,10 @@ pub(crate) fn rejoin_by_hand(session: &mut Session, inspect: Inspect<'_>) {
     do_by_hand(session, FIRST, inspect, &["in the member list"]);
     session.wait_longer("On icc-etcd-3: Write /etc/default/etcd.", STEP_TIMEOUT_FACTOR);
     take(session, "Do it by hand on icc-etcd-3");
-    do_by_hand(session, LOST, inspect, &["blanks filled in", "the settings are right"]);
+    do_by_hand(session, LOST, inspect, &["etcd.default is written", "the settings are right"]);
     session.wait_longer("On icc-etcd-3: Start etcd", STEP_TIMEOUT_FACTOR);
     take(session, "Do it by hand on icc-etcd-3");
-    do_by_hand(session, LOST, inspect, &["running"]);
+    do_by_hand(session, LOST, inspect, &["etcd runs"]);
     wait_for_step(session, "3 of 4");
     take(session, "Do it by hand");
     do_by_hand(session, FIRST, inspect, &["has a vote"]);
@@ -191,7 +191,7 @@ pub(crate) fn restore_by_hand(session: &mut Session, inspect: Inspect<'_>) {
     session.wait_longer("On all three: Start etcd", STEP_TIMEOUT_FACTOR);
     take(session, "Do it by hand on icc-etcd-1");
     session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
-    assert_eq!(follow_checklist(session, FIRST, inspect), ["running"]);
+    assert_eq!(follow_checklist(session, FIRST, inspect), ["etcd runs"]);
     session.press(F2);
     session.wait_longer("Enter start the other two", STEP_TIMEOUT_FACTOR);
     session.press("\r");
@@ -280,8 +280,8 @@ pub(crate) fn a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resume
     session.press("\r");
     wait_for_lesson(&mut session, "Install");
     open_shell(&mut session);
-    session.wait_longer("Stop it: systemctl stop etcd", STEP_TIMEOUT_FACTOR);
-    assert!(session.text().contains("! etcd stays off for now"), "{}", session.text());
+    session.wait_longer("systemctl stop etcd", STEP_TIMEOUT_FACTOR);
+    assert!(session.text().contains("✗ etcd stays off for now"), "{}", session.text());
     session.press("systemctl stop etcd\r");
-    session.wait_longer("✓ etcd stays off for now", STEP_TIMEOUT_FACTOR);
+    super::by_hand::wait_for_step(&mut session, "Configure");
 }

@@ -170,7 +170,7 @@ pub(crate) fn a_recorded_shell_is_replayed_without_the_key_that_it_showed(lab: &
     let mut session = start_guided(lab, state.path(), (80, 24));
     open_shell(&mut session);
     session.press(F2);
-    session.wait_for("F2 shell");
+    session.wait_for("Enter choose");
     session.press("o");
     session.wait_for("· recording");
     session.press(F2);

@@ -6,13 +6,11 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
-        run_with_f3, select, start_guided, start_step,
+        STEP_TIMEOUT_FACTOR, choose_in_menu, copy_certificates_with_f3, do_step, hand_over,
+        leave_shell, open_next_step, open_shell, run_step, select, start_guided, wait_for_step,
     },
     checklist::{ETCDCTL, follow_checklist},
-    guided::{
-        LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand, wait_for_lesson,
-    },
+    guided::{LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand},
 };
 use crate::{
     setup::baseline,
@@ -29,11 +27,12 @@ fn predict(session: &mut Session, question: &str, (key, answer): (&str, &str)) {
     session.wait_for(&format!("▸ {answer} "));
 }
 
-/// Like `run_step`, but awaits the cluster's answer, which is not observed after the student has left.
-fn run_predicted_step(session: &mut Session, answer: &str, next: &str) {
-    start_step(session);
-    session.wait_longer(&format!("As you predicted: {answer}"), STEP_TIMEOUT_FACTOR);
-    open_next_step(session, next);
+/// Answers the question in the shell's menu, lets quorate do the step, and awaits the verdict.
+fn run_predicted_step(session: &mut Session, answer: &str, verdict: &str, next: &str) {
+    choose_in_menu(session, &format!("Predict: {answer}"));
+    session.wait_until_gone("PREDICT");
+    run_step(session, next);
+    session.wait_longer(verdict, STEP_TIMEOUT_FACTOR);
 }
 
 fn build_machines(lab: &Lab, state: &TempDir) -> Session {
@@ -57,34 +56,23 @@ fn build_machines(lab: &Lab, state: &TempDir) -> Session {
     session
 }
 
-fn copy_certificates_with_f3(session: &mut Session) {
-    open_shell(session);
-    for done in 0..4 {
-        session.wait_longer(&format!("{done} of 4 done"), STEP_TIMEOUT_FACTOR);
-        run_with_f3(session);
-    }
-    session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
-    leave_shell(session);
-}
-
 pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = build_machines(lab, &state);
     predict(&mut session, "read the private key?", ("2", "no"));
+    open_shell(&mut session);
     copy_certificates_with_f3(&mut session);
     session.wait_longer("As you predicted: no. The key is -r", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    for (step, question, answer, verdict) in [
-        ("Install", "once it is installed?", ("1", "yes"), "it is no. systemd calls it inactive"),
-        ("Configure", "settings name?", ("3", "all"), "all. ETCD_INITIAL_CLUSTER names 3"),
-        ("Start", "how many ports", ("1", "one"), "it is two. etcd listens on 2379 and 2380"),
-        ("Verify", "return it at once?", ("1", "yes"), "As you predicted: yes."),
+    for (answer, verdict, next) in [
+        ("yes", "it is no. systemd calls it inactive", "Configure"),
+        ("all", "all. ETCD_INITIAL_CLUSTER names 3", "Start"),
+        ("one", "it is two. etcd listens on 2379 and 2380", "Verify"),
     ] {
-        open_next_step(&mut session, step);
-        predict(&mut session, question, answer);
-        start_step(&mut session);
-        session.wait_longer(verdict, STEP_TIMEOUT_FACTOR);
+        run_predicted_step(&mut session, answer, verdict, next);
     }
+    choose_in_menu(&mut session, "Predict: yes");
+    hand_over(&mut session, "do the rest");
+    session.wait_longer("As you predicted: yes.", STEP_TIMEOUT_FACTOR);
     session.wait_for("Enter drill");
     session.press("\r");
     predict(&mut session, "The leader stops.", ("1", "yes"));
@@ -122,19 +110,15 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
 fn begin_lab(lab: &Lab) -> Session {
     let mut session = start_guided(lab, lab.state(), (80, 24));
     predict(&mut session, "read the private key?", ("2", "no"));
-    session.wait_for("Your course requires this step by hand. quorate does");
+    session.wait_for("The lab requires this step by hand.");
     open_shell(&mut session);
-    session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("mkdir -p", STEP_TIMEOUT_FACTOR);
     session.press("mkdir /etc/etcd; install -m 0644 kubernetes-key.pem /etc/etcd/\r");
-    session.wait_longer("1 of 4 done", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✓ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
     follow_checklist(&mut session, "icc-etcd-1", &inspector(lab));
-    session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
-    leave_shell(&mut session);
-    run_predicted_step(&mut session, "no. The key is", "Install");
-    predict(&mut session, "once it is installed?", ("2", "no"));
-    run_predicted_step(&mut session, "no. systemd calls it", "Configure");
-    predict(&mut session, "settings name?", ("3", "all"));
-    run_predicted_step(&mut session, "all. ETCD_INITIAL_CLUSTER", "Start");
+    session.wait_longer("no. The key is", STEP_TIMEOUT_FACTOR);
+    run_predicted_step(&mut session, "no", "no. systemd calls it", "Configure");
+    run_predicted_step(&mut session, "all", "all. ETCD_INITIAL_CLUSTER", "Start");
     session
 }
 
@@ -144,9 +128,9 @@ pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) 
     let mut session = open(lab, &["up", &lab.file()]);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    wait_for_lesson(&mut session, "Start");
+    wait_for_step(&mut session, "Start");
     run_step(&mut session, "Verify");
-    open_shell(&mut session);
+    choose_in_menu(&mut session, "Predict: yes");
     follow_checklist(&mut session, "icc-etcd-1", &inspect);
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
@@ -232,7 +216,7 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     do_step(lab, &mut session);
     run_step(&mut session, "Start");
     run_step(&mut session, "Verify");
-    start_step(&mut session);
+    hand_over(&mut session, "do the rest");
     session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1", STEP_TIMEOUT_FACTOR);
     session.close();
     let file = lab.state().join("report.md").display().to_string();

@@ -5,7 +5,10 @@ use std::fs;
 use quorate::logic::training::course::Course;
 
 use super::{
-    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, select},
+    by_hand::{
+        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, hand_over,
+        press_enter_and_confirm, run_step, select, wait_for_step,
+    },
     exercises::{RIGHT, leave_shell, open_known, open_page, select_entry, shell_node},
     guided::{choose_guided, open},
 };
@@ -28,7 +31,7 @@ fn wait(session: &mut Session, text: &str) {
 
 fn take(session: &mut Session, choice: &str) {
     select(session, choice);
-    session.press("\r");
+    press_enter_and_confirm(session);
 }
 
 /// Opens the next step, and answers its question.
@@ -42,11 +45,8 @@ fn predict(session: &mut Session, step: &str) {
 fn quit(mut session: Session, keys: &str) -> String {
     session.press(keys);
     session.wait_until("the end", STEP_TIMEOUT_FACTOR, |screen| {
-        ["To continue  ", "Open a shell  ", "▸ Keep going"].iter().any(|text| screen.contains(text))
+        ["To continue  ", "Open a shell  "].iter().any(|text| screen.contains(text))
     });
-    if session.text().contains("▸ Keep going") {
-        session.press(&format!("{DOWN}\r"));
-    }
 
     let (_, farewell) = session.wait_for_exit();
     assert_eq!(session.frames().iter().find(|frame| frame.contains("NO QUORUM")), None);
@@ -65,34 +65,28 @@ fn set_up_with_breaks(
     take(&mut session, "Let quorate do it");
     predict(&mut session, "Install");
     take(&mut session, "Do it by hand");
-    wait(&mut session, " done on icc-etcd-");
-    lab.run_on(NODE, INSTALL);
-    wait(&mut session, "All done.");
-    super::by_hand::leave_shell(&mut session);
-    take(&mut session, "Let quorate do it");
-    predict(&mut session, "Configure");
-    take(&mut session, "Do it by hand");
-    wait(&mut session, " done on icc-etcd-");
+    wait(&mut session, "systemctl mask");
+    lab.run_on(NODE, &format!("{INSTALL}systemctl stop etcd\n"));
+    wait_for_step(&mut session, "Configure");
+    run_step(&mut session, "Configure");
+    choose_in_menu(&mut session, "Predict: one");
     quit(session, &format!("{F2}q"));
 
     lab.run_on(NODE, "systemctl restart etcd\n");
     let mut session = resume();
-    wait(&mut session, "\n╭ Configure ─");
-    wait(&mut session, " done on icc-etcd-");
+    wait(&mut session, "F3 type it");
     let farewell = quit(session, &format!("{F2}q"));
     assert!(farewell.contains("Setup of practice ended"), "{farewell}");
     assert!(farewell.contains("what you did by hand on icc-etcd-1"), "{farewell}");
 
     let mut session = resume();
-    wait(&mut session, " done on icc-etcd-");
-    session.press(F2);
-    wait(&mut session, "q ");
-    session.press(super::exercises::ESC);
-    take(&mut session, "Let quorate do it");
-    predict(&mut session, "Start");
-    take(&mut session, "Let quorate do it");
-    predict(&mut session, "Verify");
-    take(&mut session, "Let quorate do it");
+    lab.run_on(NODE, "systemctl stop etcd\n");
+    wait_for_step(&mut session, "Configure");
+    run_step(&mut session, "Start");
+    choose_in_menu(&mut session, "Predict: one");
+    run_step(&mut session, "Verify");
+    choose_in_menu(&mut session, "Predict: yes");
+    hand_over(&mut session, "do the rest");
     wait(&mut session, "Your cluster is up.");
     session
 }

@@ -2,7 +2,10 @@
 
 use std::{fs, os::unix::fs::symlink};
 
-use super::by_hand::run_with_f3;
+use super::{
+    by_hand::{F2, copy_certificates_with_f3, switch_to, wait_for_step},
+    checklist::{is_at_prompt, type_next_command},
+};
 use crate::support::{
     image::{self, Content},
     lab::Lab,
@@ -75,15 +78,18 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     reader.wait_for("▸ no ");
     reader.choose(RIGHT, "Do it by hand");
     reader.wait_for(":~#");
-    for done in 0..4 {
-        if done == 2 {
-            reader.draw("lab-by-hand.svg", "2 of 4 done");
-        }
-        reader.wait_for(&format!("{done} of 4 done"));
-        run_with_f3(&mut reader.session);
-    }
-    reader.answer("All done", "\r");
-    reader.choose(RIGHT, "Run all remaining steps");
+    copy_certificates_with_f3(&mut reader.session);
+    reader.wait_for("As you predicted");
+    switch_to(&mut reader.session, 2);
+    wait_for_step(&mut reader.session, "Certificates");
+    type_next_command(&mut reader.session);
+    type_next_command(&mut reader.session);
+    reader.session.wait_until("the prompt", 1, is_at_prompt);
+    reader.draw("lab-by-hand.svg", "✓ ca.pem copied");
+    reader.session.press(F2);
+    reader.draw("lab-menu.svg", "Back to the shell");
+    reader.choose(DOWN, "Let quorate do the rest");
+    reader.answer("Skip required work?", "y\r");
     reader.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
     stop_the_leader(&mut reader);

@@ -43,18 +43,21 @@ impl ByHand {
     /// The work that quorate can take over, with its labels.
     fn offers(&self, cx: &Context) -> Vec<(HandOver, String)> {
         let (Some(node), Some(step)) = (&self.node, self.step) else { return Vec::new() };
-        let open = hand_over::open_nodes(cx, step);
+
         let here = |step| HandOver::Until { nodes: vec![node.clone()], step };
 
         let mut offers = Vec::new();
-        if step < Step::Verify && open.contains(node) {
+        if step < Step::Verify && hand_over::open_nodes(cx, step).contains(node) {
             offers.push((here(step), format!("do {} on {node}", step.title())));
         }
-        if step < Step::Verify && open.iter().any(|other| other != node) {
-            offers.push((
-                HandOver::Until { nodes: open, step },
-                format!("do {} on all machines", step.title()),
-            ));
+        // The step that the user has just finished here may still be open on the other nodes.
+        let previous = Step::BOOTSTRAP.into_iter().rfind(|other| *other < step);
+        for step in previous.into_iter().chain([step]).filter(|step| step.has_tasks()) {
+            let nodes = hand_over::open_nodes(cx, step);
+            if nodes.iter().any(|other| other != node) {
+                let label = format!("do {} on all machines", step.title());
+                offers.push((HandOver::Until { nodes, step }, label));
+            }
         }
         if step < Step::Start {
             offers.push((here(Step::Start), format!("finish {node}")));

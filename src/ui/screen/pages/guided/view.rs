@@ -81,7 +81,7 @@ pub(super) fn label(cx: &Context, choice: &GuidedChoice) -> String {
 /// The sentence about the selected choice.
 pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
     let is_required = is_still_required(cx, step);
-    let skips_required = || !HandOver::Rest.skipped_steps(cx).is_empty();
+    let skips = |work: HandOver| !work.skipped_steps(cx).is_empty();
 
     match (choice, first_node_done(cx, step)) {
         (GuidedChoice::ByHand(_), _) if is_required => {
@@ -89,10 +89,10 @@ pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
         }
         (GuidedChoice::TryOn(node), _) => format!("Runs this step on {node} only, and waits."),
         (GuidedChoice::ByHand(node), _) => format!("Opens a shell on {node}, with a checklist."),
-        (GuidedChoice::RunRemaining, _) if skips_required() => {
+        (GuidedChoice::RunRemaining, _) if skips(HandOver::Rest) => {
             "This skips steps that the lab requires by hand.".to_owned()
         }
-        (GuidedChoice::Run(nodes), _) if is_required && nodes.len() == cx.run.nodes.len() => {
+        (GuidedChoice::Run(nodes), _) if skips(HandOver::Until { nodes: nodes.clone(), step }) => {
             "The lab requires this step by hand. This skips it.".to_owned()
         }
         (GuidedChoice::Run(_), Some((node, true))) => {
