@@ -63,7 +63,8 @@ members = [{ name = "n1", address = "127.0.9.1" }]
     ];
     for (options, own_number) in saved {
         let text = format!("{FILE}etcd = {{ {options} }}");
-        let (cluster, etcd) = file::read_all(&text, Path::new("/"), None).unwrap();
+        let (file::Read { cluster, .. }, etcd) =
+            file::read_all(&text, Path::new("/"), None).unwrap();
         let etcd = Arc::new(etcd);
         let name = &cluster.members[0].name;
         let survey = SurveyedNode::new(Facts::assumed(Release::Bookworm), &etcd);
