@@ -20,7 +20,7 @@ use crate::{
 };
 
 const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
-/// `QUORATE_ORDER_SEED` replaces them with one other seed.
+/// `QUORATE_SEED` replaces them with one other seed.
 const SEEDS: Range<u64> = 1..5;
 
 const BY_STUDENT: &str = "**by you";
@@ -91,7 +91,7 @@ pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab:
 }
 
 pub(crate) fn random_orders() -> Vec<Test> {
-    let chosen = env::var("QUORATE_ORDER_SEED").map(|seed| seed.parse::<u64>().expect("a number"));
+    let chosen = env::var("QUORATE_SEED").map(|seed| seed.parse::<u64>().expect("a number"));
     let test = |seed: u64| Test {
         name: format!("tui::any_order::a_random_order_gives_a_true_report::seed_{seed}"),
         fixture: bare(if seed.is_multiple_of(4) { 5 } else { 3 }),

@@ -89,7 +89,7 @@ pub(super) fn shown_step(screen: &str) -> Option<&str> {
     Some(checklist(screen)?.0)
 }
 
-fn checklist_rows(screen: &str) -> Vec<&str> {
+pub(super) fn checklist_rows(screen: &str) -> Vec<&str> {
     checklist(screen).map(|(_, rows)| rows).unwrap_or_default()
 }
 

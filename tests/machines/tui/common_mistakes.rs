@@ -14,10 +14,10 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        F2, F3, STEP_TIMEOUT_FACTOR, answer_if_asked, do_step, finish_run, open_next_step,
-        open_shell, run_step, select, start_guided,
+        F3, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, do_step, finish_run, hand_over,
+        open_shell, run_step, select, start_guided, wait_for_step,
     },
-    checklist::{is_at_prompt, shown_command},
+    checklist::{checklist_rows, is_at_prompt, shown_command},
 };
 use crate::{
     shared::session::Session,
@@ -110,7 +110,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     let mut session = start_guided(lab, state.path(), (80, 24));
     run_step(&mut session, "Install");
     open_shell(&mut session);
-    session.wait_longer("Type:  ", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("systemctl mask", STEP_TIMEOUT_FACTOR);
     let (hold, release) = ("systemctl mask etcd", "systemctl unmask etcd");
     session.press(&format!("apt-get update; {hold}\r"));
     session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
@@ -123,9 +123,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     };
     assert_diagnosed(lab, &mut session, &no_package);
     do_step(lab, &mut session);
-    run_step(&mut session, "Configure");
 
-    open_shell(&mut session);
     session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
     let template = Mistake {
         command: &lab_commands(Step::Configure),
@@ -140,16 +138,14 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
     session.wait_until_gone("facter is not installed");
     do_step(lab, &mut session);
-    run_step(&mut session, "Start");
 
-    open_shell(&mut session);
-    session.wait_longer("· has a leader", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("· etcd runs", STEP_TIMEOUT_FACTOR);
     let alone = Mistake {
         // Use one line, because sudo would pass type-ahead to its command.
         command: &lab_commands(Step::Start).replace('\r', "; "),
         exits: false,
-        undo: &[("systemctl stop etcd", "· running")],
-        explanation: "Not stuck: waiting for the others",
+        undo: &[("systemctl stop etcd", "· etcd runs")],
+        explanation: "waits for a quorum",
     };
     assert_diagnosed(lab, &mut session, &alone);
     // Ctrl-C leaves the start to systemd.
@@ -158,19 +154,13 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
         command: &lab_commands(Step::Verify),
         exits: true,
         undo: &[
-            ("systemctl disable etcd", "· starts at boot"),
-            ("systemctl enable etcd", "✓ starts at boot"),
+            ("systemctl disable etcd", "· etcd starts at boot"),
+            ("systemctl enable etcd", "✓ etcd starts at boot"),
         ],
         explanation: "does not know --ca-file",
     };
     assert_diagnosed(lab, &mut session, &verification);
-    session.press(F2);
-    session.wait_longer("Enter start the other four", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    open_next_step(&mut session, "Verify");
-    super::by_hand::start_step(&mut session);
+    hand_over(&mut session, "do the rest");
     finish_run(session);
 }
 
@@ -210,27 +200,20 @@ pub(crate) fn a_user_with_sudo_types_each_correction_as_it_is_shown(lab: &Lab) {
     enter(&mut session, "sudo apt-get install etcd", "apt has no package etcd");
     correct(&mut session, "apt has no package etcd");
     correct(&mut session, "package lists are out of date");
-    session.wait_longer("Type:  sudo systemctl unmask", STEP_TIMEOUT_FACTOR);
-    enter(&mut session, &format!("{CTRL_Y}c"), "All done.");
-    session.press(&format!("{CTRL_Y}\r"));
-    run_step(&mut session, "Configure");
+    session.wait_longer("sudo systemctl unmask", STEP_TIMEOUT_FACTOR);
+    enter(&mut session, &format!("{CTRL_Y}c"), "etcd can read its key");
 
-    open_own_shell(&mut session);
-    enter(&mut session, "INTERNAL_IP=$(facter networking.ip)", "Type:  INTERNAL_IP=");
+    enter(&mut session, "INTERNAL_IP=$(facter networking.ip)", "facter is not installed");
     correct(&mut session, "facter is not installed");
     enter(&mut session, "echo at $INTERNAL_IP", &format!("at {}", lab.address("icc-etcd-1")));
-    session.press(&format!("{CTRL_Y}\r"));
     run_step(&mut session, "Start");
 
-    open_own_shell(&mut session);
     let start = lab_commands(Step::Start).replace('\r', "; ");
-    enter(&mut session, &start, "waits until two members are up");
-    session.press(&format!("{CTRL_Y}\r"));
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    open_next_step(&mut session, "Verify");
+    enter(&mut session, &start, "waits for a quorum");
+    hand_over(&mut session, "do Start on all machines");
+    wait_for_step(&mut session, "Verify");
 
-    open_own_shell(&mut session);
+    session.wait_longer("etcdctl put", STEP_TIMEOUT_FACTOR);
     list_members(lab, &mut session);
     enter(&mut session, "", "Your cluster is up.");
     session.press("q");
@@ -254,16 +237,23 @@ fn open_own_shell(session: &mut Session) {
 fn enter(session: &mut Session, line: &str, answer: &str) {
     session.wait_until("a prompt", STEP_TIMEOUT_FACTOR, is_at_prompt);
     session.press(&format!("{line}\r"));
-    session.wait_longer(answer, STEP_TIMEOUT_FACTOR);
+    session.wait_until(answer, STEP_TIMEOUT_FACTOR, |screen| is_shown(screen, answer));
 }
 
 /// Types the command that is shown with `complaint`, which has to go away.
 #[track_caller]
 fn correct(session: &mut Session, complaint: &str) {
-    session.wait_for(complaint);
+    session.wait_until(complaint, STEP_TIMEOUT_FACTOR, |screen| is_shown(screen, complaint));
     let lines = shown_command(&session.text()).expect("a correction");
     session.press(&(lines.join("\r") + "\r"));
-    session.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| !screen.contains(complaint));
+    session.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| !is_shown(screen, complaint));
+}
+
+/// A checklist beside the shell wraps its sentences.
+fn is_shown(screen: &str, text: &str) -> bool {
+    let words: Vec<_> =
+        checklist_rows(screen).into_iter().flat_map(str::split_whitespace).collect();
+    screen.contains(text) || words.join(" ").contains(text)
 }
 
 fn assert_f3_waits_for_the_prompt(session: &mut Session) {
@@ -286,13 +276,15 @@ fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
     enter(session, "cp ca.pem /etc/etcd", "That command needs root");
     enter(session, "sudo cp -v ca.pem /etc/etcd", "-> '/etc/etcd'");
     session.wait_until_gone("needs root");
-    session.press(&format!("{CTRL_Y}hh"));
-    session.wait_longer("Correct the cause here", STEP_TIMEOUT_FACTOR);
+    hand_over(session, "do Certificates on icc-etcd-1");
+    session.wait_until("the failure", STEP_TIMEOUT_FACTOR, |screen| {
+        is_shown(screen, "failed on icc-etcd-1")
+    });
     let screen = session.text();
-    assert!(screen.contains("failed on icc-etcd-1") && !screen.contains("is doing it"), "{screen}");
+    assert!(!screen.contains("is doing it"), "{screen}");
 
     lab.run_on("icc-etcd-1", "rm /etc/etcd\n");
-    session.press("\r");
+    choose_in_menu(session, "Continue");
     session.wait_for("▸ Try again");
     session.press("\r");
     session.wait_longer("Let quorate do it", STEP_TIMEOUT_FACTOR);

@@ -1,8 +1,11 @@
 //! A student who only takes the selected choice, and who quits whenever that could hurt.
 
 use super::{
-    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, wait_for_prompt},
-    checklist::{follow_checklist, is_at_prompt},
+    by_hand::{
+        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, hand_over, wait_for_prompt,
+        wait_for_step,
+    },
+    checklist::{follow_checklist, is_at_prompt, shown_command},
     guided::{inspector, open},
 };
 use crate::{shared::session::Session, support::lab::Lab};
@@ -12,7 +15,7 @@ const PROMPT: &str = "root@icc-etcd-1:~#";
 
 /// For each step: a mistake, what the checklist says about it, and its correction.
 const MISTAKES: [(&str, &str, &str, &str); 5] = [
-    ("Certificates", "mkdir /etc/etcd; echo typo >/etc/etcd/ca.pem", "1 of 4 done", ""),
+    ("Certificates", "mkdir /etc/etcd; echo typo >/etc/etcd/ca.pem", "✗ ca.pem copied", ""),
     (
         "Install",
         "systemctl mask --runtime etcd; apt-get update -q; apt-get install -yq etcd-server etcd-client",
@@ -52,26 +55,21 @@ fn press_enter_until(session: &mut Session, goal: &str) {
     }
 }
 
-/// Ends when the checklist has its results, and quorate has supplied its files.
-fn open_checklist(session: &mut Session, title: &str) {
-    press_enter_until(session, title);
-    let is_ready =
-        if title.contains("Configure") { "etcd.default has __IP__" } else { " done on icc-etcd-" };
-    for text in [is_ready, PROMPT] {
-        session.wait_longer(text, STEP_TIMEOUT_FACTOR);
+/// Ends when the checklist has its results, and quorate has supplied its files. Answers the
+/// step's question.
+fn wait_for_checklist(session: &mut Session, title: &str) {
+    session.wait_until(title, STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains(title) && shown_command(screen).is_some() && is_at_prompt(screen)
+    });
+    if session.text().contains("PREDICT") {
+        choose_in_menu(session, "Predict: ");
+        session.wait_until_gone("PREDICT");
     }
 }
 
 /// Quits, and runs the command that the farewell names.
 fn quit_and_return(lab: &Lab, mut session: Session, keys: &str) -> Session {
     session.press(keys);
-    // While quorate supplies one of its own files, it asks first.
-    session.wait_until("the end", STEP_TIMEOUT_FACTOR, |screen| {
-        screen.contains("To continue  ") || screen.contains("▸ Keep going")
-    });
-    if session.text().contains("▸ Keep going") {
-        session.press(&format!("{DOWN}\r"));
-    }
     let (_, farewell) = session.wait_for_exit();
     assert!(farewell.contains("To continue   quorate practice --dir"), "{farewell}");
     open(lab, &["practice", "--dir", &lab.dir().display().to_string()])
@@ -80,9 +78,10 @@ fn quit_and_return(lab: &Lab, mut session: Session, keys: &str) -> Session {
 pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_nothing(lab: &Lab) {
     let quit = format!("{F2}q");
     let mut session = open(lab, &["practice", "--dir", &lab.dir().display().to_string()]);
+    press_enter_until(&mut session, PROMPT);
     for (step, mistake, complaint, correction) in MISTAKES {
-        let title = format!("\n╭ {step} ─");
-        open_checklist(&mut session, &title);
+        let title = format!("╭ {step} ─");
+        wait_for_checklist(&mut session, &title);
         assert!(
             !session.text().contains("│ ! "),
             "a warning before any attempt:\n{}",
@@ -90,7 +89,7 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
         );
 
         session = quit_and_return(lab, session, &quit);
-        open_checklist(&mut session, &title);
+        wait_for_checklist(&mut session, &title);
         session.press(&format!("{mistake}; echo typ''ed\r"));
         session.wait_longer("typed", STEP_TIMEOUT_FACTOR);
         session.wait_longer(complaint, STEP_TIMEOUT_FACTOR);
@@ -108,12 +107,10 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
         if step == "Start" {
             // The member waits for the others, and keeps waiting while the student is away.
             session = quit_and_return(lab, session, &quit);
-            open_checklist(&mut session, &title);
-            session.press(F2);
-            session.wait_longer("Enter start the other two", STEP_TIMEOUT_FACTOR);
-            session.press(&format!("\r{F2}"));
+            session.wait_longer("waits for a quorum", STEP_TIMEOUT_FACTOR);
+            hand_over(&mut session, "do Start on all machines");
+            wait_for_step(&mut session, "Verify");
         }
-        session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
         session = quit_and_return(lab, session, &quit);
     }
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);

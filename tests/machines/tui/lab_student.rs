@@ -5,9 +5,9 @@ use std::{fs, path::Path};
 use quorate::event::Step;
 
 use super::{
-    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, answer_if_asked, select},
+    by_hand::{STEP_TIMEOUT_FACTOR, answer_if_asked, hand_over, select, switch_to},
     checklist::{rows, shown_command},
-    common_mistakes::{CTRL_Y, lab_commands},
+    common_mistakes::lab_commands,
 };
 use crate::{
     shared::session::Session,
@@ -81,26 +81,12 @@ impl Student {
 
     /// Nodes count from 0.
     pub(super) fn switch_to(&mut self, node: usize) {
-        let number = node + 1;
-        self.session.press(&format!("{CTRL_Y}{number}"));
-        self.session.wait_for(&format!("@icc-etcd-{number} ─"));
+        switch_to(&mut self.session, node + 1);
     }
 
     /// Takes the menu's entry "Let quorate `work`".
     pub(super) fn hand_over(&mut self, work: &str) {
-        let entry = format!("Let quorate {work}");
-        self.session.press(F2);
-        self.session.wait_longer(&entry, STEP_TIMEOUT_FACTOR);
-        self.session.choose(DOWN, &format!("▸ {entry}"));
-        self.session.wait_until("the entry's hint", 1, |screen| {
-            screen.contains("This skips work") || screen.contains("stay yours")
-        });
-
-        let skips_work = self.session.text().contains("This skips work");
-        self.session.press(ENTER);
-        if skips_work {
-            press_each(&mut self.session, &[("Skip required work?", "y\r")]);
-        }
+        hand_over(&mut self.session, work);
     }
 
     /// Runs a command on a cleared screen, and gives sudo the password.

@@ -4,14 +4,19 @@
 use std::fs;
 
 use super::{
-    by_hand::{F2, STEP_TIMEOUT_FACTOR, answer_if_asked, run_step, select, start_guided},
-    checklist::{ETCDCTL, shown_command},
+    by_hand::{
+        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, run_step, select, start_guided, switch_to,
+    },
+    checklist::{ETCDCTL, is_at_prompt, shown_command},
     guided::{LOSE_DATA, backup_path, choose_guided, open, take, verify, wait_for_step},
 };
 use crate::{shared::session::Session, support::lab::Lab};
 
 const NODES: [&str; 3] = ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
 const DONE: &str = "All done. Press Enter";
+const AT_INSTALL: &str = "╭ Install ─";
+const AT_CONFIGURE: &str = "╭ Configure ─";
+const AT_START: &str = "╭ Start ─";
 const NEEDS_ID: &str = "needs the member's ID, not its name";
 
 /// A line to type, and what the checklist then shows. `@1` stands for the first node's address.
@@ -27,11 +32,11 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                     "mkdir /etc/etcd; cp *.pem /etc/etcd; chmod 644 /etc/etcd/*",
                     "can be read by anyone",
                 ),
-                ("chmod go= /etc/etcd/*key.pem", DONE),
+                ("chmod go= /etc/etcd/*key.pem", AT_INSTALL),
             ],
             &[(
                 "install -D -m 444 -t /etc/etcd ca.pem kubernetes.pem; install -m 400 *key.pem /etc/etcd",
-                DONE,
+                AT_INSTALL,
             )],
         ],
     ),
@@ -40,15 +45,15 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
         [
             &[
                 ("apt-get update -q; apt-get install etcd", "has no package etcd"),
-                ("apt-get install -yq etcd-server etcd-client", DONE),
-                ("systemctl disable --now etcd", DONE),
+                ("apt-get install -yq etcd-server etcd-client", "has started its own etcd"),
+                ("systemctl disable --now etcd", AT_CONFIGURE),
             ],
             &[
                 (
                     "systemctl mask --runtime etcd; apt update; apt install -y etcd-client etcd-server",
-                    "Type:  systemctl unmask --runtime etcd",
+                    "  systemctl unmask --runtime etcd",
                 ),
-                ("systemctl unmask --runtime etcd", DONE),
+                ("systemctl unmask --runtime etcd", AT_CONFIGURE),
             ],
         ],
     ),
@@ -59,11 +64,11 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                 ("chgrp -R etcd /etc/etcd; chmod 640 /etc/etcd/*", "etcd.default has __IP__"),
                 (
                     "sed -i 's/__NAME__/icc-etcd-1/; s/__IP__/10.9.8.7/; s/__STATE__/new/' etcd.default",
-                    "Type:  nano /root/etcd.default",
+                    "  nano /root/etcd.default",
                 ),
-                ("cp etcd.default /etc/default/etcd", "Type:  nano /etc/default/etcd"),
+                ("cp etcd.default /etc/default/etcd", "  nano /etc/default/etcd"),
                 ("", "should be  https://@1:2380"),
-                ("sed -i s/10.9.8.7/@1/ /etc/default/etcd", DONE),
+                ("sed -i s/10.9.8.7/@1/ /etc/default/etcd", AT_START),
             ],
             &[
                 ("chown etcd: /etc/etcd/*key.pem", "etcd.default has __IP__"),
@@ -73,7 +78,7 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                 ),
                 (
                     r#"(echo '# mine'; tac etcd.default) | tr -d '"' | sed -E 's/__NAME__/icc-etcd-2/; s/__IP__/@2/; s/__STATE__/new/; s/=true/=1/; s/localhost/127.0.0.1/; s,lib/etcd,&/,; s/=([^,]*),(.*)/=\2,\1/; s/^(\w+)=/  \1 = /' >/etc/default/etcd"#,
-                    DONE,
+                    AT_START,
                 ),
             ],
         ],
@@ -107,11 +112,7 @@ fn attempt(session: &mut Session, addresses: &[String], attempts: &[Attempt<'_>]
 
 fn wait_for_prompt(session: &mut Session) {
     session.wait_until("a prompt below a checklist", STEP_TIMEOUT_FACTOR, |screen| {
-        let rows = screen.lines().filter_map(|line| line.strip_prefix("│ "));
-        let last =
-            rows.map(|row| row.trim_end_matches([' ', '█', '│'])).rfind(|row| !row.is_empty());
-        last.is_some_and(|row| row.ends_with(":~#"))
-            && (screen.contains(" done on icc-etcd-") || screen.contains(DONE))
+        is_at_prompt(screen) && !screen.contains("not checked yet") && !screen.contains("Checking ")
     });
 }
 
@@ -162,9 +163,11 @@ fn assert_accepted(lab: &Lab) {
 pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     let addresses = addresses(lab);
     let mut session = start_guided(lab, lab.state(), (80, 24));
+    open_checklist(&mut session, "Do it by hand");
     for (next, ways) in SETUP {
-        for attempts in ways {
-            by_hand(&mut session, &addresses, "Do it by hand", attempts);
+        for (number, attempts) in (1..).zip(ways) {
+            switch_to(&mut session, number);
+            attempt(&mut session, &addresses, attempts);
         }
         run_step(&mut session, next);
     }
@@ -172,7 +175,6 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     lab.run_on(NODES[1], "grep -q ^alias /etc/profile.d/etcdctl.sh.2*\n");
 
     // Quitting needs no dialog, and the next visit continues with the user's ticks.
-    open_checklist(&mut session, "Do it by hand");
     assert!(!session.text().contains("is waiting"), "{}", session.text());
     assert_mistakes(lab, &["read by anyone", "no package etcd", "its own etcd", "10.9.8.7"]);
     session.press(&format!("{F2}q"));
@@ -183,21 +185,18 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     assert!(plan.contains("✓ Configure") && plan.contains("▸ Start"), "{plan}");
     session.press("\r");
     wait_for_prompt(&mut session);
-    session.press(&format!("{F2}\r"));
-    session.wait_longer("Do it by hand", STEP_TIMEOUT_FACTOR);
-    let screen = session.text();
-    assert!(screen.contains("▸ Start") && screen.matches("✓ by you").count() == 6, "{screen}");
+    session.wait_until("the earlier ticks", STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains(AT_START) && screen.matches("✓✓✓·").count() == 3
+    });
 
-    open_checklist(&mut session, "Do it by hand");
     let wrong = ("systemctl enable --runtime etcd", "lasts only until the next boot");
     attempt(&mut session, &addresses, &[wrong]);
     let start = "systemctl daemon-reload; systemctl enable --now --no-block etcd";
-    attempt(&mut session, &addresses, &[(start, "Not stuck")]);
+    attempt(&mut session, &addresses, &[(start, "waits for a quorum")]);
     lab.run_on(NODES[1], "systemctl daemon-reload; systemctl start etcd; systemctl enable etcd\n");
     let process = || lab.run_on(NODES[1], "systemctl show etcd -p MainPID\n");
     let started = process();
-    attempt(&mut session, &addresses, &[("", DONE)]);
-    leave(&mut session);
+    attempt(&mut session, &addresses, &[("", "1 ✓✓✓✓"), ("", "2 ✓✓✓✓")]);
     run_step(&mut session, "Verify");
     assert_eq!(process(), started);
 
@@ -209,10 +208,13 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         ("etcdctl del quorate/proof", "✗ the cluster answers you"),
         ("date | etcdctl put quorate/proof", DONE),
     ];
-    by_hand(&mut session, &addresses, "Do it by hand", &attempts);
+    attempt(&mut session, &addresses, &attempts);
+    leave(&mut session);
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     session.wait_for_exit();
+    let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
+    assert_eq!(report.matches("**by you").count(), 9, "two nodes, and Verify: {report}");
     assert_accepted(lab);
 }
 

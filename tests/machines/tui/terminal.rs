@@ -65,7 +65,7 @@ pub(crate) fn every_key_reaches_the_node_as_it_does_through_ssh(lab: &Lab) {
 
 /// Pastes the handout's settings for these machines, with their Puppet tags, and installs them.
 fn install_settings(lab: &Lab, session: &mut Session) {
-    let block = super::handout::settings_command(lab);
+    let block = super::lab_student::settings_command(lab);
     session.wait_until("the prompt", STEP_TIMEOUT_FACTOR, is_at_prompt);
     session.press(&format!("\x1b[200~{block}\x1b[201~"));
     session.wait_for("> EOF");
