@@ -251,7 +251,7 @@ should be: ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.
 fn a_wrong_list_of_five_members_is_shown_whole_at_80_columns() {
     let members = (1..=5).map(|n| format!("icc-etcd-{n}=https://198.18.130.3{n}:2380"));
     let right = members.collect::<Vec<_>>().join(",");
-    let wrong = right.replace("34:", "34");
+    let wrong = right.replace("198.18.130.", "198.18.131.");
     let output = format!(
         "is: ETCD_INITIAL_CLUSTER={wrong}\nshould be: ETCD_INITIAL_CLUSTER={right}\n[mistake]"
     );

@@ -101,7 +101,9 @@ fn check(model: &mut Model, number: usize, step: Step, passed: usize) {
     let node = || member(number);
 
     receive(model, RunEvent::Watching { node: node(), step, look: None });
-    receive(model, RunEvent::StepStarted { node: node(), step });
+    if model.run.nodes[number - 1].step != Some(step) {
+        receive(model, RunEvent::StepStarted { node: node(), step });
+    }
     let planned = RunEvent::Planned { node: node(), step, tasks: ids.clone().map(plan).collect() };
     let commands =
         commands.iter().map(|&(name, line)| (name.to_owned(), line.to_owned())).collect();
@@ -368,7 +370,10 @@ fn exit_returns_to_the_cluster_page_at_once_and_a_lost_shell_says_why() {
     for (failure, page) in [(None, PageId::Cluster), (Some("timeout".to_owned()), PageId::ByHand)] {
         let mut model = model_at(HEALTHY, u64::MAX);
         model.capabilities.shell = true;
-        press(&mut model, KeyCode::Char('s'));
+
+        press(&mut model, KeyCode::Up);
+        select_entry(&mut model, "Shell");
+        press(&mut model, KeyCode::Enter);
         let number = model.node + 1;
         print(&mut model, number, "# ");
         assert!(model.shell_has_focus());

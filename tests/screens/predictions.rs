@@ -176,7 +176,7 @@ fn the_next_step_waits_for_its_question_while_the_last_answer_is_observed() {
     lab.show(Step::Install);
     lab.assert_shows("Predict first");
     lab.answer_script(Ok("no\nThe key is private\n"));
-    lab.assert_shows("once it is installed?");
+    lab.assert_shows("and then install it?");
 }
 
 #[test]

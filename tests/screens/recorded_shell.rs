@@ -99,7 +99,8 @@ fn a_bookmark_can_be_set_on_every_page_of_a_run_but_not_while_typing_in_its_shel
         let is_mark = |effect: &Effect| matches!(effect, Effect::Send(RunCommand::Bookmark(name)) if name == "m");
         assert!(effects.iter().any(is_mark), "{page:?}");
     }
-    model.pages.by_hand.in_shell = true;
+    model.page = Guided;
+    super::letter(&mut model, 's');
     let effects = update(&mut model, Msg::Key(KeyCode::Char('m').into()));
     assert!(matches!(effects.as_slice(), [Effect::ShellInput(..)]));
 }

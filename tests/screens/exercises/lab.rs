@@ -224,7 +224,9 @@ impl Lab {
         self.select(exercise);
         self.passed = 0;
         self.press(&[Enter]);
-        self.print(b"# ");
+        if self.model.page == PageId::ByHand {
+            self.print(b"# ");
+        }
     }
 
     pub(super) fn pass(&mut self, steps: usize) {

@@ -282,7 +282,8 @@ impl ByHand {
     /// Whether the step has ended with all its tasks done, by hand or by quorate. In a setup by
     /// hand, only the last step counts.
     pub fn done(&self, cx: &Context) -> bool {
-        if self.follows_setup {
+        // In older logs, the page stays at a step that is done.
+        if self.follows_setup && (!self.is_replay || cx.run.is_followed) {
             return self.step == Some(Step::Verify) && cx.run.is_verified_by_hand();
         }
 
@@ -485,6 +486,7 @@ impl ByHand {
 
         let label = match self.next_hint(cx) {
             Some(hint) if self.hides_command(cx) => help::label(hint),
+            _ if self.shell.terminal.is_full_screen() => "",
             _ if self.follows_setup && cx.columns() < MIN_WIDTH_FOR_SIDEBAR => "type it",
             _ => "type it for me",
         };
@@ -570,8 +572,12 @@ impl ByHand {
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let type_command = self.type_command_hint(cx);
-        let resize =
-            KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
+        let resize = match (self.shell.terminal.is_full_screen(), self.is_enlarged) {
+            (true, _) => "",
+            (false, true) => "shrink",
+            (false, false) => "enlarge",
+        };
+        let resize = KeyHint::new(&[Command::Enlarge], resize);
         if self.in_shell {
             let mut key_hints =
                 Vec::from_iter(self.follows_setup.then(|| menu::machine_hint(cx, "Ctrl-Y ")));

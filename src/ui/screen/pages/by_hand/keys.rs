@@ -4,7 +4,7 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
 /// The bytes for a key; empty for keys that send nothing.
-pub fn encode_key(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
+pub(super) fn encode_key(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
     if key.kind == KeyEventKind::Release {
         return Vec::new();
     }
@@ -82,7 +82,7 @@ fn encode_function_key(n: u8) -> Vec<u8> {
 }
 
 /// Pasted text as sent to the shell: without escapes, and bracketed if the shell asks for it.
-pub fn encode_paste(text: &str, bracketed: bool) -> Vec<u8> {
+pub(super) fn encode_paste(text: &str, bracketed: bool) -> Vec<u8> {
     // An escape sequence could end the bracketed paste, and the shell would run what follows.
     let text = text.replace('\x1b', "").replace("\r\n", "\r").replace('\n', "\r");
     if bracketed { format!("\x1b[200~{text}\x1b[201~").into_bytes() } else { text.into_bytes() }

@@ -133,7 +133,11 @@ impl Form for ByHand {
                 menu = menu.entry(MenuEntry::HandOver(work), format!("Let quorate {label}"), "");
             }
         }
-        menu.entry(MenuEntry::Quit, "Quit", "").picker(cx.run.nodes.len(), cx.node)
+        menu = menu.entry(MenuEntry::Quit, "Quit", "");
+
+        // Left and Right reach the nodes that have no digit.
+        let total = cx.run.nodes.len();
+        if member_keys(total).len() < total { menu.picker(total, cx.node) } else { menu }
     }
 
     fn activate(&mut self, cx: &mut Context, entry: &MenuEntry) -> Vec<Effect> {

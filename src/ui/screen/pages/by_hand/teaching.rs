@@ -34,12 +34,19 @@ impl ByHand {
     fn unread_lesson(&self, cx: &Context) -> Option<Step> {
         let step = self.step.filter(|step| !self.read.lessons.contains(step))?;
         let is_known = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
-        (!is_known && !predictions::awaits_answer(cx, step)).then_some(step)
+        (!is_known && !self.is_replay && !predictions::awaits_answer(cx, step)).then_some(step)
     }
 
     fn unread_result<'a>(&self, cx: &'a Context) -> Option<&'a Prediction> {
         let last = cx.run.predictions.all().iter().rfind(|asked| asked.observed.is_some())?;
-        (!self.read.results.contains(&last.question.step)).then_some(last)
+        let step = last.question.step;
+        // A log has no keys, so a replay shows the result until a second node has done the step.
+        let is_unread = if self.is_replay {
+            cx.run.is_followed && cx.run.nodes.iter().filter(|node| node.is_past(step)).count() == 1
+        } else {
+            !self.read.results.contains(&step)
+        };
+        is_unread.then_some(last)
     }
 
     pub(super) fn mark_as_read(&mut self, cx: &Context) {
@@ -58,7 +65,7 @@ pub(super) fn paragraphs(
     width: usize,
 ) -> Vec<Vec<Line<'static>>> {
     let mut paragraphs = Vec::new();
-    if !page.follows_setup || page.is_replay {
+    if !page.follows_setup {
         return paragraphs;
     }
 
