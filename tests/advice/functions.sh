@@ -63,6 +63,13 @@ remove_member() {
   mv edited.toml "$FOLDER/cluster.toml"
 }
 
+# Makes the certificate cover only the members, and not the spare machines.
+certify_only_members() {
+  rm icc-etcd/kubernetes*.pem
+  quorate certs issue icc-etcd/ --into icc-etcd
+  quorate up icc-etcd/
+}
+
 # set_client_address NUMBER ADDRESS
 set_client_address() { edit "/^name = \"icc-etcd-$1\"/a client_address = \"$2\""; }
 

@@ -15,7 +15,7 @@ use crate::{
         connector::status_reader,
         keys, lock_file,
     },
-    cluster::{Member, MemberName},
+    cluster::{Member, MemberName, extra_name::ExtraName},
     event::{observation::KnownMember, words::list},
     logic::{
         connect::{client_network, members_ca::MembersCa},
@@ -155,12 +155,38 @@ impl Evidence<'_> {
 
         let added =
             in_file.iter().filter(|member| !listed.iter().any(|entry| is_same(member, entry)));
-        let added =
-            added.map(|member| found(Key::NOT_A_MEMBER, Some(&member.name), values!()).look());
         let removed = listed.iter().filter(|entry| {
             !entry.name.is_empty() && !in_file.iter().any(|member| is_same(member, entry))
         });
+
+        let is_down = |entry: &KnownMember| {
+            self.status
+                .members
+                .iter()
+                .any(|member| member.name == entry.name && member.response.is_err())
+        };
+        if let (Ok(new), Ok(old)) = (added.clone().exactly_one(), removed.clone().exactly_one())
+            && is_down(old)
+        {
+            return vec![found(
+                Key::REPLACEMENT_PENDING,
+                Some(&new.name),
+                values!(member = old.name),
+            )];
+        }
+
+        let added = added.map(|member| self.not_a_member(member));
         added.chain(removed.map(|entry| unlisted_member(entry, listed))).collect()
+    }
+
+    fn not_a_member(&self, member: &Member) -> Diagnosis {
+        let address = [ExtraName::Ip(member.address.ip())];
+        let files = self.vault.node_files().get(&member.name);
+        let is_certified = files.is_none_or(|files| {
+            extra_names::missing_in(files.cert.as_bytes(), &address).is_empty()
+        });
+        let key = if is_certified { Key::NOT_A_MEMBER } else { Key::NOT_A_MEMBER_UNCERTIFIED };
+        found(key, Some(&member.name), values!()).look()
     }
 
     /// What keeps the connected applications out, as the nodes see it.

@@ -137,6 +137,9 @@ impl Overview {
             Reason::QuorumDataLost => {
                 found.iter().any(|f| f.is(Key::DELETED_DATA_QUORUM) && f.severity == Severity::Stop)
             }
+            Reason::WaitsFor { node: None, .. } => {
+                found.iter().any(|f| f.is(Key::REPLACEMENT_PENDING))
+            }
             Reason::DataUnknown(Some(_)) => self.assessment.existing.is_none(),
             // A check reports the alarm, or why the member is down. These refusals would repeat that,
             // or advise a check.
@@ -296,9 +299,8 @@ fn remove_symptoms(found: &mut Vec<Diagnosis>, plan: &Plan) {
         let is_covered = f.id() == FindingId::NotAMember || f.id() == FindingId::CertificateNames;
         !(successors.contains(&f.node) && is_covered)
     });
-    for pending in
-        found.iter_mut().filter(|f| needs_certificate && f.id() == FindingId::ReplacementPending)
-    {
+    let stops = needs_certificate || plan.refusal().is_some();
+    for pending in found.iter_mut().filter(|f| stops && f.id() == FindingId::ReplacementPending) {
         pending.severity = Severity::Stop;
     }
 

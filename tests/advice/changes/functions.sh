@@ -41,3 +41,10 @@ kill_restore_after_write() {
   write='on 1 etcdctl --dial-timeout 30s --command-timeout 30s put later yes'
   when_held 2 "$write || $write; kill -KILL \$run" restore snapshot.db icc-etcd/ || test $? = 137
 }
+
+# upgrade_package NUMBER: installs etcd's package from Debian 13, as an upgrade of the distribution does.
+upgrade_package() {
+  [ -e trixie.tar ] || mmdebstrap --quiet --variant=extract --include=etcd-server,etcd-client --skip=essential/unlink \
+    --extract-hook="cd \"\$1\"/var/cache/apt/archives && tar -cf '$PWD/trixie.tar' etcd-*.deb" trixie /dev/null
+  on "$1" 'tar -x && dpkg --force-confold -i etcd-*.deb' <trixie.tar
+}

@@ -39,10 +39,3 @@ etcdctl() {
     *) timeout 60 etcdctl "$@" ;;
   esac
 }
-
-# Gets etcd's package from Debian 13, as an upgrade of the distribution does.
-upgrade_package() {
-  find /etc/apt/sources.list* -type f -exec sed -i s/bookworm/trixie/g {} +
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -qqy --no-install-recommends -o Dpkg::Options::=--force-confold etcd-server etcd-client
-}

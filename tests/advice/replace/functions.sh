@@ -2,13 +2,6 @@
 . "$ROOT/tests/advice/machines/functions.sh"
 export FOLDER=icc-etcd
 
-# Makes the certificate cover only the members, and not the spare machines.
-certify_only_members() {
-  rm icc-etcd/kubernetes*.pem
-  quorate certs issue icc-etcd/ --into icc-etcd
-  quorate up icc-etcd/
-}
-
 # has_voters NUMBER…: by etcdctl, these machines are the cluster, and each serves the key `kept`.
 has_voters() {
   on "$1" etcdctl member list | tee members

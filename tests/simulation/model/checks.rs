@@ -111,6 +111,11 @@ pub(crate) fn check_remove(world: &mut World, id: u32, operator: &Operator) {
     if !moved
         && healthy.contains(&id)
         && !operator.request.consents.remove.contains(&member_id(id).to_string())
+        && operator
+            .request
+            .operation
+            .replaced()
+            .is_none_or(|name| name.as_str() != super::names::member_name(id))
     {
         world.fail("15: a live member is removed, and nobody agreed");
     }
