@@ -115,3 +115,33 @@ application_writes() {
       --cert "$1/etcdctl-etcd-client.crt" --key "$1/etcdctl-etcd-client.key" put /app/key "$n"
   done
 }
+# sign_again CERTIFICATE KEY DAYS
+sign_again() {
+  openssl x509 -x509toreq -copy_extensions copy -in "$1" -key "$2" -out request.csr
+  openssl x509 -req -copy_extensions copy -in request.csr -CA icc-etcd/ca.pem -CAkey icc-etcd/ca-key.pem -days "$3" -out "$1"
+}
+
+# leave_days DAYS: as if time had passed, every copy of the members' and Patroni's certificates has that long left.
+leave_days() {
+  sign_again icc-etcd/kubernetes.pem icc-etcd/kubernetes-key.pem "$1"
+  for n in 1 2 3; do on $n 'cat >/etc/etcd/kubernetes.pem' <icc-etcd/kubernetes.pem; done
+  sign_again patroni/patroni-etcd-client.crt patroni/patroni-etcd-client.key "$1"
+  sed -i "/^previous_expires_unix/d; s/^expires_unix = .*/expires_unix = $(($(date +%s) + $1 * 86400))/" icc-etcd/cluster.clients
+  copy_files
+}
+
+# Open connections outlive an expiry, until a member restarts.
+let_all_expire() {
+  leave_days 0
+  await sh -c '! openssl verify -CAfile icc-etcd/ca.pem patroni/patroni-etcd-client.crt'
+  demotions=$(logged 'demoted self')
+  for n in 1 2 3; do on $n systemctl restart --no-block etcd; done
+  await has_logged_more 'demoted self' "$demotions"
+  if sql 'create table refused (n int)'; then return 1; fi
+}
+
+give_files_to_patroni() {
+  copy_files
+  on 4 systemctl kill --kill-who main --signal HUP test-patroni
+  patroni_works
+}

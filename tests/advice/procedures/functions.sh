@@ -23,21 +23,18 @@ members_in_file() {
 # served ADDRESS: prints the certificate that the member presents.
 served() { timeout 5 openssl s_client -connect "$1:2379" </dev/null 2>/dev/null | openssl x509 2>/dev/null; }
 
-# as_application ADDRESS ARGUMENT…: a new connection to one member, from the machine $APPLICATION or from here.
+# as_application ADDRESS ARGUMENT…: a new connection to one member.
 as_application() {
   endpoint="https://$1:2379"
   shift
-  set -- --endpoints "$endpoint" --cacert installed/ca.crt --cert installed/etcdctl-etcd-client.crt \
+  unpack_etcdctl
+  programs/etcdctl --endpoints "$endpoint" --cacert installed/ca.crt --cert installed/etcdctl-etcd-client.crt \
     --key installed/etcdctl-etcd-client.key "$@"
-  if [ -n "${APPLICATION:-}" ]; then
-    tar -c installed | on "$APPLICATION" "tar -x && etcdctl $*"
-  else
-    unpack_etcdctl && programs/etcdctl "$@"
-  fi
 }
 
 # Prints what openssl, etcdctl and the application find wrong, without asking quorate.
 objections() {
+  set +e
   members_in_file | while read -r name ip; do
     file=$(sed -n "s/^cert = \"\([^\"]*\)\".*/\1/p" "$FOLDER/cluster.toml" | sed "s/{member}/$name/")
     served "$ip" >served.pem || { echo "$name presents no certificate" && continue; }
@@ -54,16 +51,21 @@ objections() {
 
 # Fails if status, the metrics or check are green despite an objection, or if they have different findings.
 judge() {
-  objections | tee objections
+  # They run side by side, because each of them waits for a node that is off.
+  objections >objections &
+  quorate status "$FOLDER/" --prometheus >metrics.txt &
+  quorate check "$FOLDER/" --json >check.json &
+  check=$!
   green=''
   if quorate status "$FOLDER/" -q >status.txt 2>&1; then green=status; fi
-  cat status.txt
-  quorate status "$FOLDER/" --prometheus >metrics.txt || :
+  if wait $check; then green="$green check"; fi
+  wait
+  cat objections status.txt
+
   if grep -q '^quorate_findings{.* 0$' metrics.txt && grep -q '^quorate_writable{.* 1$' metrics.txt &&
     ! grep -q '^quorate_member_up{.* 0$' metrics.txt; then
-    [ -n "$green" ] || { echo 'the metrics are green, but status is not' && return 1; }
+    grep -q '^✓' status.txt || { echo 'the metrics are green, but status is not' && return 1; }
   fi
-  if quorate check "$FOLDER/" --json >check.json; then green="$green check"; fi
   if [ -s objections ] && [ -n "$green" ]; then echo "wrongly green: $green" && return 1; fi
 
   sed -n 's/^quorate_finding{.*id="\(.*\)"} 1/\1/p' metrics.txt | while read -r id; do
