@@ -2,6 +2,7 @@
 //!
 //! [`ssh_host`] implements the trait over SSH, and [`scripted`] is a mock for tests.
 
+pub mod aliases;
 mod auth;
 pub mod cancel;
 mod channel_io;

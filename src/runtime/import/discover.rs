@@ -33,7 +33,7 @@ use crate::{
             observe,
         },
         ssh::{
-            Cancel, Host,
+            Cancel, Host, aliases,
             ssh_config::{Settings, UserSource, expand_tilde},
         },
     },
@@ -161,7 +161,8 @@ fn to_member(
     let address = address(host, listed, own_facts)?;
     let ssh_host = match own_facts {
         Some(_) => Some(entry.host.clone()).filter(|host| *host != address.to_string()),
-        None => Settings::for_alias(name.as_str()).ok().flatten().map(|_| name.to_string()),
+        None if matches!(Settings::for_alias(name.as_str()), Ok(Some(_))) => Some(name.to_string()),
+        None => aliases::beside(&entry.host, &address.to_string()),
     };
 
     // The first host's entry in ssh's configuration does not apply to the others' addresses.
