@@ -157,6 +157,9 @@ fn has_password_for_port(rest: &str) -> bool {
     let authority = rest.split('/').next().unwrap_or(rest);
     let is_port = |text: &str| {
         let after = text.trim_start_matches(|ch: char| ch.is_ascii_digit());
+        if after.is_empty() && authority != rest {
+            return text.parse::<u16>().is_ok();
+        }
         after.is_empty() || after.starts_with([',', ' ', '"', '\''])
     };
     !authority.starts_with('[') && authority.split_once(':').is_some_and(|(_, port)| !is_port(port))
@@ -176,6 +179,7 @@ mod tests {
         for (text, expected) in [
             ("https://jo:secret@m.example/a@b", "https://…@m.example/a@b"),
             ("https://jo:se@cr,et@m.example", "https://…@m.example"),
+            ("http://jo:/secret@m/etcd", "http://…@m/etcd"),
             ("ftp://jo:se/cret@m.example/etcd", "ftp://…@m.example/etcd"),
             ("a http://token@m:80/x b 'http://u:p@n'", "a http://…@m:80/x b 'http://…@n'"),
             (r#"{"a":"https://u:p@m","b":"c@d"}"#, r#"{"a":"https://…@m","b":"c@d"}"#),
