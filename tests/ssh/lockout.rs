@@ -5,10 +5,11 @@ use std::{collections::BTreeMap, fs};
 use quorate::runtime::ssh::{connect::ConnectError, prompt::Reply};
 
 use super::{
-    client::{FakePrompter, connect, secret},
+    client::{FakePrompter, connect, secret, wait_until},
     security_key::{ED25519, SecurityKey},
     server::{CONNECTION, LOGIN, Server},
     site::Site,
+    wizard::start_in,
 };
 
 #[test]
@@ -95,7 +96,9 @@ fn a_key_that_used_to_work_is_tried_again_every_20_minutes() {
     site.unattended("status");
 
     let connections_after = |minutes: u64| {
-        let file = fs::read_dir(site.file("state/logins")).unwrap().next().unwrap().unwrap().path();
+        let mut files =
+            fs::read_dir(site.file("state/logins")).unwrap().map(|file| file.unwrap().path());
+        let file = files.find(|file| fs::read_to_string(file).unwrap().contains("lapsed")).unwrap();
         let mut history: BTreeMap<String, BTreeMap<String, u64>> =
             serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
         for refused_at in history.values_mut().flat_map(BTreeMap::values_mut) {
@@ -110,4 +113,40 @@ fn a_key_that_used_to_work_is_tried_again_every_20_minutes() {
 
     site.shell("cat key.pub >server1/authorized");
     assert_eq!((connections_after(5), site.count(LOGIN)[0]), (4, 2));
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn giving_up_at_a_prompt_counts_on_one_machine() {
+    for (config, prompt, progress) in
+        [("", "sudo password", LOGIN), ("PubkeyAuthentication no", "Password for", CONNECTION)]
+    {
+        let site = Site::new(&[config; 3], 3, "IdentityFile ~/key");
+        site.shell("truncate -s 0 server*/sudoers");
+        let mut check = start_in(site.home.path(), &["check", ".site/", "--plain"]);
+        check.wait_for(prompt);
+        wait_until("every machine is reached", || !site.count(progress).contains(&0));
+        check.press("\x03");
+        check.wait_for_exit();
+
+        site.servers.iter().for_each(Server::wait_until_idle);
+        assert_eq!(site.servers.iter().map(Server::pam_attempts).sum::<usize>(), 1, "{prompt}");
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn status_does_not_repeat_a_refused_sudo_until_a_check() {
+    let site = Site::new(&[""], 1, "IdentityFile ~/key");
+    let log = site.file("sudo.log");
+    let rules = format!("Defaults logfile={}", log.display());
+    let calls_after = |command| {
+        site.unattended(command);
+        fs::read_to_string(&log).unwrap().matches("COMMAND=").count()
+    };
+    site.servers[0].sudoers(&rules);
+    assert_eq!(["status"; 3].map(calls_after), [1; 3]);
+
+    site.servers[0].sudoers(&format!("{rules}\nalice ALL=(ALL:ALL) NOPASSWD: ALL"));
+    assert!(calls_after("check") < calls_after("status"));
 }

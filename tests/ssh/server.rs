@@ -132,7 +132,12 @@ impl Server {
 
     /// Makes sudo take [`SUDO_PASSWORD`] instead of the login's.
     pub(crate) fn separate_sudo_password(&self) {
-        let file = format!("/proc/{}/root/etc/pam.d/sudo", self.child.id());
+        self.change_password("sudo");
+    }
+
+    /// Makes a PAM service reject [`PASSWORD`].
+    pub(crate) fn change_password(&self, service: &str) {
+        let file = format!("/proc/{}/root/etc/pam.d/{service}", self.child.id());
         let rules = format!(
             "[success=1 default=ignore] pam_exec.so quiet expose_authtok /bin/grep -zqx {SUDO_PASSWORD}\n\
              auth requisite pam_succeed_if.so quiet user = nobody"

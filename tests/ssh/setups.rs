@@ -226,3 +226,41 @@ fn a_smart_card_outside_the_agent_is_named_as_a_limit() {
     assert!(check.contains("PKCS11Provider only in an agent; load it with ssh-add -s"), "{check}");
     assert!(!check.contains("key is wrong"), "{check}");
 }
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_setting_with_which_only_ssh_accepts_a_new_host_key_is_named() {
+    for (option, value) in [
+        ("KnownHostsCommand", "/bin/cat ~/server1/known_hosts"),
+        ("StrictHostKeyChecking", "accept-new"),
+    ] {
+        let site = Site::new(&[""], 1, &format!("IdentityFile ~/key\n{option} {value}"));
+        site.shell(": >.ssh/known_hosts");
+        let check = site.unattended("check");
+        assert!(check.contains(option), "{check}");
+        site.shell("ssh etcd-1 true");
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_member_with_a_password_can_be_the_jump_host_of_the_others() {
+    let site = Site::new(&[""; 3], 3, "Host etcd-2 etcd-3\nProxyJump etcd-1");
+    site.shell("rm -r .site");
+    let mut session = start_in(site.home.path(), &[]);
+    session.wait_for("Enter practice");
+    session.press("\x1b[B\r");
+    session.wait_for("Which machines will run etcd?");
+    session.press("etcd-1 etcd-2 etcd-3\r\r");
+    session.wait_for(LOGIN_PAGE);
+    session.press(&format!("\r{PASSWORD}\r"));
+
+    // Its first login is either its own, or that on the way to another member.
+    let field = "▸ Jump host password";
+    session.wait_until("a login", 1, |screen| screen.contains(LOGGED_IN) || screen.contains(field));
+    if session.text().contains(field) {
+        enter_secret(&mut session, "Jump host password", PASSWORD);
+    }
+    session.wait_for(LOGGED_IN);
+    assert_eq!(site.count(LOGIN), [1; 3]);
+}

@@ -184,3 +184,34 @@ fn sudo_gets_the_logins_password_but_not_its_code_and_not_in_place_of_roots() {
     assert!(connector.connect(&member(&server, "alice"), &Cancel::default()).is_err());
     assert!(matches!(prompter.prompts()[3..], [Prompt::SudoPassword { is_retry: false, .. }]));
 }
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn after_a_password_change_one_machine_gets_the_old_one() {
+    // sudo opens its next prompt at once.
+    for (first_to_reject, attempts) in [("sudo", 2), ("sshd", 1)] {
+        let servers = [(); 3].map(|()| Server::with_config("PubkeyAuthentication no"));
+        let (connector, _) = connector(&[PASSWORD]);
+        for server in &servers {
+            host(&connector, &member(server, "alice"));
+            server.change_password("sudo");
+            server.change_password("sshd");
+        }
+
+        let background = connector.non_interactive();
+        let poll =
+            |server| background.connect(&member(server, "alice"), &Cancel::default()).is_ok();
+        for is_cut in [first_to_reject == "sshd", true] {
+            servers.iter().filter(|_| is_cut).for_each(Server::cut_connections);
+            thread::scope(|scope| {
+                for server in servers.iter().chain(&servers) {
+                    scope.spawn(move || assert!(!poll(server)));
+                }
+            });
+        }
+
+        let mut failures = servers.each_ref().map(|server| server.pam_attempts() - 2);
+        failures.sort_unstable();
+        assert_eq!(failures, [0, 0, attempts], "{first_to_reject}");
+    }
+}

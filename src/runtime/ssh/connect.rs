@@ -185,10 +185,11 @@ pub enum ConnectError {
     WithBanner { error: Box<Self>, banner: String },
     /// The host is unknown, and its key was not accepted.
     #[error(
-        "the host key of {host} is new ({key_type} {fingerprint}) and was not accepted{}",
+        "the host key of {host} is new ({key_type} {fingerprint}) and was not accepted{}{}",
         authority.as_ref().map_or_else(String::new, |at| {
             format!("; quorate does not support the @cert-authority line in {at}")
-        })
+        }),
+        limit.map_or_else(String::new, |limit| format!("; {limit}"))
     )]
     HostKeyUnknown {
         /// The host name in `known_hosts` format.
@@ -199,6 +200,8 @@ pub enum ConnectError {
         fingerprint: String,
         /// The entry with which ssh would trust the host's certificate.
         authority: Option<EntryLocation>,
+        /// The setting with which ssh may accept the key.
+        limit: Option<Limit>,
     },
     /// `known_hosts` has a different key for the host.
     #[error(
@@ -304,6 +307,10 @@ pub enum Limit {
     SecurityKeyFile,
     #[error("quorate supports a PKCS11Provider only in an agent; load it with ssh-add -s")]
     Pkcs11,
+    #[error("quorate does not support KnownHostsCommand")]
+    KnownHostsCommand,
+    #[error("quorate ignores StrictHostKeyChecking")]
+    LaxHostKeyChecking,
 }
 
 impl From<std::io::Error> for ConnectError {

@@ -25,7 +25,7 @@ use super::{
     login_log::{self, printable},
     metered::MeteredSocket,
     network::Network,
-    passwords::Scope,
+    passwords::{Scope, Trial},
     pool::{AuthenticatedSession, LoginPool, LoginRequest},
     prompt::{Attendance, HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
     proxy::{self, Proxy},
@@ -136,6 +136,11 @@ impl Prompter for PromptTracker<'_> {
         self.prompter.ask(prompt).inspect(|_| self.prompted.store(true, Ordering::Relaxed))
     }
 
+    fn wait_for_turn(&self) {
+        self.prompter.wait_for_turn();
+        self.prompted.store(true, Ordering::Relaxed);
+    }
+
     fn attendance(&self) -> Attendance {
         self.prompter.attendance()
     }
@@ -171,13 +176,15 @@ impl SshRoute<'_> {
         let login = self.pool.get(&request, keys_at_hand, |last_needs| {
             is_shared = false;
             let scope = Scope::Login(settings.destination());
-            self.pool.passwords.try_with(scope, self.prompter, self.cancel, |password, prompter| {
-                let mut known =
-                    Recollection { password: password.take(), last_needs, was_cut_off: false };
-                let result = self.log_in(settings, identity, &mut known, prompter, depth);
-                *password = known.password;
-                result
-            })
+            // The nodes share passwords, but each jump host has its own.
+            let account = if depth > 0 { settings.destination() } else { settings.user.clone() };
+            let group = format!("login {account}");
+            let trial = self.pool.passwords.trial(scope, group, self.prompter, self.cancel);
+
+            let mut known = Recollection { password: None, last_needs, was_cut_off: false };
+            let result = self.log_in(settings, identity, &mut known, &trial, depth);
+            trial.finish(known.password.as_ref(), result.as_ref().err());
+            result
         })?;
 
         // The connection may have been opened with another `known_hosts` file.
@@ -188,14 +195,14 @@ impl SshRoute<'_> {
         Ok(login)
     }
 
-    /// Logs in, retrying if the server is busy or timed out during a prompt. `prompter` is only for this
+    /// Logs in, retrying if the server is busy or timed out during a prompt. `trial` is only for this
     /// server, and not for its jump hosts.
     fn log_in(
         &self,
         settings: &Settings,
         identity: Option<&Path>,
         known: &mut Recollection,
-        prompter: &dyn Prompter,
+        trial: &Trial<'_>,
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
         let Settings { host, port, user, .. } = settings;
@@ -204,11 +211,11 @@ impl SshRoute<'_> {
         let mut reconnects = 0;
         let mut backoff = BUSY_BACKOFF_SECS.into_iter();
         loop {
-            let tracker = PromptTracker { prompter, prompted: AtomicBool::new(false) };
+            let tracker = PromptTracker { prompter: trial, prompted: AtomicBool::new(false) };
             let route = SshRoute { prompter: &tracker, ..*self };
 
             let transport = self.open_transport(settings, depth)?;
-            match route.attempt(transport, settings, identity, known, depth) {
+            match route.attempt(transport, settings, identity, known, trial, depth) {
                 Err(ConnectError::Lost { .. })
                     if tracker.prompted.load(Ordering::Relaxed) && reconnects < MAX_RECONNECTS =>
                 {
@@ -233,6 +240,7 @@ impl SshRoute<'_> {
         settings: &Settings,
         identity: Option<&Path>,
         known: &mut Recollection,
+        trial: &Trial<'_>,
         depth: usize,
     ) -> Result<AuthenticatedSession, ConnectError> {
         let is_this_computer = address.is_some_and(|peer| socket::is_own_sshd(&socket, peer));
@@ -250,6 +258,9 @@ impl SshRoute<'_> {
         let key = host_key(&session, endpoint)?;
         self.check_host_key(&known_hosts, address, &key, settings)?;
 
+        if known.password.is_none() {
+            known.password = trial.recall();
+        }
         let authenticator = Authenticator {
             session: &session,
             settings,
@@ -448,7 +459,7 @@ impl SshRoute<'_> {
 
         report(HostKeyStatus::New);
         let is_replacement = replaces.is_some();
-        self.confirm_host_key(known_hosts, presented, replaces)?;
+        self.confirm_host_key(known_hosts, presented, replaces, settings)?;
         self.save_host_key(key, settings, is_replacement)
     }
 
@@ -459,6 +470,7 @@ impl SshRoute<'_> {
         known_hosts: &KnownHosts,
         PresentedHostKey { host, address, key_type, fingerprint, .. }: PresentedHostKey,
         replaces: Option<String>,
+        settings: &Settings,
     ) -> Result<(), ConnectError> {
         let was_accepted = self.pool.keys.unsaved_host_keys().get(&host) == Some(&fingerprint);
         if self.accept_new || was_accepted {
@@ -479,7 +491,8 @@ impl SshRoute<'_> {
         }
 
         let authority = known_hosts.authority(&host).cloned();
-        Err(ConnectError::HostKeyUnknown { host, key_type, fingerprint, authority })
+        let limit = settings.host_key_limit;
+        Err(ConnectError::HostKeyUnknown { host, key_type, fingerprint, authority, limit })
     }
 
     fn save_host_key(

@@ -116,6 +116,7 @@ pub(super) fn describe_sudo(error: &SudoError) -> String {
         | SudoError::NoExec { .. }
         | SudoError::PasswordRequired { .. }
         | SudoError::WrongPassword { .. }
+        | SudoError::NeedsUser { .. }
         | SudoError::Declined
         | SudoError::Host(_) => error.to_string(),
     })

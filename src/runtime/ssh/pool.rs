@@ -96,6 +96,10 @@ impl LoginPool {
         Self { keys, history_folder, ..Self::default() }
     }
 
+    pub(super) fn sudo_history(&self, destination: &str) -> Option<LoginHistory> {
+        Some(LoginHistory::read(self.history_folder.as_ref()?, &format!("sudo {destination}"), &[]))
+    }
+
     /// Returns an open session, or else calls `log_in` with what the last login took.
     /// `keys_at_hand` identifies the keys that it would offer.
     pub(super) fn get(

@@ -139,6 +139,10 @@ pub trait Prompter: Send + Sync {
         Attendance::Present
     }
 
+    /// Waits until no other machine has a prompt open, before this one may open its own. If the user
+    /// gives up, only one machine counts a failure.
+    fn wait_for_turn(&self) {}
+
     /// Reports a presented host key, without prompting.
     fn report_host_key(&self, _: &PresentedHostKey) {}
 }

@@ -13,7 +13,7 @@ use std::{
 use openssl::hash::MessageDigest;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{Cancel, host_keys};
+use super::{Cancel, connect::Limit, host_keys};
 use crate::base::numeric_name;
 
 /// `ssh -G` can hang in a `Match exec` or a DNS lookup.
@@ -52,6 +52,8 @@ pub struct Settings {
     /// The authentication methods to try, in order.
     pub methods: Vec<Method>,
     pub has_pkcs11_provider: bool,
+    /// A setting with which ssh accepts a host key that is not in `known_hosts`.
+    pub host_key_limit: Option<Limit>,
 }
 
 /// The authentication methods that libssh2 has, by their names in the protocol.
@@ -91,7 +93,7 @@ pub struct ConfigError {
 }
 
 /// The supported options. `ssh -G` runs only if a configuration file uses one of them.
-const KEYWORDS: [&str; 21] = [
+const KEYWORDS: [&str; 23] = [
     "hostname",
     "port",
     "user",
@@ -113,6 +115,8 @@ const KEYWORDS: [&str; 21] = [
     "kbdinteractiveauthentication",
     "challengeresponseauthentication",
     "pkcs11provider",
+    "knownhostscommand",
+    "stricthostkeychecking",
 ];
 
 impl Settings {
@@ -143,6 +147,7 @@ impl Settings {
             control_path: None,
             methods: vec![Method::PublicKey, Method::KeyboardInteractive, Method::Password],
             has_pkcs11_provider: false,
+            host_key_limit: None,
         }
     }
 
@@ -310,6 +315,12 @@ fn parse(original_host: &str, output: &str) -> Settings {
             "proxyusefdpass" => settings.proxy_passes_socket = value == "yes",
             "controlpath" if value != "none" => settings.control_path = Some(value.into()),
             "pkcs11provider" => settings.has_pkcs11_provider = value != "none",
+            "knownhostscommand" if value != "none" => {
+                settings.host_key_limit = Some(Limit::KnownHostsCommand);
+            }
+            "stricthostkeychecking" if matches!(value, "no" | "false" | "accept-new") => {
+                settings.host_key_limit = Some(Limit::LaxHostKeyChecking);
+            }
             "pubkeyauthentication" => settings.switch_method(Method::PublicKey, value),
             "passwordauthentication" => settings.switch_method(Method::Password, value),
             "kbdinteractiveauthentication" => {
@@ -497,6 +508,7 @@ mod tests {
             control_path: None,
             methods: vec![Method::PublicKey, Method::KeyboardInteractive, Method::Password],
             has_pkcs11_provider: false,
+            host_key_limit: Some(Limit::LaxHostKeyChecking),
         };
         assert_eq!(settings, want);
     }

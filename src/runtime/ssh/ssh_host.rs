@@ -12,14 +12,17 @@ use tracing::{info, warn};
 
 use super::{
     ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, Upload,
+    auth::Needs,
     channel_source::{ChannelSource, Overflow},
     connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
     download, host_keys,
     keys::KeyCache,
-    login, login_log,
+    login,
+    login_history::LoginHistory,
+    login_log,
     passwords::Scope,
     pool::{AuthenticatedSession, LoginPool},
-    prompt::{NoPrompter, Prompter},
+    prompt::{Attendance, NoPrompter, Prompter},
     script_runner::{REQUEST_TIMEOUT, ScriptRunner},
     session::{Channel, ChannelKind, OpenError, WaitError},
     sudo::{self, SudoError},
@@ -142,12 +145,17 @@ impl SshHost {
 
         let scope = Scope::Sudo(self.destination.clone());
         let cancel = self.channels.session.cancel.clone();
-        let runner = pool.passwords.try_with(scope, prompter, &cancel, |password, prompter| {
-            self.sudo_password = password.take();
-            let runner = self.open_sudo(prompter);
-            password.clone_from(&self.sudo_password);
-            Ok(runner?)
-        });
+        let group = format!("sudo {}", self.connection_info.user);
+        let trial = pool.passwords.trial(scope, group, prompter, &cancel);
+        self.sudo_password = trial.recall();
+        trial.wait_for_turn();
+        if cancel.is_cancelled() {
+            return Err(ConnectError::Cancelled);
+        }
+
+        let history = pool.sudo_history(&self.destination);
+        let runner = self.try_sudo(history.as_ref(), &trial).map_err(ConnectError::from);
+        trial.finish(self.sudo_password.as_ref(), runner.as_ref().err());
         if let Err(ConnectError::Sudo(
             refusal @ (SudoError::Refused { .. } | SudoError::NoShell { .. }),
         )) = &runner
@@ -160,6 +168,28 @@ impl SshHost {
         self.connection_info.root =
             if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
         Ok(())
+    }
+
+    /// sudo alerts the administrator to each failure, so the background does not repeat one.
+    fn try_sudo(
+        &mut self,
+        history: Option<&LoginHistory>,
+        prompter: &dyn Prompter,
+    ) -> Result<ScriptRunner, SudoError> {
+        let Some(history) = history else { return self.open_sudo(prompter) };
+        let is_optional = prompter.attendance() == Attendance::Background;
+        if is_optional && self.sudo_password.is_none() && !history.allows_optional_login() {
+            return Err(SudoError::NeedsUser { user: self.connection_info.user.clone() });
+        }
+
+        let runner = self.open_sudo(prompter);
+        let needs = if self.sudo_password.is_some() { Needs::Password } else { Needs::Nothing };
+        match &runner {
+            Ok(_) => history.record_success(needs, is_optional),
+            Err(SudoError::Host(_) | SudoError::Missing) => {}
+            Err(_) => history.record_refusal(),
+        }
+        runner
     }
 
     /// Checks that scripts run on the node as root.

@@ -46,7 +46,13 @@ pub enum SudoError {
          give {user} NOPASSWD"
     )]
     PasswordRequired { user: String, owner: String },
-    /// Three different wrong passwords.
+    /// An optional attempt was left out.
+    #[error(
+        "sudo needs a password or has refused {user}, so quorate does not repeat it by itself; \
+         `quorate check` tries again"
+    )]
+    NeedsUser { user: String },
+    /// Three wrong passwords, or one without a way to ask again.
     #[error("sudo rejected {owner}'s password")]
     WrongPassword { owner: String },
     /// The server ran another program instead of the requested command (`ForceCommand`).
@@ -277,6 +283,7 @@ fn password_line(
         match prompter.ask(&prompt) {
             Some(Reply::Secret(secret)) => secret,
             Some(_) => return Err(SudoError::Declined),
+            None if is_retry => return Err(SudoError::WrongPassword { owner }),
             None => return Err(SudoError::PasswordRequired { user: user.to_owned(), owner }),
         }
     };

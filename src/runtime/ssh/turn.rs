@@ -21,7 +21,7 @@ pub(super) struct Turns {
 /// Ends when dropped.
 pub(super) struct Turn<'a> {
     turns: &'a Turns,
-    pub(super) name: String,
+    name: String,
 }
 
 impl Turns {

@@ -150,6 +150,15 @@ impl Authenticator<'_> {
             Some(Needs::Password) => self.known.password.is_some(),
             _ => false,
         };
+        if !has_all_answers && !is_retry && self.can_ask() {
+            self.prompter.wait_for_turn();
+            if self.session.cancel.is_cancelled() {
+                return Err(ConnectError::Cancelled);
+            }
+            if self.session.is_closed() {
+                return Err(closed_during_prompt());
+            }
+        }
         if !has_all_answers && !self.can_ask() {
             debug!("keyboard-interactive: skipped (prompting is unavailable)");
             self.lacks_answer = true;

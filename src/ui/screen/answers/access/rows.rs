@@ -40,6 +40,10 @@ impl Row<'_> {
         self.is_pending() && self.key.is_none()
     }
 
+    pub(crate) fn delays_password(&self) -> bool {
+        self.is_connecting() && !self.is_behind_jump_host
+    }
+
     /// Whether the machine has answered, but the login has failed.
     pub(crate) fn is_refused(&self) -> bool {
         let Some(LoginResult::Failed { stage, .. }) = self.login else { return false };
