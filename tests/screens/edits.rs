@@ -8,7 +8,10 @@ use quorate::{
     event::{Ended, Finding, RunEvent, Severity},
     logic::{
         findings::{Key, found, values},
-        record::Record,
+        record::{
+            Detail, Record,
+            change::{PlannedChange, Voter, VoterStatus},
+        },
         spec::Spec,
         steps::Operation,
     },
@@ -388,6 +391,19 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
     model.run.state.nodes.pop();
     let screen = super::draw(&model, 80, 40).backend().to_string();
     assert!(screen.contains("not in the file   icc-etcd-5  stays until"), "{screen}");
+
+    let id = model.run.nodes[0].plan.id;
+    let voter =
+        Voter { name: id.to_string().parse().expect("a name"), status: VoterStatus::Serving };
+    for removed_id in [None, Some(id)] {
+        let title = "Remove old".to_owned();
+        let change =
+            PlannedChange { serial: 9, title, differences: Vec::new(), removes: None, removed_id };
+        let plan = Detail::Changes { remaining: vec![change], voters: vec![voter.clone()] };
+        emit(&mut model, plan);
+        let screen = super::draw(&model, 80, 40).backend().to_string();
+        assert_eq!(screen.contains("stays until"), removed_id.is_none(), "{screen}");
+    }
 }
 
 #[test]

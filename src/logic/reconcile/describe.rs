@@ -41,7 +41,8 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
         } else {
             PlanFormatter::new(cluster).describe_change(change)
         };
-        planned.push(PlannedChange { serial, title, differences, removes });
+        let removed_id = removed_entry(surveys, change).map(|entry| entry.id);
+        planned.push(PlannedChange { serial, title, differences, removes, removed_id });
     }
     planned
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::event::changes::{Voter, VoterStatus};
 use crate::{
-    cluster::MemberName,
+    cluster::{MemberId, MemberName},
     event::{
         TaskId,
         words::{count, list},
@@ -27,6 +27,9 @@ pub struct PlannedChange {
     /// The member that leaves the cluster, if it is not in the cluster file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removes: Option<String>,
+    /// The ID of the member that leaves. A voter that is not in the file is listed by its ID.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub removed_id: Option<MemberId>,
 }
 
 /// One way in which a member differs from the cluster file.
@@ -281,8 +284,13 @@ mod tests {
             renewal("b", "2027-06-01"),
             renewal("a", "2027-01-01"),
         ];
-        let change =
-            PlannedChange { serial: 0, title: "Renew".to_owned(), differences, removes: None };
+        let change = PlannedChange {
+            serial: 0,
+            title: "Renew".to_owned(),
+            differences,
+            removes: None,
+            removed_id: None,
+        };
 
         assert_eq!(
             change.to_string(),

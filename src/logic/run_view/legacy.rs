@@ -141,6 +141,7 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
         title: title.to_owned(),
         differences,
         removes: sentence.strip_prefix("Remove ").map(str::to_owned),
+        removed_id: None,
     }
 }
 

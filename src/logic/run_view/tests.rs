@@ -88,6 +88,7 @@ fn changes_with_the_same_title_are_told_apart() {
             title: "Restart".to_owned(),
             differences: Vec::new(),
             removes: None,
+            removed_id: None,
         };
         let name = view.nodes[0].plan.name.clone();
         let voters = vec![Voter { name, status: VoterStatus::Serving }];

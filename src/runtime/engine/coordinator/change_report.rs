@@ -134,6 +134,7 @@ fn add_to_review(
         title: PlanFormatter::new(cluster).describe_change(change),
         differences: Vec::new(),
         removes: None,
+        removed_id: None,
     };
     reviewed.push((change.clone(), description.clone()));
     description
@@ -149,7 +150,16 @@ mod tests {
         let restart = |node| Change::for_nodes(ChangeKind::Restart, vec![node]);
         let planned = |(serial, node)| {
             let title = format!("restart {node}");
-            (restart(node), PlannedChange { serial, title, differences: Vec::new(), removes: None })
+            (
+                restart(node),
+                PlannedChange {
+                    serial,
+                    title,
+                    differences: Vec::new(),
+                    removes: None,
+                    removed_id: None,
+                },
+            )
         };
         let reviewed: Vec<_> = [0, 1, 2, 0].into_iter().enumerate().map(planned).collect();
         let after_one = |current: &Change| -> Vec<_> {

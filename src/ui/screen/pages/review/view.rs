@@ -358,8 +358,11 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
     lines
 }
 
-fn is_removed(cx: &Context, name: &MemberName) -> bool {
-    cx.run.changes.rows().iter().any(|row| row.change.removes.as_deref() == Some(name.as_str()))
+fn is_removed(cx: &Context, voter: &MemberName) -> bool {
+    cx.run.changes.rows().iter().any(|row| {
+        row.change.removes.as_deref() == Some(voter.as_str())
+            || row.change.removed_id.is_some_and(|id| id.to_string() == voter.as_str())
+    })
 }
 
 /// The first column of a member's row: its ID, or else what becomes of the member.
