@@ -613,3 +613,12 @@ fn the_proposed_release_folder_follows_the_version_until_it_is_edited() {
     type_text(&mut model, "5");
     assert_shows(&model, "Release from /mine");
 }
+
+#[test]
+fn a_unique_beginning_names_a_common_setting() {
+    for (typed, flag) in [("quota", "quota-backend-bytes"), ("auto", "auto"), ("logger", "logger")]
+    {
+        let mut model = answered(EditKind::Setting, &format!("{typed}\t"));
+        assert_eq!(model.field_at(0).expect("the setting").text(), flag);
+    }
+}

@@ -58,7 +58,10 @@ impl EditKind {
             Self::RemoveMember => {
                 "A member counts toward the quorum until it is removed, even if it is down."
             }
-            Self::Upgrade => "A cluster goes up one minor version at a time, and not back.",
+            Self::Upgrade => {
+                "A cluster goes up one minor version at a time, and not back. \
+                 quorate saves a backup before such a step."
+            }
             Self::Setting => {
                 "etcd reads its settings when it starts. quorate tries them on scratch data \
                  before it restarts a member."
@@ -92,7 +95,7 @@ impl EditKind {
         match self {
             Self::AddMember => "it votes once it has caught up",
             Self::RemoveMember => "its data stays on its machine",
-            Self::Upgrade => "one member at a time, after a backup",
+            Self::Upgrade => "one member at a time",
             Self::Setting => "restarts one member at a time",
             Self::Renew => "from the same CA, without a restart",
             Self::Clients(_) => "through the nodes' firewalls",

@@ -244,9 +244,9 @@ impl Page for Connect {
         } else if self.connection(&client).is_some() {
             "quorate tests and updates its files, and renews a certificate that is due.".to_owned()
         } else if needs_key(cx, &client) {
-            format!("{client} gets a certificate and settings. No member changes.")
+            format!("{client} gets a certificate and settings, once you confirm.")
         } else {
-            format!("{client} gets its settings. No member changes.")
+            format!("{client} gets its settings, once you confirm.")
         }
     }
 

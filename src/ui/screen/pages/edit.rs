@@ -245,6 +245,7 @@ impl Form for Edit {
 
     fn commit(&mut self, cx: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
         self.fields.split_setting();
+        self.fields.complete_setting();
         if let Some(file) = &self.file
             && let Some(field) = self.fields.get_mut(Control::Member)
             && let Ok(name) = proposal::full_name(field.text(), cx, file)
@@ -273,7 +274,10 @@ impl Form for Edit {
 }
 
 impl Page for Edit {
-    fn question(&self, _: &Context) -> Option<Question> {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        if matches!(self.fields.kind, EditKind::Clients(_)) && cx.firewalls.has_no_firewalls() {
+            return Some(Question::new("quorate has found no firewall that it could open."));
+        }
         Some(Question::new(fields::question(self.fields.kind)))
     }
 

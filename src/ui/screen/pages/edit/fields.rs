@@ -2,6 +2,8 @@
 
 use std::slice;
 
+use itertools::Itertools;
+
 use crate::{
     app::edits::ClusterFile,
     cluster::{
@@ -12,6 +14,19 @@ use crate::{
     logic::findings::FindingId,
     ui::screen::{Context, edits::EditKind, input::field::Field},
 };
+
+/// The settings whose names are completed. No other flag of etcd is the beginning of one of these.
+const COMMON_SETTINGS: [&str; 9] = [
+    "auto-compaction-mode",
+    "auto-compaction-retention",
+    "election-timeout",
+    "heartbeat-interval",
+    "log-level",
+    "max-request-bytes",
+    "max-txn-ops",
+    "quota-backend-bytes",
+    "snapshot-count",
+];
 
 /// The fields of all forms, and their button. Each is displayed as its label.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
@@ -141,6 +156,16 @@ impl Fields {
         if let Some((flag, rest)) = line.split_once(['=', ' ']) {
             setting.set(flag);
             value.set(rest.trim_start_matches(['=', ' ']).trim_matches(['"', '\'']));
+        }
+    }
+
+    /// Completes the beginning of a common setting's name.
+    pub(super) fn complete_setting(&mut self) {
+        let Some(field) = self.get_mut(Control::Setting) else { return };
+        let typed = flag_name(field.text());
+        let matches = COMMON_SETTINGS.into_iter().filter(|flag| flag.starts_with(&typed));
+        if let Ok(flag) = matches.exactly_one() {
+            field.set(flag);
         }
     }
 

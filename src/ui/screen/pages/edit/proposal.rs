@@ -140,6 +140,8 @@ fn change_setting(fields: &Fields, file: &ClusterFile) -> Result<String, Mistake
 
 fn change_schedule(fields: &Fields, file: &ClusterFile) -> Result<String, Mistake> {
     let [schedule, keep] = [Control::Schedule, Control::Keep].map(|id| fields.text(id));
+    // The wizard's settings use this word for no backups.
+    let schedule = if schedule.eq_ignore_ascii_case("none") { "" } else { schedule };
     if schedule.is_empty() && file.spec.etcd.backup.is_none() {
         return Err(Control::Schedule.mistake("Type a schedule, such as daily."));
     }
