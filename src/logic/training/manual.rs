@@ -62,7 +62,7 @@ pub fn tasks(
     } else {
         reconcile::tasks(step, node)
     };
-    let (extras, taught): (Vec<_>, Vec<_>) =
+    let (mut extras, taught): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|task| task_name::is_extra(&task.id.name));
     let mut tasks: Vec<_> =
         taught.into_iter().map(|task| user.with_sudo(with_exact_probe(task, node, user))).collect();
@@ -81,6 +81,10 @@ pub fn tasks(
 
     if assistance == Assistance::Lab && node.inputs.assignment.is_none() {
         early_start::add_check(&mut tasks, node, user);
+        if let Some(drop_in) = extras.iter_mut().find(|task| task.id.name == task_name::AFTER_BOOT)
+        {
+            drop_in.change.text.push_str(include_str!("manual/reload_if_started.sh"));
+        }
     }
     if assistance != Assistance::None {
         tasks.extend(extras);

@@ -229,8 +229,13 @@ impl<'a> Setup<'a> {
         session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
         println!("{}", session.text());
         press_each(&mut session, &[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
-        session.wait_longer(":~$", STEP_TIMEOUT_FACTOR);
+        session.wait_until("the lab", STEP_TIMEOUT_FACTOR, |screen| {
+            screen.contains(" BY HAND ") || screen.contains("▸ Do it by hand")
+        });
         self.student = Student::new(session);
+        if !self.student.session.text().contains(" BY HAND ") {
+            self.student.open_shell();
+        }
         self.wait_for_progress();
     }
 

@@ -56,10 +56,15 @@ impl Student {
     pub(super) fn begin(university: &University<'_>) -> Self {
         let mut session = university.start(&[], SIZE);
         university.walk_to_review(&mut session);
-        press_each(
-            &mut session,
-            &[("Enter guided", ENTER), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", ENTER)],
-        );
+        press_each(&mut session, &[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
+
+        // A setup that has begun skips the lesson of Preflight.
+        session.wait_until("a lesson", STEP_TIMEOUT_FACTOR, |screen| {
+            screen.contains("▸ Next: Certificates") || screen.contains("▸ Do it by hand")
+        });
+        if session.text().contains("▸ Next: Certificates") {
+            session.press(ENTER);
+        }
         Self::new(session)
     }
 

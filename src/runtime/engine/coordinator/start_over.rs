@@ -24,14 +24,18 @@ impl Coordinator {
     /// Call at the user's "go". A setup replaces the package's unused etcd without a consent, but
     /// a client may have written to it during the review.
     pub(super) fn recheck_unused_etcd(&mut self) {
-        let Some(Overview { surveys, plan, .. }) = &self.overview else { return };
+        let Some(Overview { surveys, plan, assessment, .. }) = &self.overview else { return };
         let is_waiting = self.config.applies_file()
             && matches!(self.run.phase, Phase::Steps)
             && !self.state.went
             && self.run.nodes.values().all(|node| node.step == Step::Preflight);
         let mut nodes = surveys.values().map(|node| &node.facts);
 
-        if is_waiting && nodes.any(|facts| facts.attempt.is_some() && facts.process.is_some()) {
+        // The planner has no setup for a lab that continues after its first quorum.
+        if is_waiting
+            && nodes.any(|facts| facts.attempt.is_some() && facts.process.is_some())
+            && assessment.plan().has(ChangeKind::SetUp)
+        {
             self.decide_before_setup(&plan.clone());
         }
     }

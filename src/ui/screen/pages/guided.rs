@@ -546,9 +546,12 @@ fn is_setup_begun(cx: &Context) -> bool {
     cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
 }
 
-/// A node on which the user has begun a step by hand, and not finished it.
+/// A node on which the user has begun a step by hand, or else the next one after their last.
 fn unfinished_node(cx: &Context) -> Option<MemberName> {
-    cx.lab_work().unfinished().next().map(|(node, _)| node.clone())
+    let work = cx.lab_work();
+    let begun = work.unfinished().next().map(|(node, _)| node);
+    let next = work.unfinished_nodes().pop_first().filter(|_| !work.steps.is_empty());
+    begun.or(next).cloned()
 }
 
 fn steps(cx: &Context) -> &[Step] {

@@ -84,7 +84,11 @@ impl Cells<'_> {
         }
 
         let checklist = self.cx.run.guidance.checklist(&node.plan.name, self.step);
-        if checklist.is_some_and(|list| list.mode == Some(ManualMode::Probe)) {
+        let is_followed = self.cx.run.is_followed;
+        if is_followed && start_waits(node) {
+            self.line(self.theme.running(), &["waits for a quorum", "waits"]).into()
+        } else if is_followed || checklist.is_some_and(|list| list.mode == Some(ManualMode::Probe))
+        {
             Line::styled("·", self.theme.dim).into()
         } else {
             self.line(self.theme.running(), &["by hand", "by you"]).into()
@@ -165,7 +169,7 @@ impl Cells<'_> {
     fn was_done_by_hand(&self, node: &NodeState) -> bool {
         let was_done_earlier = self.is_unchanged(node)
             && self.step != Step::Verify
-            && self.cx.live.earlier.steps.contains(&(node.plan.name.clone(), self.step));
+            && self.cx.lab_work().steps.contains(&(node.plan.name.clone(), self.step));
         was_done_earlier || node.by_hand.contains(&self.step)
     }
 
