@@ -254,6 +254,7 @@ fn tui() -> Vec<Test> {
         course::a_test_that_is_interrupted_deletes_its_machines => image(),
         course::a_lab_has_its_courses_names_and_exercises_and_remembers_it => image(),
         course::disposable_machines_host_a_course_until_they_are_other_machines => bare(3),
+        course::a_begun_lab_keeps_its_course_and_a_new_one_requires_only_the_handout => bare(3),
         course::every_check_fails_before_its_solution_and_passes_after_it => image(),
         course::every_check_fails_before_its_solution_and_passes_after_it => image().on(Trixie),
         course::every_check_fails_before_its_solution_and_passes_after_it => image().on(Bullseye),

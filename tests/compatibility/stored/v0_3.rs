@@ -295,11 +295,12 @@ fn a_new_report_from_the_old_logs_has_the_facts_of_the_stored_one() {
     let dir = students_computer();
     says(&dir, &["report", "last", "-o", "new.md"]);
     says(&dir, &["report", "--verify", "new.md"]);
-    for report in ["report.md", "new.md"].map(|name| text(&dir.path().join(name))) {
+    for (name, step) in [("report.md", "by hand, done, 4.7 s"), ("new.md", "by you, done, 4.7 s")] {
+        let report = text(&dir.path().join(name));
         for row in [
             &["student", STUDENT][..],
             &["1 step, in 4.7 s", "4 right, 1 wrong"],
-            &["icc-etcd-1", "by you, done, 4.7 s"],
+            &["icc-etcd-1", step],
             &["Will etcd be running once it is installed?", "systemd calls it inactive", "wrong"],
             &["icc-etcd-1", "Copy ca.pem", "typed with F3"],
             &["Store and watch a key", "1 hint, 1 command", "by hand, after 11.8 s"],

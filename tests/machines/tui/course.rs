@@ -182,3 +182,27 @@ pub(crate) fn disposable_machines_host_a_course_until_they_are_other_machines(la
     up(members.file()).assert_exit(3).assert_prints("not those that you confirmed as disposable");
     up(members.file()).assert_exit(3).assert_prints("use --disposable practice");
 }
+
+pub(crate) fn a_begun_lab_keeps_its_course_and_a_new_one_requires_only_the_handout(lab: &Lab) {
+    let members = Members::first(lab, 3);
+    let text = fs::read_to_string(members.file()).expect("the cluster file");
+    fs::write(members.file(), format!("used_for = \"lab\"\n{text}")).expect("written");
+    let up = |more: &[&str]| {
+        lab.quorate(&[&["up", members.file(), "--yes"], more].concat()).assert_exit(0);
+        lab.quorate(&["report"])
+    };
+
+    // As after version 0.6: the log names the built-in course, but nobody has chosen it.
+    up(&["--course", "built-in"]);
+    fs::remove_dir_all(lab.state().join("labs")).expect("removed");
+    up(&[]).assert_prints("; Store and watch a key; Make your own certificates |");
+
+    lab.quorate(&["reset", members.file(), "--packages", "--confirm", "practice"]).assert_exit(0);
+    let mut session = open(lab, &[]);
+    session.wait_longer("· reset", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("Ready to set up etcd", STEP_TIMEOUT_FACTOR);
+    session.close();
+
+    up(&[]).assert_prints("; Start by hand; Verify by hand |");
+}
