@@ -28,7 +28,7 @@ use crate::{
             node_report::NodeReport,
         },
         steps::backup::status::BackupStatus,
-        survey::records::FileVersion,
+        survey::{endpoint::is_all_plain, records::FileVersion},
     },
     pki::extra_names,
     runtime::engine::{Vault, connector::ssh::SshConnector},
@@ -128,6 +128,7 @@ impl Evidence<'_> {
         let mut all =
             installed::findings(files, &self.loaded.cluster.data_dir, self.status, self.reports);
         all.extend(self.membership_changes());
+        all.extend(self.planned_moves());
 
         let names: BTreeSet<_> = files
             .values()
@@ -189,6 +190,33 @@ impl Evidence<'_> {
         found(key, Some(&member.name), values!()).look()
     }
 
+    /// Reports the members that answer at another address than the cluster file gives them.
+    fn planned_moves(&self) -> Option<Diagnosis> {
+        let serves_elsewhere = |member: &&Member| {
+            self.status.members.iter().any(|polled| {
+                polled.is_up()
+                    && polled.name == member.name.as_str()
+                    && polled.address != member.address
+            })
+        };
+        let nodes: Vec<_> = self
+            .loaded
+            .cluster
+            .members
+            .iter()
+            .filter(serves_elsewhere)
+            .map(|member| &member.name)
+            .collect();
+
+        let key = if self.served.awaits_installation() {
+            Key::CHANGE_NOT_APPLIED
+        } else {
+            Key::CHANGE_NOT_APPLIED_ADDRESS
+        };
+        (!nodes.is_empty())
+            .then(|| found(key, None, values!(nodes = list(&nodes), what = "a new address")))
+    }
+
     /// What keeps the connected applications out, as the nodes see it.
     fn lockouts(&self, ssh: &SshConnector) -> Vec<Diagnosis> {
         let applications = self.vault.applications().iter();
@@ -198,6 +226,11 @@ impl Evidence<'_> {
             .collect();
         if clients.is_empty() {
             return Vec::new();
+        }
+
+        // The applications' files are for a cluster with TLS.
+        if is_all_plain(self.status.member_list()) {
+            return vec![found(Key::NO_TLS, None, values!()).look()];
         }
 
         let ports = ClientPorts {

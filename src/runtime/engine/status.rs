@@ -327,6 +327,9 @@ impl StatusReader {
     /// diagnose those that are down.
     pub fn poll(&self) -> Status {
         let mut status = Status { members: self.query_each(&self.cluster.members, &[]) };
+        if status.members.iter().all(|member| member.response.is_err()) {
+            self.query_former_addresses(&mut status);
+        }
         status.complete_leaders();
         status.exclude_strangers(self.vault.listed_cluster());
 
@@ -368,7 +371,9 @@ impl StatusReader {
                 && (client_addresses.contains_key(&member.name) || has_answered)
         };
         let in_file = &self.cluster.members;
-        if in_file.iter().any(|member| member.address == address || was_asked(member)) {
+        if in_file.iter().any(|member| member.address == address || was_asked(member))
+            || status.members.iter().any(|polled| polled.address == address)
+        {
             return None;
         }
 

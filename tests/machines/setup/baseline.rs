@@ -79,16 +79,19 @@ fn compare(name: &str, old: f64, new: f64) {
     speed::record_ratio(&format!("{name}, as a multiple"), new / old, MAX_RATIO);
 }
 
-/// `status` logs in to measure the disks. With `--prometheus`, it only asks the members.
+/// The older build logs in for neither `status` nor its metrics, so these are compared with each other.
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let baseline = program().expect("a baseline");
     let current = lab::program();
-    for command in [&["check"][..], &["status", "--prometheus"]] {
-        let [old, new] = race(lab, REPEATS * ROUNDS, [(&baseline, command), (&current, command)]);
-        compare(&command.join(" "), old, new);
-    }
+    let [old, new] = race(lab, REPEATS * ROUNDS, [(&baseline, &["check"]), (&current, &["check"])]);
+    compare("check", old, new);
 
-    let [usual] = race(lab, REPEATS * ROUNDS, [(&current, &["status"])]);
+    let [usual, metrics] = race(
+        lab,
+        REPEATS * ROUNDS,
+        [(&current, &["status"]), (&current, &["status", "--prometheus"])],
+    );
+    compare("status --prometheus", usual, metrics);
     hand_over_the_leadership(lab);
     let [after_election] = race(lab, REPEATS * ROUNDS, [(&current, &["status"])]);
     println!("status: {usual:.3} s, and {after_election:.3} s after an election");

@@ -123,6 +123,26 @@ fn what_was_not_seen_lately_is_unknown_except_in_a_recording() {
 }
 
 #[test]
+fn polls_keep_a_waiting_plan_current_but_do_not_vouch_for_a_silent_member() {
+    use crate::logic::status::tests::{no_answer, status};
+
+    let later = 10 * FRESH_MS;
+    for (last, expected) in [
+        (Ok(true), ClusterHealth::Healthy),
+        (no_answer(NoAnswerKind::TimedOut), ClusterHealth::Unknown),
+    ] {
+        let mut view = play(SETUP, u64::MAX);
+        let mut poll = status(&[Ok(true), Ok(true), Ok(true), Ok(true), last]);
+        for (member, node) in poll.members.iter_mut().zip(&view.nodes) {
+            member.name = node.plan.name.to_string();
+        }
+
+        view.refresh_survey(later, &poll);
+        assert_eq!(view.cluster(Some(later)).health, expected);
+    }
+}
+
+#[test]
 fn another_etcd_on_a_node_does_not_cost_a_future_cluster_its_quorum() {
     for intent in ["up", "check"] {
         let log = SETUP

@@ -8,7 +8,7 @@ use std::{
 use super::{Answer, StatusReader, direct::DirectHost, internal_error, tunnels::Effort};
 use crate::{
     base::parallel::in_parallel,
-    cluster::Member,
+    cluster::{Address, Member},
     logic::{
         status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         survey::endpoint::{Endpoint, Port},
@@ -72,6 +72,31 @@ impl StatusReader {
             .zip(second)
             .map(|(first, second)| second.ok().flatten().unwrap_or(first))
             .collect()
+    }
+
+    /// Asks at the addresses in `cluster.lock`: a move that is only planned is no outage.
+    pub(super) fn query_former_addresses(&self, status: &mut Status) {
+        let answers = in_parallel(&self.cluster.members, |member| {
+            let entry = self
+                .vault
+                .listed_members()
+                .iter()
+                .find(|entry| entry.name == member.name.as_str())?;
+            let address = entry.peer_urls.iter().find_map(|url| Address::in_url(url))?;
+            (address != member.address)
+                .then(|| self.query_directly(&Member { address, ..member.clone() }))
+        });
+
+        for (polled, answer) in status.members.iter_mut().zip(answers) {
+            if let Ok(Some(answer)) = answer
+                && answer
+                    .response
+                    .as_ref()
+                    .is_ok_and(|seen| Some(seen.cluster) == self.vault.listed_cluster())
+            {
+                *polled = answer;
+            }
+        }
     }
 
     fn query_as_before(&self, member: &Member) -> MemberStatus {
