@@ -76,7 +76,10 @@ pub fn start_note(
         many => (format!("{} members are waiting. ", capitalize(&number(many))), "them"),
     };
     Some(if is_waiting {
-        format!("This member waits for the others. {rule}, so start {} more.", number(lacking))
+        format!(
+            "etcd keeps waiting, even after a timeout or Ctrl-C. {rule}, so start {} more.",
+            number(lacking)
+        )
     } else if lacking == 1 {
         format!("{others}{rule}, so this start releases {them}.")
     } else {

@@ -455,6 +455,10 @@ impl RunProgress {
             }
             JobResult::Cancelled => {
                 progress.canceled = true;
+                if progress.is_manual {
+                    // Only a check was interrupted. The step stays the user's.
+                    return Vec::new();
+                }
                 progress.end_step(node, StepOutcome::Stopped)
             }
         }
