@@ -5,11 +5,11 @@ use std::path::Path;
 use crossterm::event::KeyCode;
 use quorate::{
     app::edits::{ClusterFile, EditJob, EditReport},
-    event::{Ended, Finding, RunEvent, Severity},
+    event::{Ended, Finding, Observation, RunEvent, Severity},
     logic::{
         findings::{Key, found, values},
         record::{
-            Detail, Record,
+            Detail, Entry, Record,
             change::{PlannedChange, Voter, VoterStatus},
         },
         spec::Spec,
@@ -400,7 +400,8 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
         let change =
             PlannedChange { serial: 9, title, differences: Vec::new(), removes: None, removed_id };
         let plan = Detail::Changes { remaining: vec![change], voters: vec![voter.clone()] };
-        emit(&mut model, plan);
+        let what = Observation::Changes { changes: Vec::new() };
+        emit(&mut model, Entry::new(RunEvent::Seen { what }, plan));
         let screen = super::draw(&model, 80, 40).backend().to_string();
         assert_eq!(screen.contains("stays until"), removed_id.is_none(), "{screen}");
     }
