@@ -8,10 +8,7 @@ use quorate::{
     event::{Ended, Finding, Observation, RunEvent, Severity},
     logic::{
         findings::{Key, found, values},
-        record::{
-            Detail, Entry, Record,
-            change::{PlannedChange, Voter, VoterStatus},
-        },
+        record::{Detail, Entry, Record, change::PlannedChange},
         spec::Spec,
         steps::Operation,
     },
@@ -393,8 +390,8 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
     assert!(screen.contains("not in the file   icc-etcd-5  stays until"), "{screen}");
 
     let id = model.run.nodes[0].plan.id;
-    let voter =
-        Voter { name: id.to_string().parse().expect("a name"), status: VoterStatus::Serving };
+    let mut voter = model.run.changes.voters()[0].clone();
+    voter.name = id.to_string().parse().expect("a name");
     for removed_id in [None, Some(id)] {
         let title = "Remove old".to_owned();
         let change =
