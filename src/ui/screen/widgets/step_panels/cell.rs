@@ -85,7 +85,7 @@ impl Cells<'_> {
 
         let checklist = self.cx.run.guidance.checklist(&node.plan.name, self.step);
         let is_followed = self.cx.run.is_followed;
-        if is_followed && start_waits(node) {
+        if is_followed && super::start_waits(node) {
             self.line(self.theme.running(), &["waits for a quorum", "waits"]).into()
         } else if is_followed || checklist.is_some_and(|list| list.mode == Some(ManualMode::Probe))
         {
