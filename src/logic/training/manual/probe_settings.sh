@@ -5,7 +5,7 @@ case $file in
   *) mistake "Your settings are in $file, but etcd reads only $target." "mv $file $target" ;;
 esac
 if [ -e "$file" ] && [ -z "$blanks" ]; then
-  if ! said=$(read_settings "$file" | compare_settings 'is:        '); then
+  if ! said=$(read_settings "$file" | compare_settings 'is:        ') && [ -e "$file" ]; then
     first=$(printf '%s\n' "$said" | sed -n 's/^is: *\([A-Z0-9_]*\)=.*/\1/p' | head -n 1)
     number=$(grep -n "^[[:space:]]*${first}[[:space:]]*=" "$file" | tail -n 1 | cut -d : -f 1)
     # shellcheck disable=SC2016 # the user's shell expands it
