@@ -300,6 +300,7 @@ fn tui() -> Vec<Test> {
         any_order::the_handout_in_the_students_own_terminals => bare(5),
         any_order::three_machines_are_set_up_by_hand_one_after_another => bare(3).gate(),
         any_order::the_checklist_follows_work_that_is_done_ahead_or_broken_again => bare(3),
+        any_order::quorate_finishes_a_setup_that_reached_its_quorum_between_two_visits => bare(3),
         handout::each_mistake_is_corrected_from_the_screen_on_a_universitys_machines => bare(5),
         handout::a_start_with_a_wrong_token_is_named_and_undone => bare(3),
         handout::after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson => installed(3),

@@ -5,11 +5,12 @@ use std::{env, ops::Range};
 use quorate::{cluster::quorum, event::Step};
 
 use super::{
-    by_hand::{F2, STEP_TIMEOUT_FACTOR},
+    by_hand::{F2, STEP_TIMEOUT_FACTOR, select},
     common_mistakes::lab_commands,
     lab_student::{ENTER, SIZE, Student, has_prompt, list_command, report, settings_command},
 };
 use crate::{
+    shared::session::Session,
     simulation::model::random::Random,
     support::{
         fixture::bare,
@@ -88,6 +89,28 @@ pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab:
     student.read_table(lab);
     let credits = [BY_STUDENT, BY_QUORATE, BY_QUORATE].map(|credit| vec![credit; STEPS.len()]);
     assert_credits(lab, &report(&university), &credits);
+}
+
+pub(crate) fn quorate_finishes_a_setup_that_reached_its_quorum_between_two_visits(lab: &Lab) {
+    let mut setup = Setup::begin(lab, University::prepare(lab));
+    setup.quit();
+    for node in [0, 1].repeat(STEPS.len()) {
+        setup.work_in_own_terminal(node);
+    }
+    // The package's own etcd keeps running there.
+    lab.run_on("icc-etcd-3", "apt-get update -q; apt-get install -yq etcd-server etcd-client\n");
+    setup.credits[2] = vec![BY_QUORATE, BY_STUDENT, BY_QUORATE, BY_QUORATE];
+    let process = || lab.run_on("icc-etcd-1", "systemctl start etcd; pgrep -x etcd\n");
+    let started = process();
+
+    let mut session = setup.open_review();
+    select(&mut session, "Run all steps");
+    session.press(ENTER);
+    press_each(&mut session, &[("▸ Cancel", "y\r")]);
+    Student::new(session).read_table(lab);
+
+    assert_eq!(process(), started);
+    assert_credits(lab, &report(&setup.university), &setup.credits);
 }
 
 pub(crate) fn random_orders() -> Vec<Test> {
@@ -214,20 +237,28 @@ impl<'a> Setup<'a> {
         self.student.hand_over("finish");
     }
 
-    /// Quits, does the next step on `node` without quorate, and returns.
-    fn take_break(&mut self, node: Option<usize>) {
+    fn quit(&mut self) {
         println!("a break");
         self.student.session.press(&format!("{F2}q"));
         self.student.session.wait_for_exit();
         self.waiting_shells.clear();
+    }
+
+    fn open_review(&self) -> Session {
+        let mut session = self.university.start(&["up", &self.university.file()], SIZE);
+        press_each(&mut session, &[("assword", &format!("{PASSWORD}{ENTER}"))]);
+        session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+        session
+    }
+
+    /// Quits, does the next step on `node` without quorate, and returns.
+    fn take_break(&mut self, node: Option<usize>) {
+        self.quit();
         if let Some(node) = node {
             self.work_in_own_terminal(node);
         }
 
-        let mut session = self.university.start(&["up", &self.university.file()], SIZE);
-        press_each(&mut session, &[("assword", &format!("{PASSWORD}{ENTER}"))]);
-        session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
-        println!("{}", session.text());
+        let mut session = self.open_review();
         press_each(&mut session, &[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
         session.wait_until("the lab", STEP_TIMEOUT_FACTOR, |screen| {
             screen.contains(" BY HAND ") || screen.contains("▸ Do it by hand")
