@@ -369,11 +369,9 @@ fn quitting_asks_nothing_while_nothing_runs() {
 fn exit_returns_to_the_cluster_page_at_once_and_a_lost_shell_says_why() {
     for (failure, page) in [(None, PageId::Cluster), (Some("timeout".to_owned()), PageId::ByHand)] {
         let mut model = model_at(HEALTHY, u64::MAX);
-        model.capabilities.shell = true;
-
+        (model.capabilities.shell, model.capabilities.rerun) = (true, true);
         press(&mut model, KeyCode::Up);
-        select_entry(&mut model, "Shell");
-        press(&mut model, KeyCode::Enter);
+        press(&mut model, KeyCode::Char('s'));
         let number = model.node + 1;
         print(&mut model, number, "# ");
         assert!(model.shell_has_focus());

@@ -57,12 +57,13 @@ impl LiveRun {
         }
         update(&mut self.model, Msg::Tick(Duration::from_millis(record.ms)));
         self.written.push(record.clone());
-        update(&mut self.model, Msg::Run(Box::new(record)));
+        let ms = record.ms;
+        self.send(Msg::Run(Box::new(record)), ms);
     }
 
-    /// Presses a key, and stands in for the engine on commands that only write to the log.
-    fn press(&mut self, code: KeyCode, ms: u64) {
-        for effect in update(&mut self.model, Msg::Key(code.into())) {
+    /// Stands in for the engine on commands that only write to the log.
+    fn send(&mut self, message: Msg, ms: u64) {
+        for effect in update(&mut self.model, message) {
             let event = match effect {
                 Effect::Send(RunCommand::RecordView(looked)) => RunEvent::Looked(looked),
                 Effect::Send(RunCommand::RecordHint { node, task, hint }) => {
@@ -85,7 +86,7 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
     for (at, record) in events.iter().enumerate() {
         while let Some((ms, pressed)) = keys.next_if(|(ms, _)| *ms < record.ms) {
-            pressed.iter().for_each(|code| life.press(*code, *ms));
+            pressed.iter().for_each(|code| life.send(Msg::Key((*code).into()), *ms));
         }
         life.apply(record.clone());
         let last = events.get(at + 1).is_none_or(|next| next.ms > record.ms);
@@ -105,8 +106,9 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
             continue;
         }
         // Shell output is not recorded.
-        let most = if page == PageId::ByHand { 10 } else { usize::from(window.1) };
         let lived = rows(&life.model, window);
+        let shell = lived.iter().position(|row| page == PageId::ByHand && row.contains('@'));
+        let most = shell.unwrap_or(lived.len());
         let options =
             RenderOptions { columns: window.0, rows: window.1, ..RenderOptions::default() };
         let filmed = cells(&render_still(&life.written, ms, &options));
@@ -148,17 +150,14 @@ fn a_run_at_once_is_shown_again_and_filmed_as_it_was() {
 /// Covers a lesson with its choices, a step done by hand with a hint, and the verdict.
 #[test]
 fn a_run_step_by_step_is_shown_again_and_filmed_as_it_was() {
-    // The second choice opens the shell, and F2 returns to the lesson.
-    let by_hand: &[KeyCode] = &[Right, Enter, F(2)];
+    // The second choice opens the shell, Enter there dismisses a lesson, and the last keys hand
+    // over the rest.
     let keys: &[(u64, &[KeyCode])] = &[
         (800, &[Enter, Enter]),
-        (820, by_hand),
-        (2200, &[Enter]),
-        (2301, &[Enter]),
-        (2500, &[Enter]),
-        (2520, by_hand),
-        (3000, &[Char('h')]),
-        (29_430, &[Enter]),
+        (820, &[Right, Enter]),
+        (2186, &[Enter]),
+        (3000, &[F(2), Char('h')]),
+        (12_546, &[F(2), KeyCode::End, KeyCode::Up, Enter]),
     ];
     for window in SIZES {
         let pages = compare(BY_HAND, keys, 3, window);

@@ -4,7 +4,7 @@ use super::{Context, Destination, Dialog, DialogKind, Effect, PageId, RunCommand
 use crate::{
     cluster::MemberName,
     event::{Step, state::NodeState, words::list},
-    logic::run_view::node_steps::StepState,
+    logic::{run_view::node_steps::StepState, script::task_name},
 };
 
 pub(crate) fn is_required(cx: &Context, step: Step) -> bool {
@@ -13,8 +13,16 @@ pub(crate) fn is_required(cx: &Context, step: Step) -> bool {
 
 /// Whether the course requires this step by hand, and the student has not done it yet.
 pub(crate) fn is_still_required(cx: &Context, step: Step) -> bool {
-    let waits = step == Step::Start && cx.run.waiting_members() > 0;
+    let waits =
+        step == Step::Start && cx.run.nodes.iter().any(|node| waits_after_manual_start(cx, node));
     is_required(cx, step) && !waits && !cx.lab_work().has_step(step)
+}
+
+/// Such a start counts as soon as the other members release it.
+fn waits_after_manual_start(cx: &Context, node: &NodeState) -> bool {
+    let mut run_by_quorate = node.tasks.iter().filter(|task| task.outcome.is_some());
+    cx.run.step_state(&node.plan.name, Step::Start) == StepState::WaitsForQuorum
+        && !run_by_quorate.any(|task| task.plan.id.name == task_name::STARTED)
 }
 
 /// The nodes on which the user can still do `step`.

@@ -11,7 +11,7 @@ use crate::{
     logic::{
         reconcile::tasks,
         record::Entry,
-        script::Task,
+        script::{Task, task_name},
         steps::{NodeContext, SurveyedNode},
         survey::Facts,
     },
@@ -37,6 +37,10 @@ impl RunProgress {
         let assumed = SurveyedNode::new(Facts::assumed(Release::Bookworm), &files.etcd);
         let surveyed = progress.surveyed.as_ref().unwrap_or(&assumed);
         let context = NodeContext::new(&config.cluster, member, files, surveyed);
+        // A node can be at Install before apt knows the packages, and removing them would fail.
+        let facts = &surveyed.facts;
+        let lacks_packages =
+            progress.step == Step::Install && facts.offered.or(facts.installed).is_none();
         let undo: VecDeque<Task> = config
             .steps()
             .iter()
@@ -44,6 +48,7 @@ impl RunProgress {
             .filter(|s| (step..=progress.step).contains(s))
             .flat_map(|s| tasks(*s, &context).into_iter().rev())
             .filter(|task| task.undo.is_some())
+            .filter(|task| !(lacks_packages && task.id.name == task_name::PACKAGES))
             .collect();
 
         let has_undo = !undo.is_empty();

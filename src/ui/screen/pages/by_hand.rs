@@ -167,6 +167,12 @@ impl ByHand {
 
     /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
     pub(crate) fn on_event(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
+        if let RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } = event
+            && cx.page == PageId::ByHand
+        {
+            cx.notice = Some(format!("The undo on {node} failed. F2, then l, shows the log."));
+        }
+
         let first_open = self.open_task(cx).map(|task| task.plan.id.to_string());
         if first_open != self.hinted_task {
             self.hint = None;
@@ -605,6 +611,7 @@ impl Page for ByHand {
         key_hints.extend(self.checklist_hints(cx));
         key_hints.extend([
             KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Log], ""),
             resize,
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(

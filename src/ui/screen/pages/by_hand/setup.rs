@@ -30,7 +30,7 @@ impl ByHand {
         let Some(node) = cx.run.nodes.get(index) else { return Vec::new() };
         let name = node.plan.name.clone();
         // After a step, the next lesson appears at once. It waits for a user who leaves right then.
-        if self.has_worked_here {
+        if self.has_worked_here || self.next_node(cx).is_some() {
             self.mark_as_read(cx);
         }
         self.switch_to(cx, name)

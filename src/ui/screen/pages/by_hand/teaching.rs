@@ -73,8 +73,13 @@ pub(super) fn paragraphs(
         paragraphs.push(prediction::result_lines(cx, result, theme, width));
     }
     if let Some(question) = page.open_question(cx) {
+        let keys = if predictions::is_required(cx, question.step) {
+            " Required: press F2."
+        } else {
+            " Answer with F2."
+        };
         let badge = theme.badge("PREDICT", theme.busy);
-        let mut lines = vec![Line::from(vec![badge, theme.muted(" Answer with F2.")])];
+        let mut lines = vec![Line::from(vec![badge, theme.muted(keys)])];
         lines.extend(wrapped(&question.text, theme.strong, width));
         paragraphs.push(lines);
     } else if let Some(step) = page.unread_lesson(cx) {

@@ -51,6 +51,10 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
 
     let menu_area;
     (areas.shell, menu_area) = menu::split(page, cx, areas.shell);
+    if areas.shell.height <= FRAME_ROWS && !areas.is_side_by_side() {
+        areas.checklist.height += std::mem::take(&mut areas.shell.height);
+    }
+
     let lines = if page.has_large_shell() {
         Some(next_task(page, cx, theme, Panel::inner(areas.checklist).width.into()))
     } else if let Some(step) = page.step {
