@@ -323,7 +323,7 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
     session.wait_longer("mkdir -p", STEP_TIMEOUT_FACTOR);
     assert!(row(&session, "mkdir -p /etc/etcd") < row(&session, "root@icc-etcd-1:~#"));
     session.press("mkdir -p /etc/etcd; cp *.pem /etc/etcd/\r");
-    session.wait_longer("icc-etcd-1 ✓···", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("etcd-1 ✓···", STEP_TIMEOUT_FACTOR);
 
     // Plain mode: first on a node that still needs the step, then on one that has finished it.
     let program = &program();
