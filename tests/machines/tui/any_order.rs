@@ -71,9 +71,11 @@ pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab:
     let university = University::prepare(lab);
     let mut student = Student::begin(&university);
     student.open_shell();
-    type_step(&mut student, lab, Step::Install);
+    student.run("sudo apt-get update; sudo apt-get install -y etcd-server etcd-client");
     student.wait_for_marks(0, "·✓··");
     type_step(&mut student, lab, Step::Certificates);
+    // The student overlooks this, which has an effect in Start.
+    student.read("The package has started its own etcd");
     type_step(&mut student, lab, Step::Configure);
     student.read("etcd starts at boot");
 
@@ -84,6 +86,7 @@ pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab:
 
     type_step(&mut student, lab, Step::Configure);
     type_step(&mut student, lab, Step::Start);
+    student.correct("The package's own etcd still runs");
     student.wait_for_marks(0, "✓✓✓…");
     student.hand_over("do the rest");
     student.read_table(lab);
@@ -226,6 +229,14 @@ impl<'a> Setup<'a> {
         let step = self.take_step(node, BY_QUORATE);
         self.student.switch_to(node);
         self.student.hand_over(&format!("do {} on {}", step.title(), self.lab.nodes()[node]));
+        self.wait_for_lone_start(node);
+    }
+
+    /// A tab has the same symbol while quorate works, and while the member waits.
+    fn wait_for_lone_start(&mut self, node: usize) {
+        if self.credits[node].len() == STEPS.len() && !self.has_quorum() {
+            self.student.read("waits for a quorum");
+        }
     }
 
     fn hand_over_node(&mut self, node: usize) {
@@ -235,6 +246,7 @@ impl<'a> Setup<'a> {
         while self.take_step(node, BY_QUORATE) != Step::Start {}
         self.student.switch_to(node);
         self.student.hand_over("finish");
+        self.wait_for_lone_start(node);
     }
 
     fn quit(&mut self) {
