@@ -319,7 +319,10 @@ fn the_page_keys_the_wheel_and_a_larger_shell_bring_earlier_output_back() {
 fn an_editor_or_a_pager_gets_the_room_and_the_page_keys() {
     for (start, end) in [("\x1b[?1049h", "\x1b[?1049l"), ("\x1b[?1hlines 1-13", "\x1b[?1l")] {
         let mut model = in_shell();
-        assert!(matches!(print(&mut model, 1, start)[..], [Effect::ResizeShell { rows: 17, .. }]));
+        assert!(matches!(
+            print(&mut model, 1, start)[..],
+            [Effect::ResizeShell { rows: 17, columns: 74, .. }]
+        ));
         assert_eq!(input(&press(&mut model, KeyCode::PageUp), 1), Some(&b"\x1b[5~"[..]));
         assert!(matches!(print(&mut model, 1, end)[..], [Effect::ResizeShell { rows: 14, .. }]));
     }
@@ -379,4 +382,13 @@ fn exit_returns_to_the_cluster_page_at_once_and_a_lost_shell_says_why() {
         assert_eq!(model.page, page);
         assert_shows(&model, "was lost: timeout", page == PageId::ByHand);
     }
+}
+
+#[test]
+fn a_mistake_is_not_shown_while_the_next_command_runs() {
+    let mut model = in_shell();
+    print(&mut model, 1, "facter\n-bash: facter: command not found\n$ ");
+    assert_shows(&model, "not installed", true);
+    print(&mut model, 1, "sudo apt-get install facter\n");
+    assert_shows(&model, "not installed", false);
 }

@@ -50,7 +50,14 @@ impl HandOver {
 
     pub(crate) fn start(self, cx: &mut Context) -> Vec<Effect> {
         match self {
-            Self::Until { nodes, step } => vec![Effect::Send(RunCommand::RunUntil { nodes, step })],
+            Self::Until { nodes, step } => {
+                // A check that is under way delays the first sign of quorate's work.
+                if cx.page == PageId::ByHand && cx.run.is_followed {
+                    cx.notice =
+                        Some("Handed to quorate. The marks above show its progress.".to_owned());
+                }
+                vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
+            }
             Self::Rest => {
                 cx.run_until = None;
                 vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]

@@ -609,10 +609,10 @@ impl Page for ByHand {
         key_hints.extend(self.recording_hint(cx));
         key_hints.extend(type_command);
         key_hints.extend(self.checklist_hints(cx));
+        key_hints.extend(self.shell.ended.is_none().then_some(resize));
         key_hints.extend([
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Log], ""),
-            resize,
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(
                 &[Command::Quit],

@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{ByHand, checklist::first_mistake};
+use super::{ByHand, checklist::first_mistake, emulator::InputState};
 use crate::{
     event::{Finding, Hint, Step, words::number},
     logic::{
@@ -167,6 +167,12 @@ fn note_lines(note: &[Block<'_>], theme: &Theme, width: usize) -> Vec<Line<'stat
 
 /// What was wrong with the last command, and why.
 fn last_command(page: &ByHand, cx: &Context) -> Option<String> {
+    // The command that runs now may be the correction.
+    let terminal = &page.shell.terminal;
+    if terminal.input_state() == InputState::Running && !terminal.is_scrolled() {
+        return None;
+    }
+
     let found = page.shell_diagnosis(cx)?;
     let finding = found.finding();
     let message = match found.wording {

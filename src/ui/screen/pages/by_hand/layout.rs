@@ -68,6 +68,10 @@ impl ByHand {
             return self.setup_areas(cx, body);
         }
 
+        // With two more columns, each line that a pager leaves behind would wrap afterwards.
+        let keeps_margin =
+            self.follows_setup && !self.is_enlarged && self.step != Some(Step::Verify);
+        let body = body.inner(Margin::new(keeps_margin.into(), 0));
         let rows = if self.lacks_checklist {
             0
         } else if self.has_large_shell() {

@@ -153,7 +153,10 @@ impl Form for ByHand {
                 cx.open_overlay(Overlay::Why);
                 Vec::new()
             }
-            MenuEntry::HandOver(work) => work.clone().request(cx),
+            MenuEntry::HandOver(work) => {
+                self.shell.mistake = None;
+                work.clone().request(cx)
+            }
             MenuEntry::Quit => self.quit(cx),
         }
     }
