@@ -240,6 +240,9 @@ fn cleaning_a_full_disk_is_in_the_review() {
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("cleans apt's cache: the disk of icc-etcd-3 is full"), "{screen}");
     assert!(screen.contains("Nothing else is deleted."), "{screen}");
+
+    let wide = draw(&model, 200, 50).backend().to_string();
+    assert_eq!(wide.matches("apt's").count(), 1, "the sidebar repeats the warning: {wide}");
 }
 
 #[test]
