@@ -3,11 +3,15 @@
 //! A cluster can get a new name, a new token or all new machines. With two of the three, it is
 //! another cluster.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::{Path, PathBuf},
+};
 
 use super::cluster_file::{self, CLUSTER_FILE, LoadedCluster};
 use crate::{
-    cluster::{Cluster, ClusterName, Member},
+    cluster::{Cluster, ClusterId, ClusterName, Member, MemberId},
     logic::{
         findings::{Key, found, values},
         script::quote,
@@ -63,13 +67,29 @@ pub(super) fn certificate_owner(loaded: &LoadedCluster) -> Option<ClusterName> {
 
 /// The other existing clusters that this computer has used, or whose folders are beside this one's.
 pub(super) fn neighbors(loaded: &LoadedCluster) -> Vec<LoadedCluster> {
-    let siblings = loaded.dir().parent().and_then(|parent| fs::read_dir(parent).ok());
+    nearby_files(&loaded.file).iter().filter_map(|file| read_other_cluster(loaded, file)).collect()
+}
+
+/// The cluster near `own_file` whose lock lists this member.
+pub(super) fn member_owner(
+    own_file: &Path,
+    member: MemberId,
+    cluster: ClusterId,
+) -> Option<ClusterName> {
+    nearby_files(own_file).iter().find_map(|file| {
+        let other = cluster_file::read(file).ok()?;
+        let lock = read_lock(&other).filter(|lock| lock.cluster == cluster)?;
+        let name = lock.owner.map_or_else(|| other.cluster.name.clone(), |owner| owner.name);
+        lock.members.iter().any(|entry| entry.id == member).then_some(name)
+    })
+}
+
+fn nearby_files(own_file: &Path) -> BTreeSet<PathBuf> {
+    let siblings = own_file.ancestors().nth(2).and_then(|parent| fs::read_dir(parent).ok());
     let siblings =
         siblings.into_iter().flatten().flatten().map(|dir| dir.path().join(CLUSTER_FILE));
     let used = known::all().into_iter().map(|(_, file)| file);
-    let files: BTreeSet<_> =
-        siblings.chain(used).filter_map(|file| fs::canonicalize(file).ok()).collect();
-    files.iter().filter_map(|file| read_other_cluster(loaded, file)).collect()
+    siblings.chain(used).filter_map(|file| fs::canonicalize(file).ok()).collect()
 }
 
 fn read_other_cluster(loaded: &LoadedCluster, file: &Path) -> Option<LoadedCluster> {

@@ -9,9 +9,10 @@ use std::{
 use super::{
     Result,
     cluster_file::{ClusterFileError, LoadedCluster},
+    copied_folder,
 };
 use crate::{
-    cluster::Digest,
+    cluster::{ClusterId, ClusterName, Digest, MemberId},
     event::observation::KnownMember,
     logic::{reconcile::KnownCluster, survey::records::FileVersion},
     runtime::{
@@ -129,6 +130,11 @@ impl LockFile for StoredLock {
             Err(error) if content.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(()),
             result => result,
         }
+    }
+
+    fn other_owner(&self, member: MemberId, cluster: ClusterId) -> Option<ClusterName> {
+        copied_folder::member_owner(&self.cluster_file, member, cluster)
+            .filter(|name| *name != self.owner.name)
     }
 
     fn release_former_cas(&self) -> io::Result<()> {

@@ -150,8 +150,8 @@ pub(crate) fn run_loop(
         if next.starts_over {
             log = None;
         }
-        // Only a plan that applies the file shows what an edit does, unless it repairs the same operation.
-        if !config.applies_file() && !continues {
+        // Only a plan that applies the file, a replacement and a repaired operation show what an edit does.
+        if !config.applies_file() && config.request.operation.replaced().is_none() && !continues {
             edits.discard();
         }
         let gone = [&first.request, &config.request].map(|request| request.consents.gone.clone());

@@ -75,6 +75,12 @@ pub fn findings(
     if inputs.request.operation.replaced().is_some() {
         // Adding the new machine is what the user has asked for.
         findings.retain(|finding| !finding.is(Key::NOT_A_MEMBER));
+        if plan.has(ChangeKind::Remove)
+            && !plan.changes.iter().any(|change| change.kind.joins())
+            && plan.blocker.is_some()
+        {
+            findings.push(found(Key::ONLY_REMOVES, None, values!()));
+        }
     }
     advise_backup_of_deleted_data(&mut findings, members);
     // A copy has the ID of another member, so the entry of its own node would look unlisted.

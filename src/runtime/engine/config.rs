@@ -4,7 +4,7 @@ use std::{error::Error, io, path::PathBuf, sync::Arc};
 
 use super::{node::Node, vault::Vault};
 use crate::{
-    cluster::{Cluster, Identity, MemberName},
+    cluster::{Cluster, ClusterId, ClusterName, Identity, MemberId, MemberName},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     logic::{
         findings::Diagnosis,
@@ -64,6 +64,8 @@ pub trait LockFile: Send + Sync {
     fn write(&self, known: Option<KnownCluster>) -> io::Result<()>;
     /// Lets the next run drop the CAs that this one has kept for unknown clients.
     fn release_former_cas(&self) -> io::Result<()>;
+    /// The cluster of another name on this computer whose lock lists this member.
+    fn other_owner(&self, member: MemberId, cluster: ClusterId) -> Option<ClusterName>;
 }
 
 /// What `quorate status` finds, also in files on this computer that the engine does not read.

@@ -203,6 +203,12 @@ fn preflight_findings(
         return vec![findings::found(Key::EXAM_IN_PROGRESS, None, values!())];
     }
 
+    // Any other advice would take such a node from its cluster.
+    let taken = members_of_other_clusters(config, overview);
+    if !taken.is_empty() && config.intent != Intent::Members {
+        return taken;
+    }
+
     let inputs = overview.inputs(config);
     let mut found = reconcile::findings(inputs, assessment, surveys, plan, config.is_mutating());
     match config.intent {
@@ -236,6 +242,21 @@ fn preflight_findings(
     let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
     start_over::findings::merge_consents(&mut found);
     without_presumed_new_ca(found)
+}
+
+/// The nodes that belong to another of the user's clusters, unless their data may be moved aside.
+fn members_of_other_clusters(config: &RunConfig, overview: &Overview) -> Vec<Diagnosis> {
+    let nodes = overview
+        .surveys
+        .iter()
+        .filter(|(node, _)| !config.request.consents.move_aside.contains(*node));
+    let found = nodes.filter_map(|(node, surveyed)| {
+        let (member, cluster) =
+            surveyed.facts.owner().filter(|(_, id)| !overview.assessment.lineage.contains(id))?;
+        let name = config.lock.as_ref()?.other_owner(member, cluster)?;
+        Some(findings::found(Key::MEMBER_OF_OTHER_CLUSTER, Some(node), values!(name = name)))
+    });
+    found.collect()
 }
 
 /// A reset must not stop an etcd that belongs to another cluster. Most other findings do not matter.

@@ -288,7 +288,10 @@ fn open_from_welcome(
         ),
         // The status line has no room for a path and a mistake, and the remedy is a command.
         Err(
-            error @ Error::Course(CourseRequestError::Gone(_) | CourseRequestError::Mistake { .. }),
+            error @ (Error::Course(
+                CourseRequestError::Gone(_) | CourseRequestError::Mistake { .. },
+            )
+            | Error::CopiedFolder(_)),
         ) => Err(error),
         // Show the error on the Welcome page, where the user can choose something else.
         Err(error) => {

@@ -12,6 +12,8 @@ pub enum EditKind {
     #[default]
     AddMember,
     RemoveMember,
+    /// A successor for the run's node with this index.
+    Replace(usize),
     Upgrade,
     Setting,
     Renew,
@@ -35,10 +37,16 @@ impl EditKind {
         Self::Schedule,
     ];
 
+    /// Whether its fields are one row that describes a machine.
+    pub(crate) fn asks_for_machine(self) -> bool {
+        matches!(self, Self::AddMember | Self::Replace(_))
+    }
+
     pub fn title(self) -> &'static str {
         match self {
             Self::AddMember => "Add a member",
             Self::RemoveMember => "Remove a member",
+            Self::Replace(_) => "Replace a machine",
             Self::Upgrade => "Upgrade etcd",
             Self::Setting => "Change a setting",
             Self::Renew => "Renew certificates",
@@ -51,7 +59,7 @@ impl EditKind {
     /// The paragraphs of *Why*, with the commands that make the same change.
     pub(crate) fn why(self, cx: &Context) -> Vec<String> {
         let reason = match self {
-            Self::AddMember => {
+            Self::AddMember | Self::Replace(_) => {
                 "A new member votes only once it has all the data. If it has no certificate, \
                  quorate issues one with the CA's key."
             }
@@ -85,6 +93,7 @@ impl EditKind {
         let commands = match self {
             Self::AddMember => vec![edit, renew, up],
             Self::RemoveMember => vec![edit, up + " --remove NAME"],
+            Self::Replace(_) => vec![edit, format!("  quorate replace NAME {cluster}")],
             Self::Renew => vec!["Without the wizard, run".to_owned(), renew, up],
             _ => vec![edit, up],
         };
@@ -93,7 +102,7 @@ impl EditKind {
 
     pub(crate) fn description(self) -> &'static str {
         match self {
-            Self::AddMember => "it votes once it has caught up",
+            Self::AddMember | Self::Replace(_) => "it votes once it has caught up",
             Self::RemoveMember => "its data stays on its machine",
             Self::Upgrade => "one member at a time",
             Self::Setting => "restarts one member at a time",

@@ -1,8 +1,10 @@
 //! The operations that menus offer, and their labels.
 
-use super::Context;
+use super::{Context, Destination, Effect, edits::EditKind, live};
 use crate::logic::{
+    findings::Key,
     script::quote,
+    status::{MemberStatus, NoAnswerKind},
     steps::{Operation, OperationKind, request::Defragment},
 };
 
@@ -14,6 +16,38 @@ pub fn menu(cx: &Context) -> Vec<Operation> {
     let replace = cx.selected().map(|node| Operation::Replace(node.plan.name.clone()));
     let defragment = Operation::Defragment(Defragment::KeepHistory);
     [Operation::Apply, restart].into_iter().chain(replace).chain([defragment, COMPACT]).collect()
+}
+
+/// Shows the operation's plan. For a machine that is gone, a replacement first asks for its successor.
+pub(crate) fn start(cx: &mut Context, operation: Operation) -> Vec<Effect> {
+    let node = cx.run.nodes.iter().position(|node| {
+        operation.replaced() == Some(&node.plan.name)
+            && !node.is_outside()
+            && is_gone(cx, node.plan.name.as_str())
+    });
+    match node {
+        Some(node) if cx.capabilities.edit => {
+            vec![Effect::Open(Destination::Edit(EditKind::Replace(node)))]
+        }
+        _ => cx.start(operation),
+    }
+}
+
+fn is_gone(cx: &Context, node: &str) -> bool {
+    let has_finding = |key: Key| {
+        let diagnoses = cx.run.diagnoses();
+        diagnoses.iter().any(|found| {
+            found.is(key) && found.node.as_ref().is_some_and(|name| name.as_str() == node)
+        })
+    };
+    let is_silent = |member: &MemberStatus| {
+        member.name == node
+            && member.response.is_err()
+            && !member.fails_with(NoAnswerKind::NotListening)
+    };
+    let has_died_since =
+        live::status(cx).is_some_and(|status| status.members.iter().any(is_silent));
+    has_finding(Key::NO_WAY_IN) || (has_died_since && !has_finding(Key::HOST_KEY_CHANGED))
 }
 
 /// The title, and the operation's purpose or cost.

@@ -41,7 +41,8 @@ objections() {
     (cd "$FOLDER" && openssl x509 -in "$file") | cmp -s - served.pem || echo "$name serves another certificate"
     openssl x509 -checkend $((30 * 86400)) -in served.pem >/dev/null || echo "the certificate of $name is due"
 
-    grep -qF "$ip:2379" installed/etcdctl.env || echo "the application does not know $name"
+    # No member can see which addresses an application has, so this judges the file that `connect` has written.
+    grep -qF "$ip:2379" app/etcdctl.env || echo "the application does not know $name"
     as_application "$ip" put /app/key "$name" >/dev/null 2>&1 || { echo "the application cannot write through $name" && continue; }
     listed=$(as_application "$ip" member list | sed -E 's|^[^,]*, [^,]*, ([^,]*), https://([^:]*):.*|\1 \2|' | sort)
     [ "$listed" = "$(members_in_file | sort)" ] || echo "$name lists other members"

@@ -56,14 +56,17 @@ impl Screen {
         place: &Workplace<'_>,
     ) -> Result<(), String> {
         let expand = |text: &str| {
-            text.replace("$ADVICE", place.variables.get("ADVICE").map_or("$ADVICE", String::as_str))
+            let variables = place.variables.iter();
+            variables.fold(text.to_owned(), |text, (name, value)| {
+                text.replace(&format!("${name}"), value)
+            })
         };
         match action {
             ScreenAction::Open(arguments) => self.open(arguments, place),
             ScreenAction::Shows(text) => self.wait_for(&[&expand(text)]),
             ScreenAction::Lacks(text) if self.shows(text) => Err("shown".to_owned()),
             ScreenAction::Lacks(_) => Ok(()),
-            ScreenAction::Press(keys) => self.press(keys),
+            ScreenAction::Press(keys) => self.press(&expand(keys)),
             ScreenAction::Choose(title) => self.choose(title),
             ScreenAction::RunPlan => self.run_plan(),
         }

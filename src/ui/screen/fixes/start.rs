@@ -10,7 +10,8 @@ use crate::{
     },
     ui::screen::{
         Artifact, CertificateFiles, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
-        JobError, PageId, operations::COMPACT,
+        JobError, PageId,
+        operations::{self, COMPACT},
     },
 };
 
@@ -20,11 +21,13 @@ pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
     let open = |page| vec![Effect::Open(Destination::Page(page))];
     let save = |artifact| vec![Effect::Job(Job::SaveArtifact(artifact))];
 
+    let is_advised = offer.is_advised();
     match offer.fix {
         Fix::Up => vec![Effect::Exit(Exit::Repair)],
         Fix::AcceptHostKeys => vec![Effect::Exit(Exit::Check)],
         Fix::Compact => cx.start(COMPACT),
-        Fix::Replace { node } => cx.start(Operation::Replace(node)),
+        Fix::Replace { node } if is_advised => cx.start(Operation::Replace(node)),
+        Fix::Replace { node } => operations::start(cx, Operation::Replace(node)),
         Fix::Restart => cx.start(Operation::Restart { before_ms: cx.timestamp().as_millisecond() }),
         Fix::Keep(keep) => cx.start(keep),
         Fix::EnableTls => cx.start(on_same_cluster(cx, Operation::EnableTls)),

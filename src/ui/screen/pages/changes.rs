@@ -72,7 +72,9 @@ impl Form for Changes {
         match self.selected_entry(cx) {
             Some(Control::Edit(kind)) => vec![Effect::Open(Destination::Edit(kind))],
             Some(Control::Backups) => vec![Effect::Open(Destination::Page(PageId::Backups))],
-            _ => self.selected_operation(cx).map_or_else(Vec::new, |operation| cx.start(operation)),
+            _ => self
+                .selected_operation(cx)
+                .map_or_else(Vec::new, |operation| operations::start(cx, operation)),
         }
     }
 }

@@ -219,7 +219,7 @@ impl Form for Edit {
 
     fn controls(&self, _: &Context) -> Controls<Control> {
         let ids = self.fields.iter().map(|(id, _)| *id);
-        let controls = if self.fields.kind == EditKind::AddMember {
+        let controls = if self.fields.kind.asks_for_machine() {
             Controls::new().field_row(ids)
         } else {
             ids.fold(Controls::new(), Controls::field)
@@ -282,7 +282,7 @@ impl Page for Edit {
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let is_row = self.fields.kind == EditKind::AddMember;
+        let is_row = self.fields.kind.asks_for_machine();
         let focused = self.focused(cx);
         let has_next = self.fields.iter().rev().skip(1).any(|(id, _)| Some(*id) == focused);
         let enter = match self.work {

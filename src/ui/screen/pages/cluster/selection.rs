@@ -6,7 +6,7 @@ use crate::{
     ui::screen::{
         Context, Effect, Overlay,
         input::{controls::Controls, key_hints::KeyHint, keymap::Command},
-        live,
+        live, operations,
     },
 };
 
@@ -29,7 +29,7 @@ fn can_replace(cx: &Context) -> bool {
 pub(super) fn activate(cx: &mut Context) -> Vec<Effect> {
     if let Some(node) = cx.selected().filter(|_| can_replace(cx)) {
         let name = node.plan.name.clone();
-        return cx.start(Operation::Replace(name));
+        return operations::start(cx, Operation::Replace(name));
     }
     cx.open_overlay(Overlay::Log);
     Vec::new()

@@ -65,6 +65,7 @@ impl Control {
 pub(super) fn question(kind: EditKind) -> String {
     match kind {
         EditKind::AddMember => "Which machine will join the cluster?",
+        EditKind::Replace(_) => "Which machine will take its place?",
         EditKind::RemoveMember => "Which member do you want to remove?",
         EditKind::Upgrade => "Which version of etcd do you want?",
         EditKind::Setting => "Which setting do you want to change?",
@@ -94,7 +95,9 @@ impl Default for Fields {
 impl Fields {
     pub(super) fn new(kind: EditKind) -> Self {
         let ids: &[Control] = match kind {
-            EditKind::AddMember => &[Control::Machine, Control::Name, Control::Address],
+            EditKind::AddMember | EditKind::Replace(_) => {
+                &[Control::Machine, Control::Name, Control::Address]
+            }
             EditKind::RemoveMember => &[Control::Member],
             EditKind::Upgrade => &[Control::Version, Control::Source],
             EditKind::Setting => &[Control::Setting, Control::Value],

@@ -1,10 +1,10 @@
-//! The edit that adds members.
+//! The edit that adds members, or a successor.
 
-use std::{fmt::Display, str::FromStr};
+use std::{fmt::Display, str::FromStr, sync::Arc};
 
 use super::{
     fields::{Control, Fields, Mistake},
-    proposal::{Proposal, new_warnings, sentence},
+    proposal::{Proposal, apply, new_warnings, sentence},
 };
 use crate::{
     app::edits::{ClusterFile, EditJob},
@@ -12,7 +12,10 @@ use crate::{
         Address, MemberName,
         file::edit::{Edit, list_items},
     },
-    logic::machine_list::{Machine, neutral_name, parse_machines},
+    logic::{
+        machine_list::{Machine, neutral_name, parse_machines},
+        steps::{Operation, Request},
+    },
     ui::screen::edits::NewMember,
 };
 
@@ -90,6 +93,34 @@ pub(super) fn propose(
 
     let warnings = new_warnings(&file.text, &text).map_err(|why| Control::Machine.mistake(why))?;
     Ok(Proposal::Edit { jobs, request: Box::default(), warnings })
+}
+
+/// Puts the typed machine in the place of `old`. Without one, the file stays as it is.
+pub(super) fn propose_successor(
+    old: &MemberName,
+    fields: &Fields,
+    found: &Found,
+    file: &ClusterFile,
+) -> Result<Proposal, Mistake> {
+    let request = Box::new(Request::from(Operation::Replace(old.clone())));
+    if fields.iter().all(|(_, field)| field.is_empty()) {
+        return Ok(Proposal::Edit { jobs: Vec::new(), request, warnings: Vec::new() });
+    }
+    if machines(fields)?.len() > 1 {
+        return Err(Control::Machine.mistake("Type only one machine."));
+    }
+
+    let mut rest = file.clone();
+    rest.text = apply(Edit::RemoveMember(old.as_str()), &file.text, Control::Machine)?;
+    Arc::make_mut(&mut rest.spec.cluster).members.retain(|member| member.name != *old);
+    let mut jobs = match propose(fields, found, &rest)? {
+        Proposal::Edit { jobs, .. } => jobs,
+        login @ Proposal::LogIn(_) => return Ok(login),
+    };
+    if let Some(EditJob::Write { before, .. }) = jobs.first_mut() {
+        before.clone_from(&file.text);
+    }
+    Ok(Proposal::Edit { jobs, request, warnings: Vec::new() })
 }
 
 fn check_unused(

@@ -42,6 +42,11 @@ pub(super) enum Proposal {
 pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
     match kind {
         EditKind::AddMember => "As you would give it to ssh. For several, use commas.".to_owned(),
+        EditKind::Replace(node) => format!(
+            "The successor of {}, as you would give it to ssh. Leave it empty if it has the same address, \
+             or is in the cluster file already.",
+            cx.run.nodes.get(node).map_or("the member", |node| node.plan.name.as_str())
+        ),
         EditKind::RemoveMember => {
             let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
             let unlisted = unlisted_names(cx, file).map(|name| name + " (not in the file)");
@@ -91,6 +96,14 @@ pub(super) fn propose(
     let mut request = Box::<Request>::default();
     let after = match fields.kind {
         EditKind::AddMember => return members::propose(fields, found, file),
+        EditKind::Replace(node) => {
+            let old = cx
+                .run
+                .nodes
+                .get(node)
+                .ok_or_else(|| Control::Machine.mistake("Wait for the check."))?;
+            return members::propose_successor(&old.plan.name, fields, found, file);
+        }
         EditKind::Renew => return renew(fields.text(Control::Days)),
         EditKind::RemoveMember => {
             let name = &full_name(fields.text(Control::Member), cx, file)?;

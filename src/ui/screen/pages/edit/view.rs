@@ -14,7 +14,6 @@ use crate::{
     cluster::url_login,
     ui::screen::{
         Context,
-        edits::EditKind,
         widgets::{
             form::FormView,
             panel::{FRAME_COLUMNS, Panel},
@@ -39,7 +38,7 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
 
     let form = FormView::new(page, cx, theme).label_width(LABEL_WIDTH);
     let write = |writer: &mut RowWriter<'_>| {
-        if fields.kind == EditKind::AddMember {
+        if fields.kind.asks_for_machine() {
             draw_machine(&form, fields, theme, writer);
         } else {
             for (id, field) in fields.iter() {
