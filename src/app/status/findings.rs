@@ -177,7 +177,11 @@ impl Evidence<'_> {
         }
 
         let added = added.map(|member| self.not_a_member(member));
-        added.chain(removed.map(|entry| unlisted_member(entry, listed))).collect()
+        let learners = in_file
+            .iter()
+            .filter(|member| listed.iter().any(|entry| entry.learner && is_same(member, entry)))
+            .map(|member| found(Key::LEARNER, Some(&member.name), values!()));
+        added.chain(learners).chain(removed.map(|entry| unlisted_member(entry, listed))).collect()
     }
 
     fn not_a_member(&self, member: &Member) -> Diagnosis {
