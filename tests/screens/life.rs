@@ -154,7 +154,7 @@ fn a_run_step_by_step_is_shown_again_and_filmed_as_it_was() {
     // over the rest.
     let keys: &[(u64, &[KeyCode])] = &[
         (800, &[Enter, Enter]),
-        (820, &[Right, Enter]),
+        (1000, &[Right, Enter]),
         (2186, &[Enter]),
         (3000, &[F(2), Char('h')]),
         (12_546, &[F(2), KeyCode::End, KeyCode::Up, Enter]),

@@ -278,8 +278,7 @@ fn use_hints_and_undo(session: &mut Session) {
     session.press(&format!("{F2}u"));
     session.wait_for("This undoes Certificates on icc-etcd-1");
     session.press("y\r");
-    session.wait_longer("✓ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
-    session.wait_longer("· ca.pem copied   cp", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("· ca.pem copied   install", STEP_TIMEOUT_FACTOR);
 
     session.press("v");
     session.wait_for("exit 0: yes");
