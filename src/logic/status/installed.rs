@@ -26,6 +26,8 @@ pub struct InstalledFiles {
     /// The variables that came from the cluster file. `None` if the settings cannot be read.
     listed: Option<BTreeSet<String>>,
     settings: BTreeMap<String, String>,
+    /// The process is known to run with other settings than the file has.
+    needs_restart: bool,
     schedule: Option<String>,
     /// The SHA-256 of each certificate, by its path.
     digests: BTreeMap<String, String>,
@@ -52,6 +54,7 @@ impl InstalledFiles {
         Self {
             listed: values("listed").next().map(parse_key_list),
             settings: pairs("setting ", '='),
+            needs_restart: values("needs-restart").next().is_some(),
             schedule: values("schedule ").next().map(str::to_owned),
             digests: pairs("file ", ' '),
         }
@@ -76,7 +79,7 @@ impl InstalledFiles {
         };
 
         subjects([
-            (has_other_settings, "etcd's settings"),
+            (has_other_settings || self.needs_restart, "etcd's settings"),
             (has_other_dir, "the data directory"),
             (has_other_schedule, "the backup schedule"),
             (
