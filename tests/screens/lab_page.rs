@@ -392,3 +392,13 @@ fn a_mistake_is_not_shown_while_the_next_command_runs() {
     print(&mut model, 1, "sudo apt-get install facter\n");
     assert_shows(&model, "not installed", false);
 }
+
+#[test]
+fn no_entry_moves_while_the_menu_is_open() {
+    let mut model = with_key(in_shell(), KeyCode::F(2));
+    let before = model.outline().controls;
+    model.capabilities.refresh = true;
+    finish(&mut model, 1, 1);
+    assert!(model.outline().controls.starts_with(&before));
+    assert_shows(&model, "Predict: no", true);
+}

@@ -67,6 +67,9 @@ fn dialog_status(dialog: &Dialog) -> &'static str {
         Dialog::Choose { kind: DialogKind::Remedy { .. }, .. } => {
             "Nothing is written yet. Afterwards, the node is tried again."
         }
+        Dialog::Choose { kind: DialogKind::SkipWork(_), .. } => {
+            "The steps that you have finished stay yours."
+        }
         Dialog::Choose { kind: DialogKind::Undo { .. }, .. } => "You can always do it again.",
         Dialog::Input { kind: DialogKind::Bookmark, .. } => {
             "Type a name and press Enter, or Esc to cancel."

@@ -5,8 +5,8 @@
 mod advice;
 mod checklist;
 mod emulator;
+mod encoding;
 mod help;
-mod keys;
 mod last_command;
 mod layout;
 mod menu;
@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 use ratatui::buffer::Buffer;
 
 pub use self::{emulator::Emulator, shell::Shell};
-use self::{emulator::InputState, keys::encode_paste, menu::MenuEntry};
+use self::{emulator::InputState, encoding::encode_paste, menu::MenuEntry};
 use super::PageId;
 use crate::{
     cluster::MemberName,
@@ -63,6 +63,8 @@ use crate::{
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct ByHand {
     focus: Focus<MenuEntry>,
+    /// The open menu, with its labels.
+    menu: Vec<(MenuEntry, String)>,
     /// The user does a setup, on any node and in any order. Otherwise, the page has one shell.
     pub follows_setup: bool,
     /// `None` while the page is closed.
@@ -157,9 +159,11 @@ impl ByHand {
                 let in_shell = self.in_shell;
                 effects = self.switch_to_index(cx, cx.node);
                 self.in_shell = in_shell;
+                self.menu.clear();
                 self.focus.reset();
             }
             effects.extend(self.follow_step(cx));
+            self.update_menu(cx);
         }
         effects.extend(self.fit_shell(cx));
         effects

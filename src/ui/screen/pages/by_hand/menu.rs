@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// An entry names its step, so that Enter does nothing if the node has moved on meanwhile.
+/// An entry names its step, because the node can move on while the menu is open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum MenuEntry {
     Shell,
@@ -38,6 +38,56 @@ pub(crate) enum MenuEntry {
 impl ByHand {
     pub(super) fn has_menu(&self) -> bool {
         self.follows_setup && !self.in_shell && !self.is_replay
+    }
+
+    /// No entry moves while the menu is open: users count their key presses. The answers to a
+    /// question that arrives meanwhile go to the end.
+    pub(super) fn update_menu(&mut self, cx: &Context) {
+        if !self.has_menu() {
+            return self.menu.clear();
+        }
+
+        let is_new = self.menu.is_empty();
+        for item in self.menu_entries(cx) {
+            let is_late = matches!(item.0, MenuEntry::Predict(..) | MenuEntry::Continue);
+            if is_new || (is_late && !self.menu.contains(&item)) {
+                self.menu.push(item);
+            }
+        }
+    }
+
+    fn menu_entries(&self, cx: &Context) -> Vec<(MenuEntry, String)> {
+        let is_over = self.done(cx) || !cx.running();
+        let mut entries = Vec::new();
+        if is_over {
+            entries.push((MenuEntry::Continue, "Continue".to_owned()));
+        }
+        let shell =
+            if self.shell.ended.is_some() { "Open a new shell" } else { "Back to the shell" };
+        entries.push((MenuEntry::Shell, shell.to_owned()));
+
+        if let Some(question) = self.open_question(cx) {
+            for answer in &question.answers {
+                entries.push((
+                    MenuEntry::Predict(question.step, answer.clone()),
+                    format!("Predict: {answer}"),
+                ));
+            }
+        }
+        if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx)
+            && (self.open_task(cx).is_some() || self.tasks(cx).is_empty())
+        {
+            entries.push((MenuEntry::Hint, text::capitalize(help::label(hint))));
+        }
+        entries.push((MenuEntry::Lesson, "Read the lesson".to_owned()));
+
+        if !is_over {
+            for (work, label) in self.offers(cx) {
+                entries.push((MenuEntry::HandOver(work), format!("Let quorate {label}")));
+            }
+        }
+        entries.push((MenuEntry::Quit, "Quit".to_owned()));
+        entries
     }
 
     /// The work that quorate can take over, with its labels.
@@ -103,37 +153,9 @@ impl Form for ByHand {
         if !self.has_menu() {
             return menu;
         }
-
-        let is_over = self.done(cx) || !cx.running();
-        if is_over {
-            menu = menu.entry(MenuEntry::Continue, "Continue", "");
+        for (entry, label) in &self.menu {
+            menu = menu.entry(entry.clone(), label.as_str(), "");
         }
-        let shell =
-            if self.shell.ended.is_some() { "Open a new shell" } else { "Back to the shell" };
-        menu = menu.entry(MenuEntry::Shell, shell, "");
-
-        if let Some(question) = self.open_question(cx) {
-            for answer in &question.answers {
-                menu = menu.entry(
-                    MenuEntry::Predict(question.step, answer.clone()),
-                    format!("Predict: {answer}"),
-                    "",
-                );
-            }
-        }
-        if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx)
-            && self.open_task(cx).is_some()
-        {
-            menu = menu.entry(MenuEntry::Hint, text::capitalize(help::label(hint)), "");
-        }
-        menu = menu.entry(MenuEntry::Lesson, "Read the lesson", "");
-
-        if !is_over {
-            for (work, label) in self.offers(cx) {
-                menu = menu.entry(MenuEntry::HandOver(work), format!("Let quorate {label}"), "");
-            }
-        }
-        menu = menu.entry(MenuEntry::Quit, "Quit", "");
 
         // Left and Right reach the nodes that have no digit.
         let total = cx.run.nodes.len();
@@ -143,10 +165,18 @@ impl Form for ByHand {
     fn activate(&mut self, cx: &mut Context, entry: &MenuEntry) -> Vec<Effect> {
         self.in_shell = self.shell.ended.is_none();
         self.focus.reset();
+        self.menu.clear();
         match entry {
             MenuEntry::Shell => self.enter_shell(cx),
             MenuEntry::Continue => self.leave(cx),
-            MenuEntry::Predict(_, answer) => vec![predictions::predict(answer.clone())],
+            MenuEntry::Predict(step, answer) if predictions::open_about(cx, *step).is_some() => {
+                vec![predictions::predict(answer.clone())]
+            }
+            MenuEntry::HandOver(_) if !cx.running() => Vec::new(),
+            MenuEntry::Predict(..) => {
+                cx.notice = Some("It is too late to predict: the step has begun.".to_owned());
+                Vec::new()
+            }
             MenuEntry::Hint => self.hint(cx),
             MenuEntry::Lesson => {
                 cx.lesson = None;

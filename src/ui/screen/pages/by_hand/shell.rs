@@ -5,7 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use super::{
     ByHand, Emulator, PageId,
     emulator::InputState,
-    keys::{encode_key, encode_paste, split_here_document},
+    encoding::{encode_key, encode_paste, split_here_document},
     recording::SudoPassword,
 };
 use crate::{
@@ -118,6 +118,7 @@ impl ByHand {
         self.in_shell = false;
         self.is_after_prefix = false;
         self.focus.reset();
+        self.menu.clear();
         // A shell that ends before its first prompt has printed the reason.
         let has_exited = failure.is_none() && self.shell.has_root_prompt.is_some();
         if has_exited && self.return_to == PageId::Cluster { self.leave(cx) } else { Vec::new() }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use ratatui::text::Line;
 
-use super::{ByHand, advice::wrapped};
+use super::{ByHand, advice::wrapped, checklist::first_mistake};
 use crate::{
     event::Step,
     logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction},
@@ -30,9 +30,16 @@ impl ByHand {
         predictions::open_about(cx, self.step.filter(|_| self.follows_setup)?)
     }
 
+    /// A correction needs the room. Only a question cannot wait for it.
+    fn is_correcting(&self, cx: &Context) -> bool {
+        self.shell.mistake.is_some() || first_mistake(self, cx).is_some()
+    }
+
     /// A lesson would give the answer to its question away, so it waits for that.
     fn unread_lesson(&self, cx: &Context) -> Option<Step> {
-        let step = self.step.filter(|step| !self.read.lessons.contains(step))?;
+        let step = self
+            .step
+            .filter(|step| !self.read.lessons.contains(step) && !self.is_correcting(cx))?;
         let is_known = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
         (!is_known && !self.is_replay && !predictions::awaits_answer(cx, step)).then_some(step)
     }
@@ -46,7 +53,7 @@ impl ByHand {
         } else {
             !self.read.results.contains(&step)
         };
-        is_unread.then_some(last)
+        (is_unread && !self.is_correcting(cx)).then_some(last)
     }
 
     pub(super) fn mark_as_read(&mut self, cx: &Context) {

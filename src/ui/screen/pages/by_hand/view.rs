@@ -170,10 +170,7 @@ fn step_lines(
     if advice.is_empty() {
         advice = advice::on_start(page, cx, theme, width, areas.is_side_by_side());
     }
-    let is_correcting =
-        page.shell.mistake.is_some() || checklist::first_mistake(page, cx).is_some();
-    let teaching =
-        if is_correcting { Vec::new() } else { teaching::paragraphs(page, cx, theme, width) };
+    let teaching = teaching::paragraphs(page, cx, theme, width);
 
     let mut paragraphs: Vec<_> = std::iter::once(advice).chain(teaching).collect();
     paragraphs.retain(|paragraph| !paragraph.is_empty());
