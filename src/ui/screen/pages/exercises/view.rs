@@ -250,8 +250,10 @@ fn describe_result(record: &ExerciseRecord, entry: Entry, cx: &Context) -> Strin
 
 fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
     let mut entries = entries(cx);
-    // These two never get a tick.
-    entries.retain(|entry| !matches!(entry, Entry::Surprise | Entry::Report));
+    // These never get a tick.
+    entries.retain(|entry| {
+        !matches!(entry, Entry::Surprise | Entry::Report) && !entry.needs_disposable(cx)
+    });
     let done = entries.iter().filter(|entry| entry.is_done(cx)).count();
     Span::styled(format!("{done} of {} done", entries.len()), theme.plain)
 }
@@ -292,8 +294,8 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
         }
         Entry::Exercise(_) if entry.needs_disposable(cx) => {
             "This exercise can take members down, or destroy their data, so it is not required \
-             here. If your teacher allows that on these machines, add `disposable = true` as the \
-             first line of cluster.toml. Your progress stays."
+             here. If your teacher agrees, add `disposable = true` as the first line of \
+             cluster.toml, and open the cluster again. Your progress stays."
         }
         Entry::Exercise(exercise) => &exercise.summary,
         Entry::Surprise => "One of these faults, on any member. You are not told which.",
