@@ -358,3 +358,23 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
         assert_eq!(model.page, page);
     }
 }
+
+#[test]
+fn a_student_who_returns_sees_their_work_and_is_asked_before_the_rest_is_skipped() {
+    let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
+    let mut model = super::model_at(&begun, 500);
+    (model.mode, model.page) = (RunMode::Live, PageId::Run);
+    model.run.course = Some(model.course.syllabus.clone().into());
+    model.live.earlier.steps.insert(("icc-etcd-1".parse().expect("a name"), Step::Certificates));
+    update(&mut model, Msg::Run(Box::new(Record::new(500, RunEvent::Ready))));
+
+    let screen = ui_text(&model);
+    assert!(
+        screen.contains("Ready to continue") && screen.contains("Done by you: 1 of"),
+        "{screen}"
+    );
+
+    key(&mut model, KeyCode::Left);
+    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
+    assert!(ui_text(&model).contains("Skip required work?"), "{}", ui_text(&model));
+}

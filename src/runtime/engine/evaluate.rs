@@ -294,9 +294,10 @@ fn check_nodes(
     found
 }
 
-/// Whether the finding is about a file from a step that the student has begun by hand.
+/// Whether the finding is about files from a setup that the student has begun by hand, such as
+/// the data of the package's own etcd.
 fn is_students_file(config: &RunConfig, finding: &Diagnosis) -> bool {
-    finding.is(Key::FILE_IN_THE_WAY)
+    (finding.is(Key::FILE_IN_THE_WAY) || finding.is(Key::DATA_ELSEWHERE))
         && finding.node.as_ref().is_some_and(|node| config.begun_by_hand.contains(node))
 }
 

@@ -22,12 +22,15 @@ pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
     runs.iter().rfind(is_conclusive).or(runs.last())
 }
 
-pub(super) fn render(latest: &RunRecord) -> String {
+pub(super) fn render(latest: &RunRecord, total_runs: usize) -> String {
     let run = &latest.state;
     let has_succeeded = matches!(run.ended, Some(Ended::Well | Ended::WithFindings));
     let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
         let symbol = if has_succeeded { '✓' } else { '✗' };
-        return format!("## Result\n\n{symbol} {}", render_result(latest));
+        // Its duration is not that of the whole lab.
+        let lead =
+            if total_runs > 1 { "From the last run that reached the cluster:\n\n" } else { "" };
+        return format!("## Result\n\n{lead}{symbol} {}", render_result(latest));
     };
 
     let (symbol, state) =

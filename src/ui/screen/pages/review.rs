@@ -19,6 +19,7 @@ use crate::{
     ui::screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         JobError, Overlay, Page, RunCommand, RunMode,
+        hand_over::HandOver,
         input::{
             controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
         },
@@ -249,6 +250,9 @@ impl Page for Review {
             ReviewAction::Save => {
                 "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
             }
+            ReviewAction::RunAll if cx.mode == RunMode::Live && skips_required_work(cx) => {
+                "This skips steps that the lab requires by hand. quorate asks once more.".to_owned()
+            }
             ReviewAction::RunAll if cx.mode == RunMode::Live || cx.run.is_restore() => {
                 "quorate asks once more before it changes anything.".to_owned()
             }
@@ -321,6 +325,11 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
             cx.dialogs.extend(name_confirmation(cx));
             Vec::new()
         }
+        ReviewAction::RunAll | ReviewAction::Verify
+            if work_so_far(cx).is_some() && skips_required_work(cx) =>
+        {
+            HandOver::Rest.request(cx)
+        }
         // Guided mode asks too, because Enter runs its steps. Practice machines are disposable.
         ReviewAction::RunAll | ReviewAction::Guided
             if cx.mode == RunMode::Live && !cx.run.has_nothing_to_do() =>
@@ -335,6 +344,17 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
         ReviewAction::RunAll | ReviewAction::Verify => start_run(),
         ReviewAction::Guided => vec![Effect::Open(Destination::Page(PageId::Guided))],
     }
+}
+
+/// What a student has done in earlier visits, if this plan continues their setup.
+fn work_so_far(cx: &Context) -> Option<String> {
+    let work = cx.lab_work();
+    let is_finished = work.finished.iter().any(|(_, step)| *step == Step::Verify);
+    work.summary().filter(|_| cx.is_lab() && !is_finished && !cx.run.starts_over())
+}
+
+fn skips_required_work(cx: &Context) -> bool {
+    cx.is_lab() && cx.run.has_intent(Intent::Up) && !HandOver::Rest.skipped_steps(cx).is_empty()
 }
 
 /// The dialog that asks for the cluster's name, if the plan discards data or locks clients out.

@@ -111,6 +111,9 @@ fn next_commands(model: &Model) -> Vec<String> {
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
     let cluster_arg = model.cluster_arg();
     let mut lines = vec![format!("  Open a shell  quorate shell {first} {cluster_arg}")];
+    if model.run.course.is_some() && !model.lab_work().steps.is_empty() {
+        lines.push("  Your report   quorate report last -o report.md".to_owned());
+    }
 
     if let Some(stop) = lab_command(model, " stop")
         && let Some(delete) = lab_command(model, " delete")

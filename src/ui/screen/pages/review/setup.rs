@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{
     steps,
     view::{deletion_note, earlier_etcd, hanging, muted_lines},
-    warning_texts,
+    warning_texts, work_so_far,
 };
 use crate::{
     event::{
@@ -34,6 +34,10 @@ pub(super) fn is_first(cx: &Context) -> bool {
 }
 
 pub(super) fn headline(cx: &Context) -> String {
+    if work_so_far(cx).is_some() {
+        return "Ready to continue your lab. Finished steps are not repeated.".to_owned();
+    }
+
     let names: Vec<_> = cx.run.nodes.iter().map(|node| &node.plan.name).collect();
     let mut machines = list(&names);
     if names.len() > 1 && text::width(&machines) > MAX_NAMES_WIDTH {
@@ -109,6 +113,7 @@ fn note_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
     }
 
     let mut notes: Vec<_> = remarks.into_iter().map(|found| found.says.clone()).collect();
+    notes.extend(work_so_far(cx).map(|work| format!("Done by you: {work}.")));
     notes.extend(steps::slow_disk_note(cx));
     notes.extend(steps::open_metrics_port(cx).map(|port| {
         format!("Anyone who can reach the machines can read the metrics, on port {port}.")
