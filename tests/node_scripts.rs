@@ -294,7 +294,7 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     scripts.add("pem_files", [Listing::script("jo", ""), KeyMatch::script("/a.key", &["00"])]);
     scripts.add("journal", [survey::journal::script("s=1;i=2")]);
     scripts.add("firewall_survey", [survey::firewall_survey::script(member)]);
-    scripts.add("node report", [NodeReport::script(cluster)]);
+    scripts.add("node report", [NodeReport::script(cluster, true)]);
     scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);
     scripts.add("mistakes", common_mistakes::probe(Step::Start));
     scripts.add("failed_start", [failed_start_log()]);

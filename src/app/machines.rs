@@ -164,7 +164,7 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
         match source {
             Source::Upstream => {}
             Source::Mirror(url) => {
-                args.extend(["--etcd-source".into(), SplitUrl::new(url).public.into()])
+                args.extend(["--etcd-source".into(), SplitUrl::new(url).public.into()]);
             }
             Source::Folder(folder) => args.extend(["--etcd-source".into(), folder.into()]),
         }

@@ -54,9 +54,9 @@ pub(super) fn certificates(
     operation: &Operation,
     pending: &[Renewal],
 ) -> Option<Renewal> {
-    let named = loaded.cluster.member(operation.replaced()?);
+    let replaced = loaded.cluster.member(operation.replaced()?);
     let mut lacking = Vec::new();
-    for member in newcomers(loaded).into_iter().chain(named) {
+    for member in newcomers(loaded).into_iter().chain(replaced) {
         let path = loaded.cluster.tls.cert_of(&member.name);
         let mut names = loaded.certificate_names(member);
         names.push(ExtraName::Ip(member.address.ip()));

@@ -179,13 +179,13 @@ fn query_with_warning_days(
             }
         });
         let answers = if is_switched_off {
-            Ok(switched_off_answers(loaded))
+            switched_off_answers(loaded)
         } else {
             query_members(loaded, &vault, &ssh, depth)
         };
         (answers, backups.join())
     });
-    let MemberAnswers { served, status, mut notes, warnings: member_warnings } = answers?;
+    let MemberAnswers { served, status, mut notes, warnings: member_warnings } = answers;
 
     // The user may have opened logins that the first attempt left out.
     let reports = if ssh.has_prompted() { start_reports() } else { reports };
@@ -361,7 +361,7 @@ fn query_members(
     vault: &Arc<Vault>,
     ssh: &Arc<SshConnector>,
     depth: Depth,
-) -> Result<MemberAnswers> {
+) -> MemberAnswers {
     let with_causes = depth == Depth::Causes;
     let can_log_in = switched_off(loaded).is_empty();
     let reader_with = |ssh: Arc<dyn Connector>| {
@@ -392,12 +392,12 @@ fn query_members(
     if let Some(cause) = planned_stop {
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);
-        return Ok(MemberAnswers {
+        return MemberAnswers {
             served: ServedCertificates::default(),
             status,
             notes: Vec::new(),
             warnings: vec![cause],
-        });
+        };
     }
 
     let mut warnings = unfinished_operations(loaded, &status, recorded.is_in_restore);
@@ -408,7 +408,7 @@ fn query_members(
     }
 
     let notes = member_notes(loaded, &status, depth, was_plain);
-    Ok(MemberAnswers { served, status, notes, warnings })
+    MemberAnswers { served, status, notes, warnings }
 }
 
 /// Whether the member's machine answers, but its etcd does not listen.

@@ -93,7 +93,7 @@ pub(super) fn open(
     let mut restarts = 0;
     loop {
         match try_sudo(channels, user, host, password, &mut failures, prompter)? {
-            Attempt::Root(shell) => return Ok(shell),
+            Attempt::Root(shell) => return Ok(*shell),
             // Keep the password for the next attempt.
             Attempt::PromptTimedOut if restarts < MAX_RESTARTS => {
                 debug!("sudo's prompt timed out; starting sudo again");
@@ -123,7 +123,7 @@ fn reject(
 /// The result of one sudo invocation.
 enum Attempt {
     /// The root shell is ready.
-    Root(ScriptRunner),
+    Root(Box<ScriptRunner>),
     /// sudo has ended after a wrong password (`passwd_tries`).
     GaveUp,
     /// sudo timed out before the user answered.
@@ -158,7 +158,9 @@ fn try_sudo(
 
         let owner = || password_owner(&output.stderr, &prompt).unwrap_or_else(|| user.to_owned());
         match SudoState::parse(&output.stderr, &prompt, &ready_marker) {
-            SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
+            SudoState::Ready => {
+                return Ok(Attempt::Root(Box::new(ScriptRunner::from_channel(channel)?)));
+            }
             SudoState::Prompts(count) if count > answered => {
                 if answered > 0 {
                     reject(password, failures, owner())?;

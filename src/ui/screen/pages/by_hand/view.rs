@@ -112,7 +112,7 @@ fn draw_checklist(
 
 fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mut Buffer) {
     let shell = &page.shell;
-    let note = if shell.terminal.is_scrolled() {
+    let hint = if shell.terminal.is_scrolled() {
         "earlier output · PgDn or typing returns"
     } else if shell.can_answer_sudo() {
         "F3 types your password"
@@ -122,7 +122,7 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let panel = Panel::new(format!("{}@{node}", page.user(cx)))
         .subtitle(if page.recording.is_some() { "recording" } else { "" })
-        .summary(note)
+        .summary(hint)
         .active(page.in_shell)
         .joined(areas.is_joined);
     if !page.in_shell {
