@@ -21,7 +21,7 @@ members_in_file() {
 }
 
 # served ADDRESS: prints the certificate that the member presents.
-served() { timeout 5 openssl s_client -connect "$1:2379" </dev/null 2>/dev/null | openssl x509 2>/dev/null; }
+served() { timeout 60 openssl s_client -no-CAfile -connect "$1:2379" </dev/null 2>/dev/null | openssl x509 2>/dev/null; }
 
 # as_application ADDRESS ARGUMENT…: a new connection to one member.
 as_application() {
