@@ -83,7 +83,7 @@ pub fn tasks(
         early_start::add_check(&mut tasks, node, user);
         if let Some(drop_in) = extras.iter_mut().find(|task| task.id.name == task_name::AFTER_BOOT)
         {
-            drop_in.change.text.push_str(include_str!("manual/reload_if_started.sh"));
+            drop_in.change.text.push_str(include_str!("manual/reload_if_configured.sh"));
         }
     }
     if assistance != Assistance::None {

@@ -13,6 +13,7 @@ if [ -e "$file" ] && [ -z "$blanks" ]; then
       \"*\"* | \'*\'*) ;;
       [\"\']*) echo '[note] The closing quote is missing.' ;;
       *[\"\']) echo '[note] The opening quote is missing.' ;;
+      *://:*) echo '[note] The variable was empty. Set INTERNAL_IP in this shell, and write the file again.' ;;
       *'<%'*) echo '[note] Write $INTERNAL_IP there in the cat block: it then fits every node.' ;;
     esac
     mistake "$file has wrong lines

@@ -387,7 +387,10 @@ impl RunProgress {
         self.record_lock(config, node, &result);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
-        progress.busy_ms += took_ms;
+        // The polls of a followed node are no part of a step that quorate takes over.
+        if self.selected.is_none() || progress.manual_step.is_none() {
+            progress.busy_ms += took_ms;
+        }
 
         match result {
             JobResult::Refused => {

@@ -167,7 +167,7 @@ impl Cells<'_> {
 
     /// Whether the user has done the step on this node, in this run or on an earlier visit.
     fn was_done_by_hand(&self, node: &NodeState) -> bool {
-        let was_done_earlier = self.is_unchanged(node)
+        let was_done_earlier = (self.is_unchanged(node) || self.cx.run.is_followed)
             && self.step != Step::Verify
             && self.cx.lab_work().steps.contains(&(node.plan.name.clone(), self.step));
         was_done_earlier || node.by_hand.contains(&self.step)
