@@ -54,6 +54,11 @@ pub(crate) trait Page: FormDriver {
         "Why".to_owned()
     }
 
+    /// Whether spare room below the sidebar gets a picture of the cluster.
+    fn has_picture(&self, _: &Context) -> bool {
+        true
+    }
+
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>);
 
     /// Called when the page becomes the current one.

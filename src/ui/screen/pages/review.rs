@@ -279,6 +279,10 @@ impl Page for Review {
         if setup::is_first(cx) { "Why" } else { "About this plan" }.to_owned()
     }
 
+    fn has_picture(&self, cx: &Context) -> bool {
+        cx.is_lab()
+    }
+
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         sidebar::paragraphs(writer, &why::paragraphs(self, cx));
     }

@@ -93,7 +93,7 @@ impl Welcome {
     }
 
     /// Whether the selected choice is a real cluster, whose operator needs no lesson.
-    pub(crate) fn is_about_production(&self, cx: &Context) -> bool {
+    fn is_about_production(&self, cx: &Context) -> bool {
         self.selected(cx) == Some(MenuItem::Import)
             || self.selected_cluster(cx).is_some_and(|cluster| !cluster.machines.is_lab())
     }
@@ -255,6 +255,10 @@ impl Page for Welcome {
 
     fn sidebar_title(&self, cx: &Context) -> String {
         if self.is_about_production(cx) { "Why" } else { "Why an odd number?" }.to_owned()
+    }
+
+    fn has_picture(&self, cx: &Context) -> bool {
+        !self.is_about_production(cx)
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {

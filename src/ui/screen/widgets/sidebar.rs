@@ -39,12 +39,7 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
     }
     draw(model, theme, RowWriter::new(text, buf));
 
-    let is_production = match model.page {
-        PageId::Welcome => model.pages.welcome.is_about_production(model),
-        PageId::Review => !model.is_lab(),
-        _ => false,
-    };
-    if spare.height < MIN_SPARE_ROWS || is_production {
+    if spare.height < MIN_SPARE_ROWS || !model.current_page().has_picture(model) {
         return;
     }
     let (picture, _) = split_top(spare, cluster_panel::rows(area.width));
