@@ -53,7 +53,7 @@ objections() {
 # Fails if status, the metrics or check are green despite an objection, or if they have different findings.
 judge() {
   # They run side by side, because each of them waits for a node that is off.
-  objections >objections &
+  objections >objections.txt &
   quorate status "$FOLDER/" --prometheus >metrics.txt &
   quorate check "$FOLDER/" --json >check.json &
   check=$!
@@ -61,13 +61,13 @@ judge() {
   if quorate status "$FOLDER/" -q >status.txt 2>&1; then green=status; fi
   if wait $check; then green="$green check"; fi
   wait
-  cat objections status.txt
+  cat objections.txt status.txt
 
   if grep -q '^quorate_findings{.* 0$' metrics.txt && grep -q '^quorate_writable{.* 1$' metrics.txt &&
     ! grep -q '^quorate_member_up{.* 0$' metrics.txt; then
     grep -q '^✓' status.txt || { echo 'the metrics are green, but status is not' && return 1; }
   fi
-  if [ -s objections ] && [ -n "$green" ]; then echo "wrongly green: $green" && return 1; fi
+  if [ -s objections.txt ] && [ -n "$green" ]; then echo "wrongly green: $green" && return 1; fi
 
   sed -n 's/^quorate_finding{.*id="\(.*\)"} 1/\1/p' metrics.txt | while read -r id; do
     grep -q "\"id\":\"$id\"" check.json || { echo "check does not report $id" && return 1; }
