@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc, thread, time::Duration};
 use self::findings::Evidence;
 use super::{
     Error, Exit, Result, backups,
-    certificates::served::ServedCertificates,
+    certificates::{expiry_warning, served::ServedCertificates},
     cluster_file::LoadedCluster,
     connector::status_reader,
     launch::{open_vault, run_config},
@@ -30,7 +30,7 @@ use crate::{
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
     },
-    pki::inspect::SOON,
+    pki::{Verdict, inspect::SOON},
     runtime::engine::{
         Connector, Vault, connector::ssh::SshConnector, evaluate,
         status::without_root::PendingReports,
@@ -185,7 +185,7 @@ fn query_with_warning_days(
         };
         (answers, backups.join())
     });
-    let MemberAnswers { served, status, mut notes, warnings: member_warnings } = answers;
+    let MemberAnswers { mut served, status, mut notes, warnings: member_warnings } = answers;
 
     // The user may have opened logins that the first attempt left out.
     let reports = if ssh.has_prompted() { start_reports() } else { reports };
@@ -206,6 +206,9 @@ fn query_with_warning_days(
     notes.extend(status.unconfirmed_outage_note());
 
     let now_unix = jiff::Timestamp::now().as_second();
+    if !status.members.iter().any(MemberStatus::is_up) {
+        served.add_expired_files(&reports, &vault, &status, now_unix);
+    }
     let evidence = Evidence {
         loaded,
         vault: &vault,
@@ -248,7 +251,10 @@ fn local_faults(loaded: &LoadedCluster, status: &Status) -> Result<Vec<Diagnosis
     let kinds =
         [NoAnswerKind::LocalCertificate, NoAnswerKind::CertificateMismatch, NoAnswerKind::Expired];
     let has_failed = |member: &MemberStatus| kinds.iter().any(|kind| member.fails_with(*kind));
-    if !status.members.iter().any(has_failed) && status.with_other_ca().is_empty() {
+    // A member that does not answer cannot refuse an expired certificate.
+    let has_expired = status.members.iter().all(|member| member.response.is_err())
+        && matches!(expiry_warning(loaded, jiff::Timestamp::now()), Some((Verdict::Wrong, _)));
+    if !has_expired && !status.members.iter().any(has_failed) && status.with_other_ca().is_empty() {
         return Ok(Vec::new());
     }
     Ok(evaluate::local_faults(&run_config(loaded, Intent::Check)?))

@@ -11,7 +11,7 @@ use crate::{
     logic::{
         connect::Expiry,
         findings::{Diagnosis, Key, found, values},
-        status::{NoAnswerKind, Status},
+        status::{NoAnswerKind, Status, node_report::NodeReport},
     },
     pki::{Bundle, pem},
     runtime::engine::{Vault, etcd::identity::ServedChains},
@@ -75,6 +75,24 @@ impl ServedCertificates {
             })
         };
         Self(chains.into_iter().filter_map(compare).collect())
+    }
+
+    /// Members that restart after the expiry find no quorum, and then complete no handshake. Only
+    /// the files on their nodes show why.
+    pub(crate) fn add_expired_files(
+        &mut self,
+        reports: &BTreeMap<MemberName, NodeReport>,
+        vault: &Vault,
+        status: &Status,
+        now_unix: i64,
+    ) {
+        let unseen =
+            reports.iter().filter(|(node, _)| self.0.iter().all(|served| served.member != **node));
+        let chains = unseen.filter_map(|(node, report)| {
+            Some((node.clone(), pem::certificates(report.files.certificate.as_bytes()).ok()?))
+        });
+        let installed = Self::new(chains.collect(), vault, status, true);
+        self.0.extend(installed.0.into_iter().filter(|file| file.end_unix < now_unix));
     }
 
     /// When the first of them expires.

@@ -13,7 +13,7 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         script::{
             Script, ScriptBuilder,
-            layout::{CLIENT_CERT, ENV_FILE, ROOT_USER_CERT},
+            layout::{CERT, CLIENT_CERT, ENV_FILE, ROOT_USER_CERT},
         },
         steps::{NodeFiles, backup::schedule::TIMER},
         survey::settings::{KEY_LIST_PREFIX, READ_SETTINGS, parse_key_list},
@@ -29,6 +29,8 @@ pub struct InstalledFiles {
     /// The process is known to run with other settings than the file has.
     needs_restart: bool,
     schedule: Option<String>,
+    /// The member's certificate as PEM; empty if it cannot be read.
+    pub certificate: String,
     /// The SHA-256 of each certificate, by its path.
     digests: BTreeMap<String, String>,
 }
@@ -39,6 +41,7 @@ impl InstalledFiles {
             .var("env_file", ENV_FILE)
             .var("key_list", KEY_LIST_PREFIX)
             .var("timer", TIMER)
+            .var("certificate", CERT)
             .args([ROOT_USER_CERT, CLIENT_CERT])
             .include(READ_SETTINGS)
             .include(include_str!("installed.sh"))
@@ -56,6 +59,7 @@ impl InstalledFiles {
             settings: pairs("setting ", '='),
             needs_restart: values("needs-restart").next().is_some(),
             schedule: values("schedule ").next().map(str::to_owned),
+            certificate: values("pem ").flat_map(|line| [line, "\n"]).collect(),
             digests: pairs("file ", ' '),
         }
     }

@@ -15,6 +15,7 @@ if [ -r "$env_file" ]; then
   fi
 fi
 sed -n 's/^OnCalendar=/schedule /p' "$timer" 2>/dev/null || :
+sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/s/^/pem /p' "$certificate" 2>/dev/null || :
 for file; do
   if [ -r "$file" ]; then
     echo "file $file $(sha256sum <"$file" | cut -d ' ' -f 1)"

@@ -134,11 +134,11 @@ leave_days() {
 let_all_expire() {
   leave_days 0
   await sh -c '! openssl verify -CAfile icc-etcd/ca.pem patroni/patroni-etcd-client.crt'
-  demotions=$(logged 'demoted self')
   for n in 1 2 3; do on $n systemctl restart --no-block etcd; done
-  await has_logged_more 'demoted self' "$demotions"
-  if sql 'create table refused (n int)'; then return 1; fi
+  await is_read_only
 }
+
+is_read_only() { [ "$(sql 'select pg_is_in_recovery()')" = t ]; }
 
 give_files_to_patroni() {
   copy_files
