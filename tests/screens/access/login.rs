@@ -349,3 +349,11 @@ fn the_password_is_not_repeated_after_sudo_has_refused_it_from_the_connector() {
     assert!(ask(&mut model, 3, sudo("admin", true)).is_empty());
     assert_eq!(replies(&type_keys(&mut model, "\nother\n")), ["3 other"]);
 }
+
+#[test]
+fn the_password_does_not_wait_for_a_machine_behind_a_member() {
+    let mut model = held_back();
+    let route = SshRoute { via: vec![host(1)], ..SshRoute::default() };
+    model.answers.nodes.set_route(address(3), route);
+    assert_eq!(show_known_key(&mut model, 2), ["7 qwer"]);
+}

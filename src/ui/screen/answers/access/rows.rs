@@ -40,8 +40,12 @@ impl Row<'_> {
         self.is_pending() && self.key.is_none()
     }
 
-    pub(crate) fn delays_password(&self) -> bool {
-        self.is_connecting() && !self.is_behind_jump_host
+    /// Whether the password waits for this machine's host key. Behind another member, the machine
+    /// cannot show it before that member has got the password.
+    pub(crate) fn delays_password(&self, cx: &Context) -> bool {
+        let route = self.address.and_then(|address| cx.answers.nodes.route(address));
+        let hops = route.map_or(0, |route| route.via.len());
+        self.is_connecting() && hops <= rows(cx).iter().filter(|row| row.address.is_none()).count()
     }
 
     /// Whether the machine has answered, but the login has failed.

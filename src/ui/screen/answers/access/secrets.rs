@@ -2,12 +2,11 @@
 //!
 //! One password goes to all machines, to each only after its own key was checked. So it is held
 //! back until every machine has shown its key or cannot be reached. That way, the user notices a
-//! man-in-the-middle at one machine before a password is sent to any of them. Machines behind a
-//! jump host are not awaited, because that host can be a member that needs the password first.
+//! man-in-the-middle at one machine before a password is sent to any of them.
 
 use std::fmt;
 
-use super::{Phase, Row, keys, rows};
+use super::{Phase, keys, rows};
 use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
@@ -218,7 +217,7 @@ fn is_same_question(one: &Prompt, other: &Prompt) -> bool {
 /// `allows_empty` is for Enter in the extra field itself.
 pub(crate) fn answer_prompts(cx: &mut Context, allows_empty: bool) -> Vec<Effect> {
     let trusts_shown_keys = keys::untrusted(cx).is_empty();
-    let trusts_all_keys = trusts_shown_keys && !rows(cx).iter().any(Row::delays_password);
+    let trusts_all_keys = trusts_shown_keys && !rows(cx).iter().any(|row| row.delays_password(cx));
     let may_answer = |prompt: &Prompt| match prompt {
         // A passphrase stays on this computer, where it unlocks a key file.
         Prompt::Passphrase { .. } => true,

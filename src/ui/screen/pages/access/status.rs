@@ -94,7 +94,7 @@ fn outcome(cx: &Context) -> Option<String> {
         return Some(format!("Continue shows the host key of {} first.", row.name));
     }
     if secrets.has_password()
-        && let Some(row) = rows.iter().find(|row| row.delays_password())
+        && let Some(row) = rows.iter().find(|row| row.delays_password(cx))
     {
         return Some(format!("The password waits for the host key of {}.", row.name));
     }
