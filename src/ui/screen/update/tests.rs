@@ -376,12 +376,11 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     assert!(press(&mut model, KeyCode::Char('p')).is_empty());
     assert!(status_line::status_line(&model).contains("pauses after each step anyway"));
     let effects = press_alone(&mut model, 's');
-    let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { step, .. }), ..] =
-        effects.as_slice()
+    let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Follow(_)), ..] = effects.as_slice()
     else {
-        panic!("expected OpenShell and Watch");
+        panic!("expected OpenShell and Follow");
     };
-    assert_eq!(*step, Step::Certificates);
+    assert_eq!(model.pages.by_hand.step, Some(Step::Certificates));
 }
 
 #[test]
