@@ -56,5 +56,7 @@ fn supersedes(own: &Diagnosis, of_status: &Diagnosis) -> bool {
 
     let refuses_up = own.id() == FindingId::OlderFile || own.id() == FindingId::KeyNotHere;
     (refuses_up && of_status.fixes().contains(&Fix::Up))
-        || (is_same_node && of_status.id() == FindingId::NotAMember)
+        || (is_same_node
+            && of_status.id() == FindingId::NotAMember
+            && own.id() != FindingId::NoWayIn)
 }
