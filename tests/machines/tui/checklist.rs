@@ -206,7 +206,10 @@ pub(crate) fn follow_checklist(
         };
         session.press(&(command.join("\r") + "\r"));
         session.wait_until("the echo", 1, |now| now != screen);
-        let has_passed = |now: &str| is_over(now) || shown_command(now).as_ref() != Some(&command);
+        let has_passed = |now: &str| {
+            !now.contains("not checked yet")
+                && (is_over(now) || shown_command(now).as_ref() != Some(&command))
+        };
         session
             .wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| has_passed(now) || is_too_early(now));
         let now = session.text();
