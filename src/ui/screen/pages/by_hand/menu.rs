@@ -79,7 +79,8 @@ impl ByHand {
         {
             entries.push((MenuEntry::Hint, text::capitalize(help::label(hint))));
         }
-        entries.push((MenuEntry::Lesson, "Read the lesson".to_owned()));
+        let lesson = if cx.is_lab() { "Read the lesson" } else { "Explain this step" };
+        entries.push((MenuEntry::Lesson, lesson.to_owned()));
 
         if !is_over {
             for (work, label) in self.offers(cx) {
