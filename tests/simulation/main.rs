@@ -94,6 +94,11 @@ fn a_defragmentation_frees_a_full_database_and_keeps_the_quorum() {
 }
 
 #[test]
+fn a_students_setup_continues_safely_from_any_point() {
+    assert_histories_pass(&[], Ending::ResumedLab, sample(0..1_000));
+}
+
+#[test]
 fn one_command_replaces_a_machine_that_has_a_new_name_and_address() {
     assert_histories_pass(&[], Ending::Replacement, sample(0..200));
 }

@@ -21,6 +21,7 @@ pub(crate) mod pairs;
 pub(crate) mod random;
 pub(crate) mod replacement;
 pub(crate) mod restore;
+pub(crate) mod resumed_lab;
 pub(crate) mod start_over;
 pub(crate) mod survey;
 pub(crate) mod tls_move;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::Assessment;
 use crate::{
-    cluster::{Cluster, Identity, MemberName},
+    cluster::{Identity, MemberName},
     logic::{
         plan::{Change, ChangeKind, Plan},
         steps::{Role, SurveyedNode},
@@ -16,10 +16,9 @@ use crate::{
 };
 
 impl Assessment {
-    /// Whether the cluster has exactly its first members, and each has its data or has never run.
+    /// Whether the cluster has exactly its `first` members, and each has its data or has never run.
     /// If all have run, only the lab's logs tell that the setup `is_unfinished`.
-    pub fn is_in_first_start(&self, cluster: &Cluster, plan: &Plan, is_unfinished: bool) -> bool {
-        let first = Identity::predict(cluster);
+    pub fn is_in_first_start(&self, first: &Identity, plan: &Plan, is_unfinished: bool) -> bool {
         let Some(existing) = self.existing.as_ref().filter(|found| found.id == first.cluster)
         else {
             return false;

@@ -68,10 +68,11 @@ impl Overview {
 
     /// Makes the plan a setup again, if a student has left one halfway. Returns whether it did.
     pub(super) fn continue_lab_setup(&mut self, config: &RunConfig) -> bool {
+        let first = Identity::predict(&config.cluster);
         let is_begun = !config.begun_by_hand.is_empty();
         let continues = config.awaits_student()
             && self.known.is_none()
-            && self.assessment.is_in_first_start(&config.cluster, &self.plan, is_begun);
+            && self.assessment.is_in_first_start(&first, &self.plan, is_begun);
         if continues {
             self.plan = self.assessment.continue_setup(&mut self.surveys);
         }

@@ -8,7 +8,7 @@ use super::{
 };
 
 /// IDs of first members follow from their address; later ones are new each time.
-const FIRST_ID: u32 = 1;
+pub(crate) const FIRST_ID: u32 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MembershipError {

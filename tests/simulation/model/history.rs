@@ -1,6 +1,7 @@
 //! A random history: a cluster is set up, things happen to it, and `quorate up` runs in between.
 
 use quorate::logic::{
+    machine_kind::MachineKind,
     plan::{Reason, Rules},
     steps::Operation,
 };
@@ -13,7 +14,7 @@ use super::{
     operator::{Operator, RunOutcome},
     pairs::{self, Feature},
     random::Random,
-    replacement, restore, start_over, tls_move,
+    replacement, restore, resumed_lab, start_over, tls_move,
     world::{Log, Machine, Settings, World},
 };
 
@@ -42,6 +43,8 @@ pub(crate) enum Ending {
     /// The same, and the operator has a new folder, and wants a new cluster.
     StartOver,
     Expiry,
+    /// The first setup takes a student several visits.
+    ResumedLab,
     /// A member gets a successor with another name and address.
     Replacement,
     /// The members use packages, which are upgraded one by one.
@@ -69,13 +72,19 @@ pub(crate) fn run(
     world.trace = tell.then(Vec::new);
     let mut operator = Operator::new((0..members).collect(), rules);
     operator.release = world.random.below(3);
-    up(&mut world, &mut operator, 4);
+    if ending == Ending::ResumedLab {
+        operator.machines = MachineKind::Lab;
+        resumed_lab::history(&mut world, &mut operator);
+    } else {
+        up(&mut world, &mut operator, 4);
+    }
     let needs_no_event = matches!(
         ending,
         Ending::Firewalls
             | Ending::Takeover
             | Ending::MoveToTls
             | Ending::Expiry
+            | Ending::ResumedLab
             | Ending::Replacement
             | Ending::DistributionUpgrade
             | Ending::StartOver
@@ -123,7 +132,7 @@ pub(crate) fn run(
             Ending::Expiry => expiry::history(&mut world, &mut operator),
             Ending::Applications => applications::history(&mut world, &mut operator),
             Ending::Pair(pair) => pairs::history(&mut world, &mut operator, pair),
-            Ending::Up | Ending::Restore => {}
+            Ending::Up | Ending::Restore | Ending::ResumedLab => {}
         }
     }
     world.record_state();

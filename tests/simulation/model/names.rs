@@ -15,6 +15,7 @@ use quorate::{
 };
 
 use super::{
+    etcd::FIRST_ID,
     members::{Member, Members},
     world::Address,
 };
@@ -85,6 +86,16 @@ pub(crate) fn restored_cluster(nth: usize, id: ClusterId) -> u32 {
     let number = u32::MAX - u32::try_from(nth).unwrap();
     CLUSTER_IDS.with_borrow_mut(|ids| ids.insert(number, id));
     number
+}
+
+/// The IDs with which the file's cluster begins in the model.
+pub(crate) fn first_identity(file: &[Address]) -> Identity {
+    let mut first = Identity::predict(&cluster(file));
+    for address in file {
+        let id = member_id(FIRST_ID + u32::from(*address));
+        first.members.insert(host(*address).member.name.clone(), id);
+    }
+    first
 }
 
 pub(crate) fn member_id(id: u32) -> MemberId {

@@ -7,6 +7,7 @@ use quorate::{
     logic::{
         connect::client_status::ClientStatus,
         findings::Diagnosis,
+        machine_kind::MachineKind,
         plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
         reconcile::{self, Advice, Approval, Assessment, Inputs, KnownCluster, assignments},
         record::change::PlannedChange,
@@ -63,6 +64,8 @@ pub(crate) struct Operator {
     pub(crate) replace: Option<MemberName>,
     /// Whether to name the members that are not in the file with `--remove`.
     pub(crate) removals: Removals,
+    /// In a lab, an interrupted setup continues as a setup.
+    pub(crate) machines: MachineKind,
     pub(crate) request: Request,
     pub(crate) rules: Rules,
 }
@@ -138,6 +141,7 @@ impl Operator {
             lock: None,
             replace: None,
             removals: Removals::Agreed,
+            machines: MachineKind::Live,
             request: Request::default(),
             rules,
         }
@@ -351,11 +355,23 @@ impl Operator {
     /// Plans, and adds the options that quorate suggests.
     fn review(&mut self, world: &mut World, cluster: &Cluster) -> (View, Plan) {
         loop {
-            let view = self.assess(world, cluster);
+            let mut view = self.assess(world, cluster);
             if self.agree_to_removals(&view) {
                 continue;
             }
-            let plan = view.assessment.plan();
+            let mut plan = view.assessment.plan();
+            if self.machines.is_lab()
+                && self.known.is_none()
+                && view.assessment.is_in_first_start(
+                    &names::first_identity(&self.file),
+                    &plan,
+                    true,
+                )
+            {
+                world.record(|| format!("  the setup continues, instead of {}", describe(&plan)));
+                plan = view.assessment.continue_setup(&mut view.surveys);
+            }
+
             world.record_state();
             world.record(|| format!("  plan for {:?}: {}", self.file, describe(&plan)));
             if plan.blocker == Some(Reason::Cycle) {
