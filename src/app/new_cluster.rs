@@ -30,6 +30,7 @@ use crate::{
     },
     cluster::{
         Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy,
+        url_login,
     },
     event::words::capitalize,
     logic::spec::{Application, Spec},
@@ -249,7 +250,12 @@ fn save(
     }
 
     save_certificates(answers, imported, &folder, is_own_draft)?;
-    atomic_file::write(&path, text.as_bytes()).map_err(|error| cannot_save(&path, &error))?;
+    let written = if url_login::is_in(&text) {
+        atomic_file::write_with_mode(&path, text.as_bytes(), 0o600)
+    } else {
+        atomic_file::write(&path, text.as_bytes())
+    };
+    written.map_err(|error| cannot_save(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
 }
@@ -352,6 +358,18 @@ mod tests {
             folder: folder.display().to_string(),
             source,
         }
+    }
+
+    #[test]
+    fn only_the_user_can_read_a_file_with_a_mirrors_password() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let dir = tempfile::tempdir().unwrap();
+        let source = ReleaseSource::Mirror("https://ci:secret@mirror.example/etcd".to_owned());
+        let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
+        let answers = NewCluster { etcd, ..answers(dir.path(), "one") };
+        let path = save(&answers, None, false, &mut None).unwrap();
+        assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
     }
 
     #[test]

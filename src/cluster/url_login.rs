@@ -121,11 +121,14 @@ pub(crate) fn hide_typed(line: &str) -> String {
     hide(&shown).into_owned()
 }
 
+/// Whether any URL in `text` has a login.
+pub(crate) fn is_in(text: &str) -> bool {
+    logins(text).next().is_some()
+}
+
 /// A clause that warns of a login in the `content` of `file`, if there is one.
 pub(crate) fn commit_warning(file: impl fmt::Display, content: &str) -> Option<String> {
-    logins(content)
-        .next()
-        .map(|_| format!("{file} gets a URL's password; do not commit or share it"))
+    is_in(content).then(|| format!("{file} gets a URL's password; do not commit or share it"))
 }
 
 fn logins(text: &str) -> impl Iterator<Item = Range<usize>> {
