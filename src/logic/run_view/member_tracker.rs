@@ -575,9 +575,11 @@ impl MemberTracker {
 
         let mut answers = run.nodes.iter().filter_map(|node| node.member.as_ref());
         let has_stall = answers.any(|seen| Stall::of(seen).is_some());
-        // A node that a waiting plan would add is not missing yet.
-        let is_plan =
-            !run.went && run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
+        // A node that a waiting plan would add is not missing yet. Only the cluster's own list tells
+        // such a node from a member that has lost its data.
+        let is_plan = !run.went
+            && !matches!(self.membership, Membership::File)
+            && run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
         let is_faulty = |member: &Member| match member.state {
             MemberState::Up | MemberState::Unknown => false,
             MemberState::Outside | MemberState::NotStarted => member.is_voter || !is_plan,

@@ -91,7 +91,9 @@ impl Opening {
         for moment in history.moments() {
             match moment.health {
                 ClusterHealth::Healthy => {
-                    return Some(Self { ms: moment.ms, members: moment.members.len(), is_start });
+                    let states = moment.members.iter().map(|(_, state)| *state);
+                    let members = states.filter(|state| *state != MemberState::Outside).count();
+                    return Some(Self { ms: moment.ms, members, is_start });
                 }
                 ClusterHealth::Forming | ClusterHealth::NotStarted => is_start = true,
                 ClusterHealth::Unknown => {}
