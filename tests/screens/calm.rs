@@ -202,9 +202,10 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
     let for_courses = [PageId::Welcome, PageId::Building, PageId::Exercises, PageId::Disposable];
     let states = all_pages().filter(|page| !for_courses.contains(page)).flat_map(page_states);
     let mut found = std::collections::BTreeSet::new();
-    for mut model in
-        sweep(states.filter(|model| model.live.exercise.is_none() && model.replay.is_none()))
-    {
+    let is_for_operators = |model: &Model| {
+        model.run.course.is_none() && model.live.exercise.is_none() && model.replay.is_none()
+    };
+    for mut model in sweep(states.filter(is_for_operators)) {
         (model.mode, model.used_for) = (RunMode::Live, Some(Application::Patroni));
         model.answers.etcd.set_purpose(Purpose::Application(Application::Patroni));
         if let Some(started) = &mut model.run.state.started {

@@ -32,7 +32,7 @@ fn started(model: &Model) -> i64 {
     at.parse::<jiff::Timestamp>().expect("a time").as_second()
 }
 
-fn connection(model: &Model, client: Client, days: i64) -> Connection {
+pub(super) fn connection(model: &Model, client: Client, days: i64) -> Connection {
     let folder = Path::new("/home/ops/icc-etcd").join(client.label());
     Connection {
         client,

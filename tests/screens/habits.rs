@@ -14,6 +14,7 @@ use proptest::{
 };
 use quorate::{
     app::user_files::completion::Completion,
+    logic::{connect::Client, spec::Application},
     runtime::ssh::{connect::RootAccess, prompt::Reply},
     ui::screen::{
         Choice, Context, Dialog, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
@@ -160,10 +161,16 @@ fn every_printable_character_arrives_in_the_field() {
 /// Results that can arrive at any time, whichever page is open.
 fn late_results(model: &Model) -> Vec<Msg> {
     let completion = Completion { suffix: "late".to_owned(), message: None };
+    // One state has the second application already, and the first one is listed above it.
+    let connections = ["accounts", "billing"].map(|name| {
+        let client = Client { kind: Application::Patroni, name: name.parse().ok() };
+        super::connect::connection(model, client, 12)
+    });
+
     let mut results = vec![
         JobResult::PathCompleted { prefix: "/earlier".to_owned(), completion },
         JobResult::ApplicationsChecked(Some(Vec::new())),
-        JobResult::ConnectionsListed(Ok(Vec::new())),
+        JobResult::ConnectionsListed(Ok(connections.into())),
         JobResult::FirewallsRead(Vec::new()),
         JobResult::Backup(Box::new(BackupReport::Listed { status: listing(), now_unix: NOW })),
         JobResult::Backup(Box::new(BackupReport::Finished(Err(JobError::new("late"))))),

@@ -138,7 +138,9 @@ pub(super) fn overlay_text(model: &mut Model, size: (u16, u16)) -> String {
 /// The beginnings of the words that end in `…`, except for those that `elsewhere` has in full.
 fn cut_words(screen: &str, elsewhere: impl FnOnce() -> String) -> Vec<String> {
     let words = screen.split([' ', '\n', '│']).filter_map(|word| word.strip_suffix('…'));
-    let mut cut: Vec<_> = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
+    // Alone or after the marks of other steps, `…` is the mark of a step that waits.
+    let is_text = |word: &&str| !word.trim_matches('✓').is_empty();
+    let mut cut: Vec<_> = words.filter(is_text).map(str::to_owned).collect();
     // A cut can also fall between two words, at the end of a row.
     let rows = screen.lines().flat_map(|row| row.split('│'));
     let ends = rows.filter_map(|row| row.strip_suffix(" … ")?.trim().rsplit("  ").next());

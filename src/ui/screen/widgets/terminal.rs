@@ -20,6 +20,7 @@ pub(crate) fn draw(screen: &Screen, has_cursor: bool, theme: &Theme, writer: &mu
             cell.clone_from(source);
         }
     }
+    buf.set_style(area, theme.over_output());
 }
 
 /// The SGR sequence that selects the cell's colors and attributes.

@@ -29,6 +29,7 @@ pub(crate) struct Theme {
     pub(crate) leader: Style,
     /// False in an exported file, whose viewer cannot press keys.
     pub(crate) has_keys: bool,
+    pub(crate) has_color: bool,
 }
 
 impl Theme {
@@ -50,7 +51,13 @@ impl Theme {
             bad: fg(Color::Red).add_modifier(Modifier::BOLD),
             leader: fg(Color::Magenta).add_modifier(Modifier::BOLD),
             has_keys: true,
+            has_color: color,
         }
+    }
+
+    /// The style to lay over another program's output. It removes the colors if those are off.
+    pub(crate) fn over_output(&self) -> Style {
+        if self.has_color { Style::new() } else { Style::new().fg(Color::Reset).bg(Color::Reset) }
     }
 
     /// A word on a block of the role's color, such as `HEALTHY`.
