@@ -2,6 +2,7 @@
 
 mod catalog;
 mod coverage;
+mod hand_built;
 mod inspection;
 mod manual;
 mod pairs;
@@ -22,7 +23,8 @@ pub(crate) fn tests() -> Vec<Test> {
         fixture: cluster(3),
         body: Box::new(inspection::commands_that_inspect_run),
     };
-    let scripts = Script::all().into_iter().filter(Script::has_programs).map(|script| Test {
+    let scripts = Script::all().into_iter().chain(hand_built::scripts());
+    let scripts = scripts.filter(Script::has_programs).map(|script| Test {
         name: script.name.clone(),
         fixture: script.fixture,
         body: Box::new(move |lab| reader::run(lab, &script)),
@@ -31,7 +33,7 @@ pub(crate) fn tests() -> Vec<Test> {
 }
 
 /// They need no machines, so plain `cargo test` runs them.
-pub(crate) fn coverage_tests() -> [Trial; 2] {
+pub(crate) fn coverage_tests() -> [Trial; 3] {
     let trial = |name: &str, body: fn()| {
         Trial::test(format!("advice::{name}"), move || {
             body();
@@ -39,6 +41,10 @@ pub(crate) fn coverage_tests() -> [Trial; 2] {
         })
     };
     [
+        trial(
+            "the_fewest_hand_built_clusters_cover_every_pair",
+            hand_built::the_fewest_hand_built_clusters_cover_every_pair,
+        ),
         trial(
             "every_command_of_a_remedy_or_the_manual_is_followed",
             coverage::every_command_of_a_remedy_or_the_manual_is_followed,

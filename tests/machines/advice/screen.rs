@@ -3,7 +3,10 @@
 use std::time::{Duration, Instant};
 
 use super::workplace::Workplace;
-use crate::{shared::session::Session, support::lab::program};
+use crate::{
+    shared::session::Session,
+    support::{lab::program, wizard},
+};
 
 /// Longer than any run takes on a busy computer.
 const WAIT_TIMEOUT: Duration = Duration::from_mins(3);
@@ -25,6 +28,7 @@ pub(crate) enum ScreenAction {
     Press(String),
     Choose(String),
     RunPlan,
+    SetUp(String),
 }
 
 impl ScreenAction {
@@ -36,6 +40,7 @@ impl ScreenAction {
             "lacks" => Self::Lacks(text),
             "press" => Self::Press(text),
             "choose" => Self::Choose(text),
+            "set-up" => Self::SetUp(text),
             "run" => Self::RunPlan,
             _ => return Err(format!("the screen cannot {verb:?}")),
         })
@@ -68,6 +73,7 @@ impl Screen {
             ScreenAction::Lacks(_) => Ok(()),
             ScreenAction::Press(keys) => self.press(&expand(keys)),
             ScreenAction::Choose(title) => self.choose(title),
+            ScreenAction::SetUp(machines) => self.set_up(&expand(machines)),
             ScreenAction::RunPlan => self.run_plan(),
         }
     }
@@ -95,6 +101,15 @@ impl Screen {
         self.wait_for(&[title])?;
         self.session()?.choose("\x1b[B", &format!("▸ {title}"));
         self.press("<enter>")
+    }
+
+    /// From Welcome to the end of Preflight. Keeps every default, but takes the release from a folder.
+    fn set_up(&mut self, machines: &str) -> Result<(), String> {
+        let session = self.session()?;
+        wizard::walk_to_etcd_page(session, machines);
+        wizard::choose_local_release(session);
+        self.press("<enter>")?;
+        self.wait_for(&["Try again", "Run all steps"])
     }
 
     /// Confirms the plan, and waits until it has worked.

@@ -92,6 +92,11 @@ impl Script {
 
     fn read(path: PathBuf) -> Self {
         let text = fs::read_to_string(&path).expect("a script");
+        Self::new(path, text)
+    }
+
+    /// `path` gives the script its name and its topic. A generated script has no such file.
+    pub(crate) fn new(path: PathBuf, text: String) -> Self {
         let relative = path.strip_prefix(folder()).expect("a path").with_extension("");
         let name = format!("advice::{}", relative.display()).replace('/', "::");
         let fixture = text.lines().find_map(|line| parse_fixture(line.strip_prefix("fixture ")?));

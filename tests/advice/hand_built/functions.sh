@@ -1,0 +1,110 @@
+# The owner of a hand-built cluster, who has its CA, and does only what quorate prints.
+
+write_ssh_config() {
+  mkdir -p .ssh
+  printf '%s\n' 'User root' "IdentityFile $LAB/id_ed25519" 'IdentitiesOnly yes' "UserKnownHostsFile $LAB/known_hosts" >.ssh/config
+}
+
+# copy_programs FOLDER
+copy_programs() {
+  [ "$SOURCE" = release ] || return 0
+  for n in $MEMBERS; do
+    on "$n" "tar -xzC /usr/local/bin --strip-components 1 --wildcards '*/etcd*'" \
+      <"$1/v3.5.37/etcd-v3.5.37-linux-$(dpkg --print-architecture).tar.gz"
+  done
+}
+
+create_ca() {
+  mkdir .cfssl
+  echo '{"CN":"by hand"}' | cfssl gencert -loglevel 3 -initca - | cfssljson -bare .cfssl/ca
+}
+
+# issue FILE COMMON-NAME USAGES HOSTS DATES
+issue() {
+  echo "{\"signing\":{\"default\":{\"expiry\":\"8760h\",$5\"usages\":[\"signing\",\"key encipherment\",$3]}}}" >config.json
+  echo "{\"CN\":\"$2\"}" | cfssl gencert -loglevel 3 -ca ca.pem -ca-key ca-key.pem -config config.json -hostname "$4" - | cfssljson -bare "$1"
+}
+
+# copy_certificates valid|expired: etcd reads its files for each connection, so a copy has the effect of time.
+copy_certificates() (
+  [ "$TLS" != plain ] || exit 0
+  cd .cfssl || exit
+  dates='' both='"server auth","client auth"'
+  [ "$1" = valid ] || dates="\"not_before\":\"$(date -uIs -d '-366 days')\",\"not_after\":\"$(date -uIs -d '-1 day')\","
+  hosts=$(for n in $MEMBERS; do address "$n"; done | paste -sd ,),127.0.0.1,localhost
+
+  issue client client '"client auth"' '' ''
+  if [ "$TLS" = shared ]; then issue etcd etcd "$both" "$hosts" "$dates"; else issue server server '"server auth"' "$hosts" "$dates"; fi
+  for n in $MEMBERS; do
+    set -- etcd.pem etcd-key.pem
+    if [ "$TLS" = profiles ]; then
+      issue peer "icc-etcd-$n" "$both" "$(address "$n"),icc-etcd-$n" "$dates"
+      set -- server.pem server-key.pem peer.pem peer-key.pem
+    fi
+    tar -c ca.pem client.pem client-key.pem "$@" |
+      on "$n" 'mkdir -p /etc/etcd/ssl && cd /etc/etcd/ssl && tar -x && mv client* /srv && chown --reference=. *'
+  done
+)
+
+# ask COMMAND: runs quorate, and saves its answer. Fails if a run that Preflight has accepted does.
+ask() {
+  echo "\$ $1"
+  echo "$1" >question
+  code=0
+  sh -c "$1" >answer 2>&1 </dev/null || code=$?
+  cat answer
+  case "$code $1" in
+    '0 quorate up '* | '0 quorate enable-tls '*) touch finished ;;
+    [034]' '* | *' quorate import '* | *' quorate check '* | *' quorate certs '*) ;;
+    *) echo "the run has failed with the exit code $code" && return 1 ;;
+  esac
+}
+
+is_finished() { [ -e finished ]; }
+
+# The remedy of the first error, or else the last line with a command. The owner starts over only without keys.
+advice() {
+  { sed -n '/^✗/,$s/^ *to fix *//p' answer; grep -E '`|quorate [a-z]' answer | tac; } | head -n 1 |
+    if [ "$STATE-$SIZE" = wiped-one ]; then cat; else sed 's/To start over.*//'; fi
+}
+
+# Prints each command of the advice, after the numbers of the machines that the text before it names.
+advised_commands() {
+  sed 's/: \(quorate [^`]*[^.`]\)$/ `\1`/' | awk -F '`' -v net="$NET" '{
+    for (i = 1; i < NF; i += 2) {
+      named = ""
+      sub(/.*\. /, "", $i)
+      for (n = 1; n <= 3; n++) if (index($i, "icc-etcd-" n) || index($i, net "." (31 + n))) named = named " " n
+      if (named != "") nodes = named
+      if ($(i + 1) ~ / /) print (nodes == "" ? 1 : nodes) ":" $(i + 1)
+    }
+  }'
+}
+
+# Follows the advice of the last answer. After commands on the machines, the owner asks again.
+step() {
+  ! is_finished || return 0
+  text=$(advice)
+  printf '%s\n' "$text" | advised_commands >commands
+  [ -s commands ] || { echo 'the answer has no way out' && return 1; }
+  case $text in *ca-key.pem*) for file in */cluster.lock; do cp .cfssl/ca-key.pem "${file%/*}"; done ;; esac
+
+  while IFS=: read -r nodes command; do
+    case $command in
+      'quorate '*) ask "$command" ;;
+      *) for n in $nodes; do echo "n$n\$ $command" && on "$n" "$command" </dev/null 2>&1 || return; done ;;
+    esac
+  done <commands
+  tail -n 1 commands | grep -q ':quorate ' || ask "$(cat question)"
+}
+
+# names_cause FILE
+names_cause() {
+  case $STATE in
+    expired) grep -q expired "$1" ;;
+    full) grep -q 'is full' "$1" ;;
+    wiped) [ "$SIZE-$OPENING" = one-wizard ] || grep -qE 'no data|lost its data' "$1" ;;
+    unstarted) grep -q 'never started' "$1" ;;
+    stopped) grep -q stopped "$1" ;;
+  esac
+}

@@ -1,0 +1,135 @@
+# Builds and breaks a member with plain commands, as the variables of the case say.
+
+number=$(hostname | tail -c 2)
+own=$NET.$((31 + number))
+ssl=/etc/etcd/ssl
+if [ "$TLS" = plain ]; then scheme=http; else scheme=https; fi
+case $DATA-$SOURCE in
+  usual-package) data=/var/lib/etcd/default ;;
+  usual-release) data=/var/lib/etcd ;;
+  *) data=/data/etcd ;;
+esac
+
+is_member() { [ "$number" -le "${MEMBERS##* }" ]; }
+is_wiped() { [ "$STATE" = wiped ] && [ "$number" = "${MEMBERS##* }" ]; }
+
+# ctl ARGUMENT…: the owner's own client.
+ctl() {
+  [ "$TLS" = plain ] || set -- --cacert $ssl/ca.pem --cert /srv/client.pem --key /srv/client-key.pem "$@"
+  etcdctl --endpoints "$scheme://$own:2379" "$@"
+}
+
+# One flag and its value on each line.
+settings() {
+  cat <<END
+name icc-etcd-$number
+data-dir $data
+initial-cluster $(for n in $MEMBERS; do echo "icc-etcd-$n=$scheme://$NET.$((31 + n)):2380"; done | paste -sd ,)
+initial-cluster-state new
+initial-cluster-token by-hand
+listen-peer-urls $scheme://$own:2380
+initial-advertise-peer-urls $scheme://$own:2380
+listen-client-urls $scheme://$own:2379,$scheme://127.0.0.1:2379
+advertise-client-urls $scheme://$own:2379
+END
+  [ "$WAL" = inside ] || echo "wal-dir $data/wal"
+  [ "$STATE" != full ] || echo quota-backend-bytes 4000000
+}
+
+# tls_settings PROFILE PREFIX
+tls_settings() {
+  case $TLS in plain) return ;; shared) set -- etcd "$2" ;; esac
+  printf '%s\n' "$2client-cert-auth true" "$2trusted-ca-file $ssl/ca.pem" "$2cert-file $ssl/$1.pem" "$2key-file $ssl/$1-key.pem"
+}
+
+all_settings() { settings && tls_settings server '' && tls_settings peer peer-; }
+
+yaml() {
+  settings
+  [ "$TLS" != plain ] || return 0
+  echo client-transport-security: && tls_settings server '  '
+  echo peer-transport-security: && tls_settings peer '  '
+}
+
+build_member() {
+  if [ "$SOURCE" = package ]; then variables=/etc/default/etcd; else variables=/etc/etcd/etcd.conf; fi
+  mkdir -p /etc/etcd "$data"
+  arguments=
+  case $SETTINGS in
+    flags) arguments=$(all_settings | sed 's/^/--/; s/ /=/' | xargs) ;;
+    variables) all_settings | awk '{ gsub(/-/, "_", $1); print "ETCD_" toupper($1) "=\"" $2 "\"" }' >$variables ;;
+    yaml) yaml | sed 's/\([a-z]\) /\1: /' >/etc/etcd/etcd.yml && arguments='--config-file /etc/etcd/etcd.yml' ;;
+  esac
+
+  id "$OWNER" >/dev/null 2>&1 || useradd --system "$OWNER"
+  chown -R "$OWNER:" /etc/etcd "$data"
+  chmod 700 "$data"
+  if [ "$SOURCE" = package ]; then override_unit; else write_unit; fi
+  systemctl daemon-reload
+  systemctl enable -q etcd 2>/dev/null
+  systemctl start --no-block etcd
+}
+
+# As `systemctl edit` does. etcd refuses a flag whose variable is set too.
+override_unit() {
+  [ "$OWNER" = root ] || [ -n "$arguments" ] || return 0
+  mkdir -p /etc/systemd/system/etcd.service.d
+  {
+    printf '%s\n' '[Service]' "User=$OWNER"
+    [ -z "$arguments" ] || printf '%s\n' Environment= ExecStart= "ExecStart=/usr/bin/etcd $arguments"
+  } >/etc/systemd/system/etcd.service.d/override.conf
+}
+
+write_unit() {
+  printf '%s\n' '[Service]' Type=notify "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=/usr/local/bin/etcd $arguments" \
+    Restart=on-failure RestartSec=5 '[Install]' WantedBy=multi-user.target >/etc/systemd/system/etcd.service
+}
+
+break_cluster() {
+  case $STATE in
+    full)
+      while head -c 500000 /dev/zero | tr '\0' x | ctl put large >/dev/null 2>&1; do :; done
+      ctl alarm list | grep NOSPACE
+      ;;
+    # Some releases then list the members, which takes the quorum that has just been lost.
+    unstarted) ctl member add later --peer-urls "$scheme://$N4:2380" 2>&1 | grep 'added to cluster' ;;
+  esac
+}
+
+break_member() {
+  if [ "$STATE" = stopped ]; then
+    systemctl stop etcd
+  elif is_wiped; then
+    systemctl stop etcd
+    rm -r "${data:?}"/*
+    # The only member would start as a healthy, empty cluster.
+    [ "$SINCE-$SIZE" != restarted-three ] || systemctl start --no-block etcd
+  elif [ "$SINCE" = restarted ] && [ "$STATE" != wiped ]; then
+    systemctl stop etcd
+    systemctl start --no-block etcd
+  fi
+}
+
+has_settled() {
+  case $STATE-$SIZE in
+    stopped-*) ;;
+    expired-* | unstarted-one) ss -ltn | grep -q :2380 ;;
+    *) if is_wiped; then ! pgrep -x etcd; else ctl get kept | grep -q yes; fi ;;
+  esac
+}
+
+serves_as_before() {
+  if [ "$TLS" = plain ] || [ "$STATE-$SIZE" = wiped-one ]; then
+    # shellcheck disable=SC1091 # quorate has written it.
+    . /etc/profile.d/etcdctl.sh
+    ctl() { etcdctl "$@"; }
+  fi
+  ctl put writable yes
+  [ "$(ctl member list | wc -l)" = "${MEMBERS##* }" ]
+
+  # The only copy of the key was deleted, so that cluster starts over.
+  [ "$STATE-$SIZE" != wiped-one ] || return 0
+  ctl get kept | grep yes
+  ctl endpoint status | grep -F " $VERSION,"
+  find "/proc/$(pgrep -x etcd)/fd" -lname "$data/member/snap/db" | grep .
+}

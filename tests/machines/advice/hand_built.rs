@@ -1,0 +1,112 @@
+//! Generates the scripts for clusters that people have built by hand: as few as can cover every pair
+//! of the values below. Their text and their shell functions are in `tests/advice/hand_built`.
+
+use std::{collections::BTreeSet, env, fs};
+
+use super::script::{self, Script};
+
+/// Each shell variable of a case, and its values. The first two have the most.
+const FACTORS: [(&str, &[&str]); 10] = [
+    ("STATE", &["healthy", "expired", "full", "wiped", "unstarted", "stopped"]),
+    ("SETTINGS", &["flags", "variables", "yaml"]),
+    ("TLS", &["plain", "shared", "profiles"]),
+    ("SIZE", &["three", "one"]),
+    ("OPENING", &["import", "wizard"]),
+    ("SOURCE", &["release", "package"]),
+    ("OWNER", &["root", "etcd"]),
+    ("DATA", &["usual", "elsewhere"]),
+    ("WAL", &["inside", "apart"]),
+    ("SINCE", &["restarted", "running"]),
+];
+
+/// Without TLS, there is no certificate that could expire.
+const IMPOSSIBLE: Pair = ["expired", "plain"];
+const IN_GATE: [Pair; 2] = [["expired", "one"], ["unstarted", "one"]];
+
+/// One value of each factor. No two factors share a value.
+type Case = Vec<&'static str>;
+type Pair = [&'static str; 2];
+
+pub(crate) fn scripts() -> Vec<Script> {
+    cases().iter().map(|case| script_of(case)).collect()
+}
+
+fn script_of(case: &[&'static str]) -> Script {
+    let folder = script::folder().join("hand_built");
+    let read = |name: &str| fs::read_to_string(folder.join(name)).expect("a part of a script");
+    let kind = if case.contains(&"package") { "installed" } else { "bare" };
+    let gate = if IN_GATE.iter().any(|pair| has(case, *pair)) { " machines=3" } else { "" };
+    let opening = if case.contains(&"wizard") { "wizard.part" } else { "import.part" };
+
+    let mut parts = vec![format!("fixture {kind} 3{gate}")];
+    for ((name, _), value) in FACTORS.iter().zip(case) {
+        parts.push(format!("let {name} $ echo {value}"));
+    }
+    parts.extend(["build.part", opening, "follow.part"].map(read));
+    Script::new(folder.join(case.join("_")), parts.join("\n"))
+}
+
+/// One case for each pair of the first two factors, so no smaller set exists. Each further factor
+/// gets the first of its columns that pairs it with all earlier ones. `QUORATE_SEED` gives other cases.
+fn cases() -> Vec<Case> {
+    let mut seed = env::var("QUORATE_SEED").map_or(0, |seed| seed.parse().expect("a number"));
+    let mut cases: Vec<Case> = pairs(2).into_iter().map(Vec::from).collect();
+    for count in 3..=FACTORS.len() {
+        cases = loop {
+            seed += 1;
+            let wider = with_column(&cases, FACTORS[count - 1].1, seed);
+            if pairs(count).into_iter().all(|pair| wider.iter().any(|case| has(case, pair))) {
+                break wider;
+            }
+        };
+    }
+    cases
+}
+
+/// The cases of each state take the `values` in turn. The seed decides which case begins.
+fn with_column(cases: &[Case], values: &[&'static str], seed: u64) -> Vec<Case> {
+    let per_state = FACTORS[1].1.len();
+    let shifts = openssl::sha::sha256(&seed.to_be_bytes());
+
+    let mut cases = cases.to_vec();
+    for (row, case) in cases.iter_mut().enumerate() {
+        let turn = (row + usize::from(shifts[row / per_state])) % per_state;
+        let mut candidates = values.iter().copied().cycle().skip(turn);
+        let value = candidates.find(|value| [case[0], *value] != IMPOSSIBLE);
+        case.extend(value);
+    }
+    cases
+}
+
+/// The possible pairs of values of the first `count` factors.
+fn pairs(count: usize) -> Vec<Pair> {
+    let mut pairs = Vec::new();
+    for (index, (_, firsts)) in FACTORS[..count].iter().enumerate() {
+        for first in *firsts {
+            let seconds = FACTORS[index + 1..count].iter().flat_map(|(_, values)| *values);
+            pairs.extend(seconds.map(|second| [*first, *second]));
+        }
+    }
+    pairs.retain(|pair| *pair != IMPOSSIBLE);
+    pairs
+}
+
+fn has(case: &[&'static str], pair: Pair) -> bool {
+    pair.iter().all(|value| case.contains(value))
+}
+
+/// Counts the pairs without the generator's own list of them.
+pub(crate) fn the_fewest_hand_built_clusters_cover_every_pair() {
+    let cases = cases();
+    assert_eq!(cases.len(), 6 * 3);
+    assert!(!cases.iter().any(|case| has(case, IMPOSSIBLE)));
+    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 0);
+
+    for (left, (first, firsts)) in FACTORS.into_iter().enumerate() {
+        for (right, (second, seconds)) in FACTORS.into_iter().enumerate().skip(left + 1) {
+            let seen: BTreeSet<_> = cases.iter().map(|case| (case[left], case[right])).collect();
+            let impossible = usize::from([first, second] == ["STATE", "TLS"]);
+            assert_eq!(seen.len(), firsts.len() * seconds.len() - impossible, "{first}, {second}");
+        }
+    }
+}
