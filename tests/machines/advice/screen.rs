@@ -105,9 +105,20 @@ impl Screen {
 
     /// From Welcome to the end of Preflight. Keeps every default, but takes the release from a folder.
     fn set_up(&mut self, machines: &str) -> Result<(), String> {
-        let session = self.session()?;
-        wizard::walk_to_etcd_page(session, machines);
-        wizard::choose_local_release(session);
+        self.choose("Set up your own servers")?;
+        self.wait_for(&[wizard::NODES_PAGE])?;
+        wizard::paste(self.session()?, machines);
+        self.press("<enter>")?;
+
+        self.wait_for(&[wizard::CERTIFICATES_PAGE, "Choose a folder"])?;
+        // That page advises a new CA in place of certificates that it rejects.
+        if self.shows("▸ Look again") {
+            self.session()?.choose("\x1b[C", "▸ Create a new CA");
+        }
+        self.press("<enter>")?;
+
+        self.wait_for(&[wizard::ETCD_PAGE])?;
+        wizard::choose_local_release(self.session()?);
         self.press("<enter>")?;
         self.wait_for(&["Try again", "Run all steps"])
     }
