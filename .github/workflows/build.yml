@@ -1,4 +1,4 @@
-# The tests need Linux and run with the current Rust, so these jobs only build and start the program.
+# The tests need Linux and run with the pinned Rust, so these jobs only build and start the program.
 name: Build
 
 on:
@@ -18,7 +18,7 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: cargo run --locked -- plan assets/cluster.toml
@@ -29,7 +29,7 @@ jobs:
     env:
       OPENSSL_NO_VENDOR: "1"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: scripts/packages build openssl

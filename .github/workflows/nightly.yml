@@ -15,7 +15,7 @@ jobs:
     outputs:
       numbers: ${{ steps.list.outputs.numbers }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -32,11 +32,12 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.numbers) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # scripts/baseline builds an older commit.
           fetch-depth: 0
           persist-credentials: false
+      - uses: ./.github/actions/prepare
       - run: scripts/test --part "$PART"
         env:
           PART: ${{ matrix.part }}
@@ -46,7 +47,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: ./.github/actions/prepare
       - run: .ci/release

@@ -12,9 +12,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: ./.github/actions/prepare
       - name: Compare the tag with the version
         run: |
           package=$(cargo pkgid --locked)
@@ -23,7 +24,7 @@ jobs:
             echo "the tag is $GITHUB_REF_NAME, but Cargo.toml has the version $version" >&2
             exit 1
           fi
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
       - name: Install the cross compilers
@@ -35,7 +36,7 @@ jobs:
       - run: scripts/release target/downloads
       # The script ends with a benchmark, for which root needs the runner's toolchain.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" scripts/test-release target/downloads
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: downloads
           path: target/downloads
@@ -48,7 +49,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: downloads
           path: downloads
