@@ -1,17 +1,21 @@
 # The owner of a hand-built cluster, who has its CA, and does only what quorate prints.
 
+PATH=$HOME/bin:$PATH
+
 write_ssh_config() {
-  mkdir -p .ssh
+  mkdir -p .ssh bin
+  # ssh finds its configuration through the password database, and ignores HOME.
+  printf '%s\n' '#!/bin/sh' "exec /usr/bin/ssh -F '$HOME/.ssh/config' \"\$@\"" >bin/ssh
+  chmod +x bin/ssh
   printf '%s\n' 'User root' "IdentityFile $LAB/id_ed25519" 'IdentitiesOnly yes' "UserKnownHostsFile $LAB/known_hosts" >.ssh/config
 }
 
 # copy_programs FOLDER
 copy_programs() {
   [ "$SOURCE" = release ] || return 0
-  for n in $MEMBERS; do
-    on "$n" "tar -xzC /usr/local/bin --strip-components 1 --wildcards '*/etcd*'" \
-      <"$1/v3.5.37/etcd-v3.5.37-linux-$(dpkg --print-architecture).tar.gz"
-  done
+  mkdir .programs
+  tar -xzC .programs --strip-components 1 -f "$1/v3.5.37/etcd-v3.5.37-linux-$(dpkg --print-architecture).tar.gz"
+  for n in $MEMBERS; do tar -cC .programs etcd etcdctl | on "$n" tar -xC /usr/local/bin; done
 }
 
 create_ca() {
@@ -87,7 +91,7 @@ step() {
   text=$(advice)
   printf '%s\n' "$text" | advised_commands >commands
   [ -s commands ] || { echo 'the answer has no way out' && return 1; }
-  case $text in *ca-key.pem*) for file in */cluster.lock; do cp .cfssl/ca-key.pem "${file%/*}"; done ;; esac
+  if grep -q ca-key.pem answer; then for file in */cluster.lock; do cp .cfssl/ca-key.pem "${file%/*}"; done; fi
 
   while IFS=: read -r nodes command; do
     case $command in
@@ -95,7 +99,9 @@ step() {
       *) for n in $nodes; do echo "n$n\$ $command" && on "$n" "$command" </dev/null 2>&1 || return; done ;;
     esac
   done <commands
-  tail -n 1 commands | grep -q ':quorate ' || ask "$(cat question)"
+  ! tail -n 1 commands | grep -q ':quorate ' || return 0
+  for n in $MEMBERS; do on "$n" "timeout 60 sh -c 'until systemctl is-active -q etcd; do sleep 1; done'"; done
+  ask "$(cat question)"
 }
 
 # names_cause FILE

@@ -80,7 +80,10 @@ impl Screen {
 
     fn open(&mut self, arguments: &str, place: &Workplace<'_>) -> Result<(), String> {
         self.0 = None;
+        let path = std::env::var("PATH").unwrap_or_default();
+        let path = format!("{}/bin:{path}", place.home().display());
         let environment = [
+            ("PATH", path.as_ref()),
             ("QUORATE_STATE", place.lab.state().as_os_str()),
             ("HOME", place.home().as_os_str()),
             ("cd", place.home().as_os_str()),
