@@ -1,6 +1,7 @@
 # Judges quorate's verdict at every point of a procedure. The application is etcdctl: `connect` writes
 # its files into app/, and it uses the copies in installed/.
-# $GOAL is a command that succeeds on every node once the procedure is finished.
+# $GOAL is a command that succeeds on every node once the procedure is finished. The nodes have no
+# openssl, so $GOAL_CHECK can examine its output on this computer.
 
 start_application() {
   quorate connect etcdctl "$FOLDER/" --into app "$@" || [ $? = 4 ]
@@ -32,6 +33,8 @@ as_application() {
     --key installed/etcdctl-etcd-client.key "$@"
 }
 
+has_reached_goal() { on "$1" "$GOAL" </dev/null >goal.txt && eval "${GOAL_CHECK:-true}" <goal.txt; }
+
 # Prints what openssl, etcdctl and the application find wrong, without asking quorate.
 objections() {
   set +e
@@ -46,7 +49,7 @@ objections() {
     as_application "$ip" put /app/key "$name" >/dev/null 2>&1 || { echo "the application cannot write through $name" && continue; }
     listed=$(as_application "$ip" member list | sed -E 's|^[^,]*, [^,]*, ([^,]*), https://([^:]*):.*|\1 \2|' | sort)
     [ "$listed" = "$(members_in_file | sort)" ] || echo "$name lists other members"
-    [ -z "${GOAL:-}" ] || on $((${ip##*.} - 31)) "$GOAL" </dev/null >/dev/null 2>&1 || echo "$name has not reached the goal"
+    [ -z "${GOAL:-}" ] || has_reached_goal $((${ip##*.} - 31)) >/dev/null 2>&1 || echo "$name has not reached the goal"
   done
 }
 
