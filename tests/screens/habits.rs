@@ -162,9 +162,10 @@ fn every_printable_character_arrives_in_the_field() {
 fn late_results(model: &Model) -> Vec<Msg> {
     let completion = Completion { suffix: "late".to_owned(), message: None };
     // One state has the second application already, and the first one is listed above it.
+    let connected = model_at(HEALTHY, 0);
     let connections = ["accounts", "billing"].map(|name| {
         let client = Client { kind: Application::Patroni, name: name.parse().ok() };
-        super::connect::connection(model, client, 12)
+        super::connect::connection(&connected, client, 12)
     });
 
     let mut results = vec![

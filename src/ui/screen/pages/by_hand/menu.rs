@@ -79,8 +79,7 @@ impl ByHand {
         {
             entries.push((MenuEntry::Hint, text::capitalize(help::label(hint))));
         }
-        let lesson = if cx.is_lab() { "Read the lesson" } else { "Explain this step" };
-        entries.push((MenuEntry::Lesson, lesson.to_owned()));
+        entries.push((MenuEntry::Lesson, "Explain this step".to_owned()));
 
         if !is_over {
             for (work, label) in self.offers(cx) {
