@@ -114,6 +114,8 @@ impl Screen {
         self.press("<enter>")?;
 
         self.wait_for(&[wizard::CERTIFICATES_PAGE, "Choose a folder"])?;
+        let has_searched = |screen: &str| !screen.contains("Looking for certificates");
+        self.session()?.wait_until("the end of the search", 6, has_searched);
         // That page advises a new CA in place of certificates that it rejects.
         if self.shows("▸ Look again") {
             self.session()?.choose("\x1b[C", "▸ Create a new CA");
