@@ -40,7 +40,7 @@ use quorate::{
             start,
         },
         survey::{
-            self, Facts,
+            self, Answer, Facts,
             facts::{Data, OtherDataDir},
             firewall::Firewall,
             gateway_user, inspect, local_etcd,
@@ -180,8 +180,8 @@ fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [Surv
         Facts::parse(include_str!("../src/logic/survey/samples/survey-running.txt"), 0).unwrap();
     let status = include_str!("../src/logic/survey/samples/status-3.5.json");
     let status = format!(r#"own status [{{"Endpoint":"own","Status":{status}}}]"#);
-    member.running = local_etcd::parse(&status, "own");
-    member.inspection.revision = Some(7);
+    member.queries.running = Answer::or_unknown(local_etcd::parse(&status, "own"));
+    member.queries.inspection.revision = Some(7);
     member.process = Some(Process {
         pid: 7,
         executable: "/usr/bin/etcd".to_owned(),
@@ -270,7 +270,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
         tools: ["etcdctl", "etcdutl"].map(str::to_owned).into(),
         ..process
     });
-    foreign.running.iter_mut().for_each(|etcd| etcd.version = Some(RELEASE));
+    foreign.queries.running.found_mut().unwrap().version = Some(RELEASE);
     let foreign = NodeContext { facts: &foreign, ..*node };
     for kind in [ChangeKind::PrepareTls, ChangeKind::BackUp, ChangeKind::MoveToTls] {
         let change = Change { version: Some(RELEASE), ..Change::for_nodes(kind, Vec::new()) };

@@ -153,7 +153,7 @@ impl Inputs<'_> {
         };
         let client_listeners =
             self.known.map(|lock| lock.remaining_listeners(surveys)).unwrap_or_default();
-        let mut tls = surveys.values().flat_map(|node| &node.facts.tls);
+        let mut tls = surveys.values().filter_map(|node| node.facts.tls());
         let accepts_old_ca = self.applications.iter().any(|client| client.kept_ca.is_some())
             || tls.any(|tls| tls.trust == Trust::Both);
 

@@ -1,5 +1,6 @@
 //! The read-only script that collects a node's current state.
 
+mod answer;
 pub mod attempt;
 pub mod authentication;
 mod data_dir;
@@ -19,6 +20,7 @@ pub mod obstacles;
 pub mod path_problem;
 pub mod pem_files;
 pub mod process;
+mod queries;
 pub mod readiness;
 pub mod records;
 pub mod response;
@@ -29,7 +31,11 @@ pub mod starter;
 pub mod tools;
 pub mod wal;
 
-pub use self::facts::{Facts, ParseFactsError};
+pub use self::{
+    answer::Answer,
+    facts::{Facts, ParseFactsError},
+    queries::Queries,
+};
 
 use crate::{
     cluster::{Cluster, Member, file::DATA_DIR},
@@ -115,3 +121,6 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .include(include_str!("survey/survey.sh"))
         .build()
 }
+
+#[cfg(test)]
+mod tests;

@@ -244,7 +244,7 @@ impl<'a> Case<'a> {
     /// survey decides instead.
     fn serves(self, node: &NodeState) -> bool {
         let name = &node.plan.name;
-        let surveyed = || self.facts.get(name)?.running.as_ref().map(|etcd| etcd.quorum);
+        let surveyed = || self.facts.get(name)?.running().map(|etcd| etcd.quorum);
         self.failure(name).is_none()
             && node.member.as_ref().map(|seen| seen.reads).or_else(surveyed) == Some(true)
     }

@@ -36,7 +36,7 @@ impl Corrections {
         if facts.interrupted {
             return None;
         }
-        let tasks: BTreeSet<_> = facts.drift.as_ref()?.keys().cloned().collect();
+        let tasks: BTreeSet<_> = facts.queries.drift.found()?.keys().cloned().collect();
 
         let mut implied = Vec::new();
         for action in tasks.iter().filter_map(corrective_action) {

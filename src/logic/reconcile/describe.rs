@@ -228,7 +228,7 @@ fn reasons(
     needs_reason: bool,
 ) -> Vec<Difference> {
     let only = |subject| vec![Difference::new(subject, None, None)];
-    let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
+    let has_old_ca = facts.tls().is_some_and(|tls| tls.trust != Trust::New);
     let has_package = facts.upstream.is_none()
         && (facts.installed.is_some() || facts.has_server_package)
         && !facts.is_foreign();
@@ -256,7 +256,7 @@ fn reasons(
             only(Subject::Package)
         }
         ChangeKind::Restart | ChangeKind::Repair if needs_reason && !facts.is_foreign() => {
-            let failed = facts.drift.iter().flatten();
+            let failed = facts.queries.drift.items();
             let failed = failed.filter(|(task, _)| corrective_action(task).is_none());
             failed.map(|(task, lines)| failed_probe(task, lines)).collect()
         }

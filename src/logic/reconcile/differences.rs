@@ -116,7 +116,7 @@ pub(super) fn values(
     all.extend(changed_settings(&facts.before_data_move(cluster), member, facts, &inputs));
     // A takeover keeps the certificates, and only gives them quorate's paths.
     if !facts.is_foreign()
-        && let Some(tls) = &facts.tls
+        && let Some(tls) = facts.tls()
     {
         all.extend(changed_certificates(tls));
     }
@@ -136,7 +136,7 @@ pub(super) fn values(
 
 fn changed_version(facts: &Facts, inputs: &NodeInputs) -> Option<Difference> {
     let new = inputs.etcd.version?;
-    let old = facts.running.as_ref().and_then(|etcd| etcd.version).or(facts.installed);
+    let old = facts.running().and_then(|etcd| etcd.version).or(facts.installed);
 
     // If someone else's etcd already runs that release, a takeover changes only its path, which is
     // not reported as a new version.
@@ -313,7 +313,7 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
 
 /// The failed probes that none of the node's `values` explains, such as a file's mode.
 pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
-    let failed = facts.drift.iter().flatten();
+    let failed = facts.queries.drift.items();
     let unexplained = failed.filter(|(task, _)| !is_explained(task, facts, values));
     unexplained.map(|(task, lines)| failed_probe(task, lines)).collect()
 }
@@ -322,7 +322,7 @@ pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
 fn is_explained(task: &TaskId, facts: &Facts, values: &[Difference]) -> bool {
     let Some(action) = corrective_action(task) else { return true };
     let name = task.name.as_str();
-    let has_failed = |name: &str| facts.drift.iter().flatten().any(|(task, _)| task.name == name);
+    let has_failed = |name: &str| facts.queries.drift.items().any(|(task, _)| task.name == name);
 
     // Unmasking is the last part of an installation.
     let awaits_package = name == task_name::RELEASE && has_failed(task_name::PACKAGES);

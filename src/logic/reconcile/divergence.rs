@@ -18,12 +18,11 @@ pub(super) fn compare(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Compariso
     let existing = surveys.values().find_map(|node| node.inputs.existing.as_deref());
     let hashes = surveys.iter().filter_map(|(name, node)| {
         let (_, cluster) = node.facts.owner()?;
-        (cluster == existing?.id).then_some((name, node.facts.data_hash?))
+        (cluster == existing?.id).then_some((name, *node.facts.queries.data_hash.found()?))
     });
     let members = existing.and_then(|existing| existing.members.as_ref());
-    let positions = surveys
-        .iter()
-        .filter_map(|(name, node)| Some((name, position(node.facts.running.as_ref()?)?)));
+    let positions =
+        surveys.iter().filter_map(|(name, node)| Some((name, position(node.facts.running()?)?)));
     Comparison::new(hashes, members.map_or(surveys.len(), Vec::len)).with_positions(positions)
 }
 
@@ -39,7 +38,7 @@ pub fn outvoted(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<&MemberName
 /// The members with the hash that a quorum shares, and with the highest revision among those.
 pub(super) fn agreeing(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<MemberId> {
     let names = compare(surveys).majority();
-    let members = || names.iter().filter_map(|name| surveys.get(*name)?.facts.running.as_ref());
+    let members = || names.iter().filter_map(|name| surveys.get(*name)?.facts.running());
     let revision = members().filter_map(|etcd| etcd.revision).max();
     let newest = members().filter(|etcd| revision.is_some() && etcd.revision == revision);
     newest.map(|etcd| etcd.id).collect()

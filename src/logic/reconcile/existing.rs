@@ -156,8 +156,8 @@ fn apply_to_member_list(members: &mut Vec<KnownMember>, cluster: &Cluster, chang
 pub(super) fn responding_members(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> impl Iterator<Item = &RunningEtcd> {
-    let local = surveys.values().filter_map(|node| node.facts.running.as_ref());
-    local.chain(surveys.values().flat_map(|node| &node.facts.remote_members))
+    let local = surveys.values().filter_map(|node| node.facts.running());
+    local.chain(surveys.values().flat_map(|node| node.facts.queries.remote_members.items()))
 }
 
 /// Finds a member of the given cluster that answered a consistent read.
@@ -170,8 +170,8 @@ pub(super) fn serving_member(
 
 /// The members that a node's etcd lists, with or without a quorum.
 pub(super) fn local_member_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
-    let listed = facts.running.as_ref().map(|etcd| &etcd.members).filter(|list| !list.is_empty());
-    listed.or(facts.peer_members.as_ref())
+    let listed = facts.running().map(|etcd| &etcd.members).filter(|list| !list.is_empty());
+    listed.or(facts.queries.peer_members.found())
 }
 
 /// The member list of that cluster, if its quorum depends on a member that was added and has never

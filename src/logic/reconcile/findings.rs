@@ -454,13 +454,13 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Dia
 fn new_ca(surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
     let gets_other_cas = |facts: &Facts| {
         let differs = |tls: &Tls| !tls.has_same_cas && !facts.is_foreign();
-        facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty() || differs(tls))
+        facts.tls().is_some_and(|tls| !tls.other_cas.is_empty() || differs(tls))
     };
     if surveys.values().any(|node| gets_other_cas(&node.facts)) {
         return None;
     }
 
-    let running = surveys.values().filter_map(|node| node.facts.running.as_ref());
+    let running = surveys.values().filter_map(|node| node.facts.running());
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
         .find_map(|etcd| etcd.tls_error.as_ref())?;
@@ -607,7 +607,7 @@ fn no_data_left(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosi
 /// Makes the fix cover all nodes with damaged data. Otherwise, each would take a run of its own.
 fn with_other_damage(mut finding: Diagnosis, surveys: &Surveys) -> Diagnosis {
     let damaged = surveys.iter().filter(|(name, node)| {
-        node.facts.running.is_none()
+        node.facts.running().is_none()
             && node.facts.data.is_some()
             && damage(name, &node.facts).is_some()
     });

@@ -27,7 +27,7 @@ use crate::{
             start_over::has_token,
         },
         survey::{
-            Facts,
+            Answer, Facts,
             facts::{Data, RunningEtcd},
             records::RestoreRecord,
         },
@@ -167,7 +167,7 @@ impl<'a> Observer<'a> {
     }
 
     fn keeps_old_ca(self) -> bool {
-        let all = || self.nodes().filter_map(|(_, facts)| facts.tls.as_ref());
+        let all = || self.nodes().filter_map(|(_, facts)| facts.tls());
         all().any(|tls| tls.keeps_old_ca)
             && all().all(|tls| tls.other_cas.is_empty() && tls.other_client_cas.is_empty())
     }
@@ -209,7 +209,7 @@ impl<'a> Observer<'a> {
         let is_old = |etcd: &RunningEtcd| record.replaces.contains(&etcd.cluster);
         record.pending.is_some()
             && Some(record.cluster) == self.cluster()
-            && facts.running.as_ref().is_some_and(|etcd| etcd.quorum && is_old(etcd))
+            && facts.running().is_some_and(|etcd| etcd.quorum && is_old(etcd))
             && facts.data.is_some()
             && self.data(member, facts).is_none()
     }
@@ -409,7 +409,7 @@ impl<'a> Observer<'a> {
         let has_new_ca =
             self.nodes().all(|(_, facts)| trust(facts) == Trust::New) && !self.keeps_old_ca();
         let mut others: Vec<_> =
-            self.nodes().flat_map(|(_, facts)| &facts.remote_members).collect();
+            self.nodes().flat_map(|(_, facts)| facts.queries.remote_members.items()).collect();
         others.sort_by_key(|etcd| !etcd.quorum);
         for etcd in others.into_iter().filter(|etcd| Some(etcd.cluster) == self.cluster()) {
             if answers.iter().all(|answer| answer.id != etcd.id) {
@@ -421,13 +421,14 @@ impl<'a> Observer<'a> {
     }
 
     fn is_outvoted(self, member: &Member, facts: &Facts) -> bool {
-        facts.data_hash.is_some() && divergence::outvoted(self.surveys).contains(&&member.name)
+        facts.queries.data_hash.is_found()
+            && divergence::outvoted(self.surveys).contains(&&member.name)
     }
 
     /// Whether the member was queried after all others, and the Raft entries written in between
     /// explain any higher revision that it has.
     fn has_seen_only_later_writes(self, facts: &Facts) -> bool {
-        let Some(etcd) = &facts.running else { return false };
+        let Some(etcd) = facts.running() else { return false };
         self.running().filter(|peer| peer.id != etcd.id).all(|peer| {
             let is_ahead = match (divergence::position(etcd), divergence::position(peer)) {
                 (Some(position), Some(peer_position)) => position.is_ahead_of(peer_position),
@@ -441,7 +442,7 @@ impl<'a> Observer<'a> {
         let is_new =
             matches!(certificate(facts), CertificateState::Current | CertificateState::Differs);
         let has_new_ca = is_new && runs_with_new_ca(facts);
-        if let Some(etcd) = &facts.running {
+        if let Some(etcd) = facts.running() {
             return Some(self.report(etcd, local_member_list(facts), has_new_ca));
         }
         if !facts.is_unresponsive() {
@@ -453,7 +454,7 @@ impl<'a> Observer<'a> {
             id,
             cluster,
             version: None,
-            revision: facts.inspection.revision,
+            revision: facts.queries.inspection.revision,
             index: None,
             is_leader: false,
             location: self.location(id),
@@ -525,7 +526,8 @@ impl<'a> Observer<'a> {
             certificate: if keeps_ca { CertificateState::Current } else { certificate(facts) },
             trust: if keeps_ca { Trust::New } else { trust(facts) },
             runs_with_new_ca: keeps_ca || runs_with_new_ca(facts),
-            refuses_new_certificates: facts.refuses_local_certificates,
+            refuses_new_certificates: facts.queries.refuses_local_certificates
+                == Answer::Found(true),
             install_source: install_source(facts),
             installed_version: facts.installed,
             candidate_version: facts.offered,
@@ -558,7 +560,7 @@ impl<'a> Observer<'a> {
             return None;
         }
 
-        let is_unreadable = facts.data == Some(Data::Unknown) && facts.running.is_none();
+        let is_unreadable = facts.data == Some(Data::Unknown) && facts.running().is_none();
         let (id, cluster) = facts.owner().or_else(|| match self.existing?.role(&member.name) {
             Role::Lost(id) if is_unreadable => Some((id, self.cluster()?)),
             _ => None,
@@ -573,9 +575,9 @@ impl<'a> Observer<'a> {
             cluster,
             member: id,
             revision: if hides_revision { None } else { facts.revision() },
-            version: facts.inspection.data_version,
+            version: facts.queries.inspection.data_version,
             unused: facts.never_written,
-            has_v2_keys: facts.inspection.has_v2_keys,
+            has_v2_keys: facts.queries.inspection.has_v2_keys,
             damaged: is_unreadable || is_outvoted || damage(&member.name, facts).is_some(),
         })
     }
@@ -584,7 +586,7 @@ impl<'a> Observer<'a> {
     fn is_dispensable(self, member: &Member, facts: &Facts, cluster: ClusterId) -> bool {
         let request = self.inputs.request;
         facts.never_written
-            || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
+            || facts.running().is_some_and(RunningEtcd::is_fresh)
             || request.consents.move_aside.contains(&member.name)
             || self.restored().is_some_and(|record| record.supersedes(facts))
             || (request.operation.snapshot().is_some() && self.lineage().contains(&cluster))
@@ -618,7 +620,7 @@ fn listed_addresses<'a>(
     facts: &'a Facts,
     lock: Option<&'a KnownCluster>,
 ) -> impl Iterator<Item = Address> {
-    let has_quorum = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let has_quorum = facts.running().is_some_and(|etcd| etcd.quorum);
     let locked = if has_quorum { None } else { lock.map(|lock| &lock.members) };
 
     local_member_list(facts).into_iter().chain(locked).flatten().filter_map(|entry| {
@@ -635,7 +637,7 @@ pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Diagnosis> {
 
 /// The finding for etcd's last failure, if it has one of these IDs.
 fn failure(node: &MemberName, facts: &Facts, ids: &[FindingId]) -> Option<Diagnosis> {
-    let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
+    let lines: Vec<_> = facts.queries.inspection.failures.iter().map(String::as_str).collect();
     let is_wanted = |finding: &Diagnosis| ids.iter().any(|id| finding.id() == *id);
     findings::journal(node, &lines).into_iter().find(is_wanted)
 }
@@ -646,11 +648,11 @@ fn matches_selector(entry: &KnownMember, word: &str) -> bool {
 
 /// The tasks whose probes have failed on the node.
 fn drifted_tasks(facts: &Facts) -> impl Iterator<Item = &TaskId> {
-    facts.drift.iter().flat_map(BTreeMap::keys)
+    facts.queries.drift.items().map(|(task, _)| task)
 }
 
 fn lacks_root_user(facts: &Facts) -> bool {
-    facts.running.is_some()
+    facts.running().is_some()
         && drifted_tasks(facts).any(|task| task.name == task_name::ROOT_USER_CERT)
 }
 
@@ -677,8 +679,8 @@ fn install_source(facts: &Facts) -> InstallSource {
 fn is_up_to_date(facts: &Facts) -> bool {
     // During a CA rotation, the CA files are expected to differ.
     let has_expected_cas =
-        facts.tls.as_ref().is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New);
-    facts.drift.is_some()
+        facts.tls().is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New);
+    facts.queries.drift.is_found()
         && drifted_tasks(facts).all(|task| task.name != task_name::STARTED)
         && has_expected_cas
 }
@@ -695,7 +697,7 @@ fn needs_repair(facts: &Facts, keeps_ca: bool) -> bool {
 fn needs_housekeeping(facts: &Facts, inputs: &NodeInputs) -> bool {
     // A node without data is not probed, so its timer is assumed to need an update after it has
     // joined.
-    if facts.drift.is_none() {
+    if !facts.queries.drift.is_found() {
         return inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
     }
     drifted_tasks(facts).any(is_housekeeping)
@@ -739,11 +741,11 @@ fn was_wiped(node: &MemberName, facts: &Facts) -> bool {
 /// The state of the node's certificate. One that could not be compared counts as different, so that
 /// it is replaced.
 fn certificate(facts: &Facts) -> CertificateState {
-    facts.tls.as_ref().map_or(CertificateState::Differs, |tls| tls.certificate)
+    facts.tls().map_or(CertificateState::Differs, |tls| tls.certificate)
 }
 
 fn trust(facts: &Facts) -> Trust {
-    facts.tls.as_ref().map_or(Trust::New, |tls| tls.trust)
+    facts.tls().map_or(Trust::New, |tls| tls.trust)
 }
 
 /// The CAs that the node trusts, if it is before the first or the last step of a CA rotation.
@@ -756,7 +758,7 @@ fn trust_that_can_stay(facts: &Facts) -> Option<Trust> {
 }
 
 fn runs_with_new_ca(facts: &Facts) -> bool {
-    let has_read_file = !facts.inspection.ca_changed;
-    let accepted = facts.running.as_ref().is_some_and(|etcd| etcd.tls_error.is_none());
+    let has_read_file = !facts.queries.inspection.ca_changed;
+    let accepted = facts.running().is_some_and(|etcd| etcd.tls_error.is_none());
     trust(facts) != Trust::Old && (has_read_file || accepted)
 }

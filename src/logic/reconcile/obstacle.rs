@@ -130,7 +130,7 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
     }
 
     // An old CA that is only kept for clients does not make the peers accept the new one.
-    let has_other_ca = facts.tls.as_ref().is_some_and(|tls| {
+    let has_other_ca = facts.tls().is_some_and(|tls| {
         !tls.other_cas.is_empty() || (tls.keeps_old_ca && tls.trust == Trust::Old)
     });
     if has_other_ca {
@@ -152,7 +152,7 @@ fn is_plain_path(path: &str) -> bool {
 
 /// Before 3.5, upstream's etcd exits on arm64 without this variable. Debian's package does not.
 fn needs_unsupported_arch(facts: &Facts, process: &Process) -> bool {
-    let version = facts.running.as_ref().and_then(|etcd| etcd.version);
+    let version = facts.running().and_then(|etcd| etcd.version);
     process.setting("ETCD_UNSUPPORTED_ARCH").is_some()
         && facts.arch == "aarch64"
         && facts.installed.is_none()

@@ -43,7 +43,7 @@ pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Dia
 /// password. This is only a warning if the timer is already installed.
 fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let process = node.facts.process.as_ref()?;
-    let lacks_access = node.facts.running.as_ref()?.access > Access::Granted;
+    let lacks_access = node.facts.running()?.access > Access::Granted;
     if node.inputs.etcd.backup.is_none() || !lacks_access {
         return None;
     }
@@ -82,7 +82,7 @@ fn rejected_settings<'a>(
         let values = values!(flag = flag, value = value, version = version);
         Some(Diagnosis { evidence: vec![journal::message(message)], ..found(key, None, values) })
     };
-    facts.inspection.rejected.iter().filter_map(finding).collect()
+    facts.queries.inspection.rejected.iter().filter_map(finding).collect()
 }
 
 /// Checks the quota against the database size, which a rehearsal on empty data cannot do.
@@ -91,7 +91,7 @@ fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let key = "ETCD_QUOTA_BACKEND_BYTES";
     let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
     let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
-    let bytes = facts.running.as_ref().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
+    let bytes = facts.running().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
     let values = values!(quota = wanted.unwrap_or("the default of 2147483648"), bytes = bytes);
     let changes = is_ours && wanted != env_file::value(facts, key);
     (changes && !fits_quota(facts, inputs, bytes))
@@ -155,7 +155,7 @@ impl<'a> LostNames<'a> {
             let hosts = listed_host_names(node);
             // A certificate without names, such as a CA that comes first in the file, has its own
             // finding.
-            let named = node.facts.tls.iter().filter(|tls| !tls.local_names.is_empty());
+            let named = node.facts.tls().into_iter().filter(|tls| !tls.local_names.is_empty());
             for name in named.flat_map(|tls| &tls.other_names) {
                 if hosts.iter().any(|host| covers(name, host)) {
                     lost.listed.insert(name);

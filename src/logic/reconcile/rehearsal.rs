@@ -96,7 +96,7 @@ fn settings_as_flags<'a>(
     }
 
     let as_flags = inputs.etcd.settings.iter().filter(|(flag, value)| {
-        let is_ignored = facts.inspection.rejected.contains_key(*flag)
+        let is_ignored = facts.queries.inspection.rejected.contains_key(*flag)
             && env_file::value(facts, &variable(flag)) == Some(value);
         !is_ignored && !EXCLUDED_FLAGS.contains(&flag.as_str())
     });

@@ -26,7 +26,7 @@ pub fn release_notes(
         let Some(SurveyedNode { facts, inputs }) = surveys.get(&member.name) else { continue };
         let mut node_changes = changes.iter().rev().filter(|change| change.nodes.contains(&index));
         let mut version = node_changes.find_map(|change| change.version);
-        if !is_setup && let Some(running) = &facts.running {
+        if !is_setup && let Some(running) = facts.running() {
             version = version.or(running.version);
             has_authentication |= running.access != Access::Open;
         }

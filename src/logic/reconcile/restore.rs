@@ -106,7 +106,7 @@ pub(super) fn login_change(observer: Observer<'_>) -> LoginChange {
     let mut change = LoginChange::new(&members, None, &first.inputs.etcd);
     change.after = match (snapshot, restored.first()) {
         (Some(snapshot), _) => snapshot.authentication.clone(),
-        (None, Some(facts)) => facts.authentication.clone(),
+        (None, Some(facts)) => facts.queries.authentication.found().cloned(),
         (None, None) => change.before.clone(),
     };
 

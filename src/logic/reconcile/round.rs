@@ -75,7 +75,7 @@ fn shared_assignment(
         && let Some(existing) = &assessment.existing
     {
         let members = surveys.iter().filter(|(name, _)| member_id(existing, name).is_some());
-        for tls in members.filter_map(|(_, node)| node.facts.tls.as_ref()) {
+        for tls in members.filter_map(|(_, node)| node.facts.tls()) {
             old_cas.extend(tls.other_cas.iter().map(String::as_str));
             old_client_cas.extend(tls.other_client_cas.iter().map(String::as_str));
         }
@@ -168,7 +168,7 @@ fn choose_host<'a>(
         let SurveyedNode { facts, inputs } = surveys.get(&member.name)?;
         let id = member_id(existing, &member.name)?;
         let entry = find_entry(existing, id)?;
-        if !facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id) {
+        if !facts.running().is_some_and(|etcd| etcd.quorum && etcd.id == id) {
             return None;
         }
 

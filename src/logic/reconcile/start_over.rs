@@ -19,7 +19,7 @@ use crate::{
             configure::env_file,
             start_over::{Teardown, has_token},
         },
-        survey::{Facts, attempt, facts::RunningEtcd, process::Process},
+        survey::{Answer, Facts, Queries, attempt, facts::RunningEtcd, process::Process},
     },
 };
 
@@ -53,7 +53,7 @@ impl Part {
     /// Returns `None` if the node has no trace of an attempt.
     fn find(cluster: &Cluster, node: NodeIndex, name: &MemberName, facts: &Facts) -> Option<Self> {
         let teardown = Teardown::new(cluster, facts);
-        let content = match &facts.attempt {
+        let content = match facts.queries.attempt.found() {
             Some(attempt) => attempt.content,
             None if teardown.renames_settings || facts.is_unit_started() => Content::NeverQuorate,
             None => return None,
@@ -88,7 +88,8 @@ impl EarlierAttempt {
     pub(super) fn detect(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Self> {
         let cluster = inputs.cluster;
         let nodes = || surveys.values().map(|node| &node.facts);
-        let content = nodes().filter_map(|facts| Some(facts.attempt.as_ref()?.content)).max()?;
+        let content =
+            nodes().filter_map(|facts| Some(facts.queries.attempt.found()?.content)).max()?;
         if !is_possible(inputs.request, inputs.known)
             || nodes().any(|facts| is_known_member(cluster, facts))
         {
@@ -138,7 +139,7 @@ impl EarlierAttempt {
 /// Whether the setup's own tasks deal with the node: it has no etcd, an unused one in the package's
 /// unit, or only data that is not in the way.
 fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
-    let Some(attempt) = &facts.attempt else { return true };
+    let Some(attempt) = facts.queries.attempt.found() else { return true };
     let nested = attempt::nested_dirs(cluster, facts);
     if attempt.is_ending || attempt.data_dirs.iter().any(|dir| nested.contains(&dir.into())) {
         return false;
@@ -149,14 +150,14 @@ fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
 
     attempt.content.is_unused()
         && !facts.is_foreign()
-        && facts.running.as_ref().is_none_or(RunningEtcd::is_fresh)
+        && facts.running().is_none_or(RunningEtcd::is_fresh)
 }
 
 fn key_count(surveys: &Surveys) -> Option<usize> {
     let mut owners = Vec::new();
     let mut counts = Vec::new();
     for SurveyedNode { facts, .. } in surveys.values() {
-        if let Some(attempt) = &facts.attempt
+        if let Some(attempt) = facts.queries.attempt.found()
             && !attempt.content.is_unused()
         {
             owners.push(facts.owner()?);
@@ -174,7 +175,7 @@ fn key_count(surveys: &Surveys) -> Option<usize> {
 
 fn other_members(surveys: &Surveys) -> Vec<String> {
     let nodes = || surveys.values().map(|node| &node.facts);
-    let listed = nodes().flat_map(|facts| &facts.running).flat_map(|etcd| &etcd.members);
+    let listed = nodes().filter_map(Facts::running).flat_map(|etcd| &etcd.members);
     let others = listed.filter(|member| {
         let has_run = !member.client_urls.is_empty();
         has_run && nodes().filter_map(Facts::owner).all(|(id, _)| id != member.id)
@@ -191,7 +192,7 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
     let pid = facts.process.as_ref().map(|process| process.pid);
     facts.listeners.retain(|(listener, _)| Some(*listener) != pid);
     facts.unit.retain(|key, _| !["ActiveState", "MainPID", "Result"].contains(&key.as_str()));
-    facts.inspection.failures.clear();
+    facts.queries.inspection.failures.clear();
 
     facts.obstacles.unrelated_files.retain(|name| {
         !teardown.data_dirs.iter().any(|dir| Path::new(dir) == cluster.data_dir.join(name))
@@ -200,19 +201,22 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
         facts.settings_lines.clear();
     }
 
+    facts.queries = Queries {
+        attempt: Answer::Absent,
+        running: Answer::Absent,
+        peer_members: Answer::NotAsked,
+        remote_members: Answer::NotAsked,
+        gateway_users: Answer::NotAsked,
+        drift: Answer::NotAsked,
+        tls: Answer::NotAsked,
+        ..std::mem::take(&mut facts.queries)
+    };
     *facts = Facts {
-        attempt: None,
         process: None,
-        running: None,
-        peer_members: None,
-        remote_members: Vec::new(),
-        gateway_users: Vec::new(),
         data: None,
         db_bytes: None,
         elsewhere: None,
         previous_data_dir: None,
-        drift: None,
-        tls: None,
         ..std::mem::take(facts)
     };
 }

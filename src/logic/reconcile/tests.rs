@@ -17,7 +17,7 @@ use crate::{
         script::layout,
         steps::{Consents, members::placeholder_url},
         survey::{
-            Facts,
+            Answer, Facts,
             facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
             process::{self, Process},
         },
@@ -67,9 +67,9 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
 fn stopped_member(member: &Member, identity: &Identity) -> Facts {
     let mut facts = Facts::assumed(Release::Bookworm);
     facts.data = Some(Data::Member(identity.members[&member.name], identity.cluster));
-    facts.inspection.revision = Some(7);
-    facts.drift = Some(BTreeMap::new());
-    facts.tls = Some(Tls {
+    facts.queries.inspection.revision = Some(7);
+    facts.queries.drift = Answer::Found(BTreeMap::new());
+    facts.queries.tls = Answer::Found(Tls {
         trust: Trust::New,
         certificate: CertificateState::Current,
         has_same_cas: true,
@@ -124,11 +124,11 @@ impl World {
     }
 
     fn etcd(&mut self, number: usize) -> &mut RunningEtcd {
-        self.node(number).running.as_mut().unwrap()
+        self.node(number).queries.running.found_mut().unwrap()
     }
 
     fn tls(&mut self, number: usize) -> &mut Tls {
-        self.node(number).tls.as_mut().unwrap()
+        self.node(number).queries.tls.found_mut().unwrap()
     }
 
     fn set_target_version(&mut self, version: &str) {
@@ -140,7 +140,7 @@ impl World {
     fn stop(&mut self, numbers: impl IntoIterator<Item = usize>) {
         for number in numbers {
             let facts = self.node(number);
-            facts.running = None;
+            facts.queries.running = Answer::Absent;
             facts.process = None;
             facts.unit.clear();
         }
@@ -161,20 +161,20 @@ impl World {
         self.stop([number]);
         let facts = self.node(number);
         facts.unit.insert("Result".to_owned(), "exit-code".to_owned());
-        facts.inspection.failures.push("walpb: crc mismatch".to_owned());
+        facts.queries.inspection.failures.push("walpb: crc mismatch".to_owned());
     }
 
     fn set_hashes(&mut self, hashes: [u64; 5]) {
         for (facts, hash) in self.nodes().zip(hashes) {
             let hash =
                 crate::logic::survey::response::DataHash { revision: 7, compacted: -1, hash };
-            facts.data_hash = Some(hash);
+            facts.queries.data_hash = Answer::Found(hash);
         }
     }
 
     /// The cluster file has certificates from a new CA.
     fn change_ca(&mut self) {
-        for tls in self.nodes().filter_map(|facts| facts.tls.as_mut()) {
+        for tls in self.nodes().filter_map(|facts| facts.queries.tls.found_mut()) {
             tls.trust = Trust::Old;
             tls.certificate = CertificateState::OldCa;
             tls.ca_change = Some(Replacement {
@@ -202,19 +202,20 @@ impl World {
     /// Nodes with the data of a listed member are running, and return the member list.
     fn run(&mut self) {
         let nodes = self.surveys.values_mut().map(|node| &mut node.facts);
-        for facts in nodes.filter(|facts| facts.running.is_none()) {
+        for facts in nodes.filter(|facts| facts.running().is_none()) {
             let (Some(Data::Member(id, cluster)), Some(list)) = (facts.data, &self.list) else {
                 continue;
             };
             if cluster == self.id && list.iter().any(|member| member.id == id) {
                 let others = list.iter().filter(|member| member.name == "icc-etcd-6");
-                facts.remote_members =
-                    others.map(|other| running(other.id, cluster, list.clone())).collect();
-                facts.running = Some(running(id, cluster, list.clone()));
+                facts.queries.remote_members = Answer::Found(
+                    others.map(|other| running(other.id, cluster, list.clone())).collect(),
+                );
+                facts.queries.running = Answer::Found(running(id, cluster, list.clone()));
             }
         }
 
-        for facts in self.nodes().filter(|facts| facts.running.is_some()) {
+        for facts in self.nodes().filter(|facts| facts.running().is_some()) {
             facts.process.get_or_insert_with(etcd_process);
             facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
         }
@@ -472,7 +473,7 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
     let mut changes = Vec::new();
 
     loop {
-        world.nodes().for_each(|facts| facts.running = None);
+        world.nodes().for_each(|facts| facts.queries.running = Answer::Unknown);
         world.run();
         let Some(change) = world.assess().plan().changes.into_iter().next() else { break };
         let id = change.about.unwrap();
@@ -553,8 +554,10 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
                 let list = vec![entry(0x8e9e, "host", "localhost")];
                 facts.data = None;
                 facts.settings_lines.clear();
-                facts.running =
-                    Some(RunningEtcd { revision: Some(revision), ..running(id, cluster, list) });
+                facts.queries.running = Answer::Found(RunningEtcd {
+                    revision: Some(revision),
+                    ..running(id, cluster, list)
+                });
             }
         })
     };
@@ -571,7 +574,8 @@ fn a_new_ca_that_nobody_trusts_is_refused() {
     let cluster = world.id;
     let list = world.list().clone();
     let distrust = Some("unknown certificate authority".to_owned());
-    world.node(1).running = Some(RunningEtcd { tls_error: distrust, ..running(id, cluster, list) });
+    world.node(1).queries.running =
+        Answer::Found(RunningEtcd { tls_error: distrust, ..running(id, cluster, list) });
     assert_eq!(world.findings(true), ["!new-ca"]);
 }
 
@@ -601,7 +605,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
 fn after_a_full_stop_a_quorum_with_the_newest_data_starts_first() {
     let mut world = world(|world| world.list = None);
     for (facts, revision) in world.nodes().zip([7, 7, 3, 9, 8]) {
-        facts.inspection.revision = Some(revision);
+        facts.queries.inspection.revision = Some(revision);
     }
     assert_eq!(world.changes()[0], (ChangeKind::StartQuorum, vec![4, 5, 1]));
 }
@@ -678,7 +682,7 @@ fn those_that_moved_find_each_other_through_one_old_address() {
                 .settings_lines
                 .push(format!("{PEER_URLS}=https://10.0.0.{number}:2380"));
         }
-        world.node(2).inspection.revision = Some(9);
+        world.node(2).queries.inspection.revision = Some(9);
         let changes = world.changes().into_iter();
         changes.map(|(kind, nodes)| (kind, nodes[0])).collect::<Vec<_>>()
     };

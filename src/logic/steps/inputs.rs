@@ -77,10 +77,7 @@ impl NodeInputs {
 
     /// The running etcd, if it belongs to another cluster and somebody has used it.
     pub fn foreign_etcd<'f>(&self, cluster: &Cluster, facts: &'f Facts) -> Option<&'f RunningEtcd> {
-        facts
-            .running
-            .as_ref()
-            .filter(|etcd| etcd.cluster != self.cluster_id(cluster) && !etcd.is_fresh())
+        facts.running().filter(|etcd| etcd.cluster != self.cluster_id(cluster) && !etcd.is_fresh())
     }
 
     /// The data in the data directory, if it is another cluster's, or a removed member's.

@@ -24,7 +24,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     tasks.extend(remnants::task(node));
 
     // The unit of a running member is replaced only during its guarded restart.
-    let is_serving = node.is_member() && node.facts.running.is_some();
+    let is_serving = node.is_member() && node.facts.running().is_some();
     if obstacles::has_conflicting_unit(node) && !is_serving {
         tasks.push(move_user_unit_aside());
     }

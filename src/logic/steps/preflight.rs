@@ -164,7 +164,7 @@ fn addresses_instead_of(node: &NodeContext<'_>, address: Address) -> Option<Stri
 }
 
 fn check_metrics_port(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let Listener { port, program, pid } = node.facts.obstacles.on_metrics_port.as_ref()?;
+    let Listener { port, program, pid } = node.facts.queries.on_metrics_port.found()?;
     let values = values!(port = port, program = program, pid = pid);
     Some(node_finding(node, Key::METRICS_PORT_TAKEN, values))
 }
@@ -297,7 +297,7 @@ fn blocked_peers_finding(node: &NodeContext<'_>, peers: &str) -> Diagnosis {
 fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // Data that no client has written to is safe to replace, and a running etcd has its own
     // finding.
-    let harmless = node.facts.never_written || node.facts.running.is_some();
+    let harmless = node.facts.never_written || node.facts.running().is_some();
     // The planner decides about the data of removed members, and about damaged data.
     let in_cluster = node.inputs.existing.as_ref().is_some_and(|existing| {
         matches!(existing.role(&node.member.name), Role::Lost(_))
@@ -340,7 +340,8 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// If etcd's journal shows that the cluster already knows this member, a database without a
 /// readable WAL is this member's damaged data, not another cluster's.
 fn damaged_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let failures: Vec<_> = node.facts.inspection.failures.iter().map(String::as_str).collect();
+    let failures: Vec<_> =
+        node.facts.queries.inspection.failures.iter().map(String::as_str).collect();
     let mut logged = findings::journal(&node.member.name, &failures).into_iter();
     let wiped = logged.find(|line| line.id() == FindingId::MemberWasWiped)?;
     Some(Diagnosis { evidence: wiped.evidence, ..node_finding(node, Key::DAMAGED_DATA, values!()) })
@@ -348,7 +349,7 @@ fn damaged_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 /// Reports data in another directory, which the new cluster will not include.
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let is_new = node.inputs.existing.is_none() && node.facts.running.is_none();
+    let is_new = node.inputs.existing.is_none() && node.facts.running().is_none();
     if !is_new {
         return None;
     }

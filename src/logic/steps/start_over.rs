@@ -40,7 +40,13 @@ impl Teardown {
         Self {
             units,
             pid: process.filter(|process| process.unit.is_none()).map(|process| process.pid),
-            data_dirs: facts.attempt.iter().flat_map(|found| found.data_dirs.clone()).collect(),
+            data_dirs: facts
+                .queries
+                .attempt
+                .found()
+                .into_iter()
+                .flat_map(|found| found.data_dirs.clone())
+                .collect(),
             renames_settings: facts.has_settings() && !has_token(cluster, facts),
         }
     }

@@ -43,7 +43,7 @@ pub fn script(cluster: &Cluster, facts: &Facts) -> Script {
     let dirs = others.chain([&cluster.data_dir]).chain(&nested).map(|dir| dir.display());
     local_etcd::process_ctl(facts)
         .var("note", ATTEMPT_NOTE)
-        .flag("answers", facts.running.is_some())
+        .flag("answers", facts.running().is_some())
         .args(dirs)
         .include(wal::HAS_NO_DATA)
         .include(include_str!("attempt.sh"))
@@ -66,7 +66,7 @@ impl Attempt {
         if !has_line("attempt ends") || (logs.is_empty() && expects_data) {
             contents.push(Content::Unreadable);
         }
-        let has_users = facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open);
+        let has_users = facts.running().is_some_and(|etcd| etcd.access != Access::Open);
         if has_users || facts.revision().is_some_and(|revision| revision > 1) {
             contents.push(Content::Written);
         }

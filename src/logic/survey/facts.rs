@@ -10,10 +10,8 @@ use openssl::base64::decode_block;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    attempt::Attempt,
-    authentication::Authentication,
+    Queries,
     firewall::Firewall,
-    inspect::Inspection,
     interface::Interface,
     process::{self, Process},
     wal,
@@ -22,22 +20,20 @@ use crate::{
     cluster::{
         Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, releases::Feature, url::Url,
     },
-    event::{TaskId, observation::KnownMember, words::capitalize},
+    event::{observation::KnownMember, words::capitalize},
     logic::{
         plan::{Access, CertificateState, TlsProgress, Trust},
         script::{layout, quote},
         survey::{
-            gateway_user::GatewayUser,
             obstacles::{LocalUnit, Obstacles, Override},
             records::{FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState},
-            response::DataHash,
             route::Route,
             settings,
         },
     },
 };
 
-/// A node's observed state.
+/// A node's observed state. All fields but [`Self::queries`] come from the survey script.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Facts {
@@ -147,12 +143,6 @@ pub struct Facts {
     /// The policy that the node's backup timer follows.
     pub backup_schedule: Option<InstalledSchedule>,
     pub process: Option<Process>,
-    pub inspection: Inspection,
-    /// Read only before a first setup.
-    pub attempt: Option<Attempt>,
-    /// The tasks of a member that are not done, with the output of their probes. `None`: not
-    /// probed.
-    pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
     /// Data in another directory, where the node's own settings point.
     pub elsewhere: Option<OtherDataDir>,
     /// Set if [`Self::data`] is still in the directory that an earlier cluster file named.
@@ -160,28 +150,7 @@ pub struct Facts {
     /// The log in the data directory contains only members and elections, so no client has ever
     /// written to that cluster. Checked only if etcd is not running.
     pub never_written: bool,
-    /// The status reported by the node's etcd, if it responds.
-    pub running: Option<RunningEtcd>,
-    /// The etcd user in the JSON gateway's certificate, followed by the users in former
-    /// certificates that the running gateway may still present. Fetched only if authentication is
-    /// on, or the user is about to change.
-    pub gateway_users: Vec<GatewayUser>,
-    /// Read from the database, and only for a restore or recovery. `None` is unknown.
-    pub authentication: Option<Authentication>,
-    /// Whether the running etcd allows only certain names, which a certificate on this computer
-    /// lacks.
-    pub refuses_local_certificates: bool,
-    /// Fetched only during the alarm CORRUPT, or if the user has named a serving member whose data
-    /// may be moved aside.
-    pub data_hash: Option<DataHash>,
-    /// The members that an etcd without a quorum lists on its peer port.
-    pub peer_members: Option<Vec<KnownMember>>,
-    /// The status of members whose nodes are not surveyed, queried from this node.
-    pub remote_members: Vec<RunningEtcd>,
-    /// `None`: the node has no data, or this computer has no certificates to compare.
-    pub tls: Option<Tls>,
-    /// The error from checking that the node can download its upstream release.
-    pub download_error: Option<String>,
+    pub queries: Queries,
 }
 
 /// A node's certificates, compared with those on this computer.
@@ -321,6 +290,16 @@ pub enum ParseFactsError {
 }
 
 impl Facts {
+    /// The status of the node's etcd, if it has responded.
+    pub fn running(&self) -> Option<&RunningEtcd> {
+        self.queries.running.found()
+    }
+
+    /// The node's certificates, if they have been compared with those on this computer.
+    pub fn tls(&self) -> Option<&Tls> {
+        self.queries.tls.found()
+    }
+
     /// The main process of `etcd.service`, if the unit is active.
     pub fn active_pid(&self) -> Option<u32> {
         let is_active = self.unit.get("ActiveState").is_some_and(|state| state == "active");
@@ -535,7 +514,7 @@ impl Facts {
 
     /// Whether the node's certificate is known to be valid, and to match its key.
     pub fn has_usable_certificate(&self) -> bool {
-        self.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable)
+        self.tls().is_some_and(|tls| tls.certificate != CertificateState::Unusable)
     }
 
     /// Whether quorate has configured the node.
@@ -576,7 +555,7 @@ impl Facts {
             return None;
         }
         let tools = &self.process.as_ref()?.tools;
-        let version = self.running.as_ref()?.version?;
+        let version = self.running()?.version?;
         let can_restore = version.lacks(Feature::RestoreNeedsEtcdutl) || tools.contains("etcdutl");
         (tools.contains("etcdctl") && can_restore).then_some(version)
     }
@@ -598,7 +577,7 @@ impl Facts {
     /// The IDs of the node's member. Prefers the running etcd, since its directory may have been
     /// deleted.
     pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
-        let running = self.running.as_ref().map(|running| (running.id, running.cluster));
+        let running = self.running().map(|running| (running.id, running.cluster));
         running.or(match self.data {
             Some(Data::Member(member, cluster)) => Some((member, cluster)),
             _ => None,
@@ -607,7 +586,7 @@ impl Facts {
 
     /// The revision of the node's data, from the running etcd or else from its database.
     pub fn revision(&self) -> Option<u64> {
-        self.running.as_ref().and_then(|etcd| etcd.revision).or(self.inspection.revision)
+        self.running().and_then(|etcd| etcd.revision).or(self.queries.inspection.revision)
     }
 
     /// Whether the survey found a file at `path`. An env file without settings does not count.
@@ -679,12 +658,12 @@ impl Facts {
 
     /// Whether etcd is running but not responding: it is starting, hung, or has no quorum.
     pub fn is_unresponsive(&self) -> bool {
-        self.process.is_some() && self.running.is_none() && !self.is_stranded()
+        self.process.is_some() && self.running().is_none() && !self.is_stranded()
     }
 
     /// Whether the data directory was deleted under the running etcd.
     pub fn runs_on_deleted_data(&self) -> bool {
-        self.running.is_some() && self.data.is_none() && self.elsewhere.is_none()
+        self.running().is_some() && self.data.is_none() && self.elsewhere.is_none()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Node configuration that can prevent etcd from being installed or started.
 
-use super::{readiness::Readiness, restrictions::Restrictions, starter::Starter};
+use super::{restrictions::Restrictions, starter::Starter};
 
 /// The obstacles that the survey found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,8 +20,6 @@ pub struct Obstacles {
     /// A read-only path at or above the data directory.
     pub read_only: Option<String>,
     pub restrictions: Restrictions,
-    /// Probed only on a node that is not a member yet.
-    pub readiness: Readiness,
     /// The node has no apt, so etcd has to be an upstream release.
     pub lacks_apt: bool,
     /// The node was not booted with systemd.
@@ -31,8 +29,6 @@ pub struct Obstacles {
     pub missing_tools: Vec<String>,
     /// The name `localhost` does not resolve.
     pub lacks_localhost: bool,
-    /// The program that keeps etcd from listening for metrics.
-    pub on_metrics_port: Option<super::listener::Listener>,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
     /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs

@@ -8,7 +8,7 @@ use crate::{
     event::words::count,
     logic::{
         steps::backup::{logins::LoginChange, restore, snapshot::Snapshot, v2::V2Api},
-        survey::Facts,
+        survey::{Answer, Facts},
     },
     runtime::engine::observe::database,
 };
@@ -54,10 +54,8 @@ pub fn rehearse(
     progress: Progress<'_>,
 ) -> Result<Rehearsal, BackupError> {
     let needed = snapshot.content.version.unwrap_or(releases::FIRST);
-    let version =
-        |facts: &Facts| facts.running.as_ref().map_or(facts.installed, |etcd| etcd.version);
-    let leads =
-        |facts: &Facts| facts.running.as_ref().is_some_and(|etcd| etcd.leader == Some(etcd.id));
+    let version = |facts: &Facts| facts.running().map_or(facts.installed, |etcd| etcd.version);
+    let leads = |facts: &Facts| facts.running().is_some_and(|etcd| etcd.leader == Some(etcd.id));
 
     let mut surveyed = nodes.survey_all()?;
     let logins = login_change(nodes, &mut surveyed, snapshot);
@@ -97,8 +95,10 @@ fn login_change(
     let mut members = Vec::new();
     for SurveyedLogin { node, facts, .. } in surveyed {
         if facts.owner().is_some_and(|(_, cluster)| Some(cluster) == id) {
-            facts.authentication =
-                database::authentication(node.host(), facts.data_dir(&nodes.cluster));
+            facts.queries.authentication = Answer::or_unknown(database::authentication(
+                node.host(),
+                facts.data_dir(&nodes.cluster),
+            ));
             members.push(&*facts);
         }
     }

@@ -96,7 +96,7 @@ pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup,
 
     let mut first_error = None;
     for SurveyedLogin { member, mut node, facts } in sources {
-        let running = facts.running.as_ref();
+        let running = facts.running();
         let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
         let taken_unix = jiff::Timestamp::now().as_second();
         let script = save::stream(&nodes.cluster, &nodes.etcd, &facts);
@@ -164,23 +164,22 @@ fn sources(nodes: &Nodes) -> Result<Vec<SurveyedLogin<'_>>, BackupError> {
     sources.retain(|login| login.facts.owner().is_some_and(|(_, cluster)| cluster == id));
     if sources.iter().any(|login| has_quorum(&login.facts)) {
         sources.retain(|login| has_quorum(&login.facts));
-        sources.sort_by_key(|login| {
-            login.facts.running.as_ref().map(|etcd| etcd.leader == Some(etcd.id))
-        });
+        sources.sort_by_key(|login| login.facts.running().map(|etcd| etcd.leader == Some(etcd.id)));
         return Ok(sources);
     }
     for SurveyedLogin { node, facts, .. } in
-        sources.iter_mut().filter(|login| login.facts.running.is_none())
+        sources.iter_mut().filter(|login| login.facts.running().is_none())
     {
         let output = node.run(&save::read_revision(&nodes.cluster, &nodes.etcd, facts));
-        facts.inspection.revision = output.ok().and_then(|output| output.trim().parse().ok());
+        facts.queries.inspection.revision =
+            output.ok().and_then(|output| output.trim().parse().ok());
     }
     sources.sort_by_key(|login| Reverse(login.facts.revision()));
     Ok(sources)
 }
 
 fn is_silent(facts: &Facts) -> bool {
-    facts.process.is_some() && facts.may_be_ready() && facts.running.is_none()
+    facts.process.is_some() && facts.may_be_ready() && facts.running().is_none()
 }
 
 /// Judges the certificate by the node's clock, as its etcd does.
@@ -194,7 +193,7 @@ fn has_expired_root_user(node: &mut Node, facts: &Facts, now_unix: i64) -> bool 
 }
 
 fn has_quorum(facts: &Facts) -> bool {
-    facts.running.as_ref().is_some_and(|etcd| etcd.quorum)
+    facts.running().is_some_and(|etcd| etcd.quorum)
 }
 
 /// A backup harms nothing, so without a lock, the only cluster on the nodes is good enough.
@@ -252,8 +251,7 @@ fn keep(
             cluster: cluster.clone(),
             cluster_id: facts.and_then(Facts::owner).map(|(_, id)| id),
             node: node.clone(),
-            etcd_version: facts
-                .and_then(|f| f.running.as_ref().map_or(f.installed, |etcd| etcd.version)),
+            etcd_version: facts.and_then(|f| f.running().map_or(f.installed, |etcd| etcd.version)),
             taken_unix,
             quorum: facts.map(has_quorum).or(is_copy.then_some(false)),
             bytes,

@@ -56,7 +56,7 @@ impl Overview {
 
         // A check can verify any cluster that serves with TLS, even one that is not adopted.
         let serves = |SurveyedNode { facts, .. }: &SurveyedNode| {
-            facts.running.as_ref().is_some_and(|etcd| etcd.quorum) && !facts.lacks_tls()
+            facts.running().is_some_and(|etcd| etcd.quorum) && !facts.lacks_tls()
         };
         let assessment = if !config.is_mutating() && surveys.values().any(serves) {
             Assessment::as_found(inputs, &mut surveys)
@@ -119,7 +119,7 @@ impl Overview {
             let changes = reconcile::describe(&config.cluster, &self.surveys, &self.plan);
             finding.evidence.extend(changes.first().map(|next| format!("needed now: {next}")));
             for (node, surveyed) in &self.surveys {
-                for line in &surveyed.facts.inspection.failures {
+                for line in &surveyed.facts.queries.inspection.failures {
                     finding.evidence.push(format!("{node}: {}", findings::journal::message(line)));
                 }
             }
@@ -692,7 +692,7 @@ fn add_client_findings(
 
 /// How far the members are in a move to a new CA.
 fn members_ca(config: &RunConfig, run: &RunProgress, state: &RunView) -> MembersCa {
-    let nodes: Vec<_> = surveyed_facts(run).filter_map(|facts| facts.tls.as_ref()).collect();
+    let nodes: Vec<_> = surveyed_facts(run).filter_map(Facts::tls).collect();
     let has_new_ca = |tls: &&Tls| {
         (tls.has_same_cas || tls.trust == Trust::Both) && tls.certificate != CertificateState::OldCa
     };

@@ -32,7 +32,7 @@ use crate::{
             install::tarball::{self, CAN_INSTALL_CA_BUNDLE, CANNOT_DOWNLOAD, RelayedArchive},
         },
         survey::{
-            self, Facts, ParseFactsError,
+            self, Answer, Facts, ParseFactsError,
             readiness::{self, Readiness},
         },
         training::manual::{self, Assistance, ShellUser},
@@ -53,7 +53,7 @@ pub fn survey(
     let (_, surveyed) = survey_after(None, host, cluster, member, etcd)?;
     let mut facts = surveyed.map(|node| node.facts);
     if let Ok(facts) = &mut facts {
-        facts.running = discover::running_etcd(host, member, facts, None)?;
+        facts.queries.running = discover::running_etcd(host, member, facts, None)?;
     }
     Ok(facts)
 }
@@ -111,14 +111,15 @@ pub(super) fn probe_readiness(
     member: &Member,
     facts: &Facts,
     known: Option<&KnownCluster>,
-) -> Result<Readiness, HostError> {
+) -> Result<Answer<Readiness>, HostError> {
     let is_member = facts.owner().is_some_and(|(_, id)| {
         facts.was_set_up() || known.is_some_and(|known| known.cluster == id)
     });
     if is_member {
-        return Ok(Readiness::default());
+        return Ok(Answer::NotAsked);
     }
-    Ok(Readiness::parse(&run_one(host, &readiness::script(cluster, member, facts))?))
+    let output = run_one(host, &readiness::script(cluster, member, facts))?;
+    Ok(Answer::Found(Readiness::parse(&output)))
 }
 
 /// Checks whether a node can download the etcd release, if it needs to. If not, this computer tries.
@@ -147,9 +148,11 @@ pub(super) fn check_release_download(
         inputs.relayed_archive = Some(RelayedArchive { version, file });
     }
 
-    if needs_upload || answer.status == 1 {
-        facts.download_error = output_lines(answer).pop();
-    }
+    facts.queries.download_error = match answer.status {
+        0 => Answer::Absent,
+        status if needs_upload || status == 1 => Answer::or_unknown(output_lines(answer).pop()),
+        _ => Answer::Unknown,
+    };
     Ok(())
 }
 
@@ -233,7 +236,7 @@ fn complete_survey(
 ) -> Result<(), HostError> {
     let Examination { cluster, member, known, .. } = *examination;
     examination.run(host, surveyed, &mut None)?;
-    surveyed.facts.obstacles.readiness =
+    surveyed.facts.queries.readiness =
         probe_readiness(host, cluster, member, &surveyed.facts, known)?;
     check_release_download(host, cluster, member, surveyed, &Cancel::default())
 }

@@ -39,8 +39,10 @@ use crate::{
     cluster::{EtcdVersion, Member},
     event::RunEvent,
     logic::{
-        record::Entry, script::Script, steps::install::tarball::RelayedArchive,
-        survey::readiness::Readiness,
+        record::Entry,
+        script::Script,
+        steps::install::tarball::RelayedArchive,
+        survey::{Answer, readiness::Readiness},
     },
     runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
 };
@@ -70,7 +72,7 @@ pub struct Worker {
     /// When the current job started, excluding the time spent connecting.
     job_started_at: Instant,
     /// The last result, unless it had an obstacle, which may be gone by the next survey.
-    readiness: Option<Readiness>,
+    readiness: Option<Answer<Readiness>>,
     tried_release: bool,
     relayed_archive: Option<RelayedArchive>,
     last_probe: manual_step::LastProbe,

@@ -126,7 +126,7 @@ fn version_to_pin(all_facts: &[&Facts]) -> Option<EtcdVersion> {
     if are_packaged {
         return None;
     }
-    all_facts.iter().filter_map(|facts| facts.running.as_ref()?.version).max()
+    all_facts.iter().filter_map(|facts| facts.running()?.version).max()
 }
 
 fn takeover_obstacle(surveyed: &[(&Node, &NodeSurvey)]) -> Option<String> {
@@ -247,7 +247,7 @@ impl Discovery {
     /// Adds the settings that all members share. A path names a file that a new member would lack.
     fn add_settings(&mut self, all_facts: &[&Facts]) {
         let processes = all_facts.iter().filter_map(|facts| facts.process.as_ref());
-        let rejected = all_facts.iter().flat_map(|facts| facts.inspection.rejected.keys());
+        let rejected = all_facts.iter().flat_map(|facts| facts.queries.inspection.rejected.keys());
         let rejected: BTreeSet<_> = rejected.cloned().collect();
 
         let mut left_out = BTreeSet::new();

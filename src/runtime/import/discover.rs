@@ -18,7 +18,7 @@ use crate::{
         machine_list::{Machine, parse_machine},
         script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
-            self, Facts,
+            self, Answer, Facts,
             facts::RunningEtcd,
             inspect::{self, Inspection},
             local_etcd,
@@ -251,6 +251,7 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
     let mut facts = observe::survey_alone(host).map_err(|error| error.to_string())?;
 
     let Some(process) = facts.process.clone() else {
+        facts.queries.running = Answer::Absent;
         return Ok(NodeSurvey { facts, certificates: BTreeMap::new(), problem: None });
     };
     let (certificates, expired) = read_certificates(host, &facts, &process)?;
@@ -262,11 +263,12 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         Ok(_) => Some("it has no quorum".to_owned()),
         Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),
     };
-    facts.running = answer.ok();
+    facts.queries.running = Answer::or_unknown(answer.ok());
 
     let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
     let unmanaged = unmanaged.map(|(key, value)| (flag_name(key), value.clone())).collect();
-    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &unmanaged))?);
+    facts.queries.inspection =
+        Inspection::parse(&run(host, &inspect::check_flags(&process, &unmanaged))?);
     Ok(NodeSurvey { facts, certificates, problem })
 }
 

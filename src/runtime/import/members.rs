@@ -10,7 +10,7 @@ use crate::{
 /// What the node's etcd reports. If it lists no members, those that it was first started with count,
 /// whose IDs are unknown until [`identify`].
 pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
-    if let Some(running) = facts.running.as_ref().filter(|running| !running.members.is_empty()) {
+    if let Some(running) = facts.running().filter(|running| !running.members.is_empty()) {
         return Some(running.clone());
     }
 

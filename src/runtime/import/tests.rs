@@ -5,7 +5,11 @@ use std::{fs, path::Path};
 use super::{describe::*, *};
 use crate::{
     cluster::{ClusterId, EtcdVersion, Login, MemberId, file},
-    logic::{plan::Access, spec::Spec, survey::process::Process},
+    logic::{
+        plan::Access,
+        spec::Spec,
+        survey::{Answer, process::Process},
+    },
     pki::{Authority, Subject},
     runtime::history::cluster_lock,
 };
@@ -53,7 +57,8 @@ fn node(n: u64) -> Node {
         ..Process::default()
     };
 
-    let facts = Facts { process: Some(process), running: Some(running(&[])), ..Facts::default() };
+    let mut facts = Facts { process: Some(process), ..Facts::default() };
+    facts.queries.running = Answer::Found(running(&[]));
     let certificates = PEM.into_iter().zip(["ca", "ca", "peer", "server"].map(Vec::from)).collect();
 
     let name = format!("n{n}");
@@ -170,7 +175,7 @@ fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
             let facts = &mut node.survey.as_mut().unwrap().facts;
             facts.arch = "aarch64".to_owned();
             facts.installed = if is_package { version } else { None };
-            facts.running.as_mut().unwrap().version = version;
+            facts.queries.running.found_mut().unwrap().version = version;
         });
         let obstacle = found.unwrap().obstacle.map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));
         assert_eq!(obstacle, is_refused.then_some(true), "3.{minor}, package: {is_package}");
@@ -280,7 +285,7 @@ fn settings_for_discovery_and_those_that_etcd_rejects_are_left_out() {
     let found = import(|_, node| {
         set(node, "ETCD_DISCOVERY_ENDPOINTS", "https://10.0.0.9:2379");
         set(node, "ETCD_PROXY", "off");
-        let rejected = &mut node.survey.as_mut().unwrap().facts.inspection.rejected;
+        let rejected = &mut node.survey.as_mut().unwrap().facts.queries.inspection.rejected;
         rejected.insert("proxy".to_owned(), "flag provided but not defined".to_owned());
     });
     let found = found.unwrap();

@@ -11,6 +11,7 @@ use quorate::{
         script::task_name,
         side_ports::{PEER_NAME, PEER_NAME_FLAG},
         steps::{Assignment, SurveyedNode},
+        survey::Answer,
     },
 };
 
@@ -70,15 +71,16 @@ pub(crate) fn survey(
 ) {
     let (features, machine) = (&world.features, &world.machines[node]);
     let SurveyedNode { facts, inputs } = surveyed;
-    facts.refuses_local_certificates = features.refuses(machine, operator.certificate);
+    facts.queries.refuses_local_certificates =
+        Answer::Found(features.refuses(machine, operator.certificate));
     if features.client_address.contains(&operator.settings_version) {
         inputs.client_address = format!("10.8.{}.1", machine.address).parse().ok();
     }
-    if let Some(etcd) = &mut facts.running {
+    if let Some(etcd) = facts.queries.running.found_mut() {
         etcd.access = features.access(machine, node);
     }
     let lacks_root_user = operator.has_root_user && features.root_users & 1 << node == 0;
-    if let Some(drift) = facts.drift.as_mut().filter(|_| lacks_root_user) {
+    if let Some(drift) = facts.queries.drift.found_mut().filter(|_| lacks_root_user) {
         drift.insert(TaskId::new(Step::Certificates, task_name::ROOT_USER_CERT), Vec::new());
     }
 }

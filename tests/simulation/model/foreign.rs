@@ -52,7 +52,7 @@ pub(crate) fn disguise(world: &World, node: MachineIndex, facts: &mut Facts) {
     if !machine.owner.has_tls_from_ca() {
         process.settings.remove("ETCD_PEER_CERT_FILE");
     }
-    let members = facts.running.iter_mut().flat_map(|etcd| &mut etcd.members);
+    let members = facts.queries.running.found_mut().into_iter().flat_map(|etcd| &mut etcd.members);
     for url in members.flat_map(|member| &mut member.peer_urls) {
         *url = url.replace("https:", scheme);
     }

@@ -15,7 +15,7 @@ use quorate::{
         side_ports::{METRICS_FLAG, metrics_urls},
         steps::{NodeInputs, SurveyedNode},
         survey::{
-            Facts,
+            Answer, Facts,
             facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
             process::{Process, UNIT},
             records::{InstalledSchedule, TimerState},
@@ -81,14 +81,15 @@ impl Operator {
             self.examine(world, node, &mut facts);
             firewall::survey(world, node, &self.file, &mut facts);
             foreign::disguise(world, node, &mut facts);
-            facts.attempt = start_over::survey(world, node);
+            facts.queries.attempt = Answer::or_absent(start_over::survey(world, node));
             tls_move::add_progress(&world.machines[node], &mut facts);
             if facts.owner().is_some() {
                 let known = self.known.as_ref();
                 let others = addresses_to_query(cluster, &facts, known, &unreachable, self.rules);
                 let others = others.into_iter().filter_map(|to| world.listener(address_of(to)));
                 let others = others.filter(|other| world.can_query(node, *other));
-                facts.remote_members = others.filter_map(|other| status(world, other)).collect();
+                facts.queries.remote_members =
+                    Answer::Found(others.filter_map(|other| status(world, other)).collect());
             }
             let request = Arc::clone(&request);
             let inputs = NodeInputs { etcd: Arc::clone(&etcd), request, ..NodeInputs::default() };
@@ -104,7 +105,7 @@ impl Operator {
         let Some(log) = &machine.disk else {
             if machine.already_bootstrapped && machine.unit == Unit::Failed {
                 let line = "member 8e9e05c52164694d has already been bootstrapped";
-                facts.inspection.failures.push(line.to_owned());
+                facts.queries.inspection.failures.push(line.to_owned());
             }
             return;
         };
@@ -118,29 +119,31 @@ impl Operator {
         facts.previous_data_dir =
             facts.data.filter(|_| machine.data_dir != self.data_dir).map(previous);
         facts.never_written = !machine.is_active() && log.revision == 1;
-        facts.tls = Some(self.tls(world, node));
-        facts.drift = Some(self.drift(machine));
+        facts.queries.tls = Answer::Found(self.tls(world, node));
+        facts.queries.drift = Answer::Found(self.drift(machine));
         let revision =
             (world.timeout != Some((node, Query::Revision))).then(|| log.revision.into());
         if !machine.is_running() {
-            facts.inspection.revision = revision;
+            facts.queries.inspection.revision = revision;
             // Only etcd can tell, and only when it starts.
             if log.damaged
                 && machine.unit == Unit::Failed
                 && !World::is_invalid(machine.running_settings)
             {
-                facts.inspection.failures.push("walpb: crc mismatch".to_owned());
+                facts.queries.inspection.failures.push("walpb: crc mismatch".to_owned());
             }
             return;
         }
-        facts.inspection.ca_changed = machine.trusted_cas != machine.running_trusted_cas;
+        facts.queries.inspection.ca_changed = machine.trusted_cas != machine.running_trusted_cas;
         let accepts_us = machine.running_trusted_cas & 1 << self.ca != 0;
         let distrust = (!accepts_us).then(|| "unknown certificate authority".to_owned());
-        facts.running = status(world, node).map(|etcd| RunningEtcd { tls_error: distrust, ..etcd });
-        let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
+        facts.queries.running = Answer::or_unknown(
+            status(world, node).map(|etcd| RunningEtcd { tls_error: distrust, ..etcd }),
+        );
+        let has_list = facts.running().is_some_and(|etcd| !etcd.members.is_empty());
         if !has_list && accepts_us && responds(world, node) {
-            facts.peer_members = Some(member_list(&log.members));
-            facts.inspection.revision = revision.filter(|_| facts.running.is_none());
+            facts.queries.peer_members = Answer::Found(member_list(&log.members));
+            facts.queries.inspection.revision = revision.filter(|_| facts.running().is_none());
         }
     }
 

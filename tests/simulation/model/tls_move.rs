@@ -3,7 +3,7 @@
 use quorate::logic::{
     plan::{Action, Reason, TlsProgress},
     steps::Operation,
-    survey::Facts,
+    survey::{Answer, Facts},
 };
 
 use super::{
@@ -46,7 +46,9 @@ pub(crate) fn add_progress(machine: &Machine, facts: &mut Facts) {
     });
     // A stopped member is not examined.
     if !machine.is_running() {
-        (facts.tls, facts.drift, facts.inspection.revision) = (None, None, None);
+        facts.queries.tls = Answer::NotAsked;
+        facts.queries.drift = Answer::NotAsked;
+        facts.queries.inspection.revision = None;
     }
 }
 

@@ -154,7 +154,7 @@ impl Case<'_> {
     /// Whether the changes that `up` plans would repair the member. A mere start or restart helps
     /// only if etcd was killed from outside, or if `up` corrects its files first.
     fn up_helps(self, name: &MemberName, evidence: &Evidence, finding: &Diagnosis) -> bool {
-        let drift = self.facts.get(name).and_then(|facts| facts.drift.as_ref());
+        let drift = self.facts.get(name).and_then(|facts| facts.queries.drift.found());
         let corrects_files = drift.into_iter().flatten().any(|(task, _)| task.step != Step::Start);
         let is_retry = |kind: ChangeKind| kind.starts() || kind == ChangeKind::Restart;
         let may_recover = evidence.was_killed() && self.differences(name).is_empty();

@@ -285,7 +285,8 @@ fn describe_teardown(teardown: &Teardown, facts: &Facts) -> Option<String> {
 /// What the setup's own tasks stop and rename on a node.
 fn replaced_by_setup(inputs: Inputs<'_>, node: &SurveyedNode) -> Teardown {
     let facts = &node.facts;
-    let is_other_etcd = facts.attempt.is_some() || facts.obstacles.unit == Some(LocalUnit::Foreign);
+    let is_other_etcd =
+        facts.queries.attempt.is_found() || facts.obstacles.unit == Some(LocalUnit::Foreign);
     let mut teardown = Teardown::default();
     if is_other_etcd && facts.is_unit_started() {
         teardown.units.push(UNIT.to_owned());

@@ -61,7 +61,7 @@ pub(super) fn offer(
 }
 
 fn other_ca(facts: &Facts) -> Option<String> {
-    if facts.tls.as_ref()?.other_cas.is_empty() {
+    if facts.tls()?.other_cas.is_empty() {
         return None;
     }
     facts.process.as_ref()?.setting("ETCD_TRUSTED_CA_FILE").map(str::to_owned)
@@ -107,7 +107,7 @@ fn data_dir_to_keep<'a>(
 
 /// The member's etcd, unless the cluster file already has one of the same minor version.
 fn version_to_keep(SurveyedNode { facts, inputs }: &SurveyedNode) -> Option<KeptVersion> {
-    let running = facts.running.as_ref()?.version?;
+    let running = facts.running()?.version?;
     let wanted = inputs.etcd.version.or(facts.installed);
     if wanted.is_some_and(|wanted| wanted.minor == running.minor && wanted >= running) {
         None

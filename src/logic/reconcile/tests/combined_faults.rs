@@ -4,7 +4,10 @@ use super::{
     observation::{interrupt_restore, serve_old_data},
     *,
 };
-use crate::logic::{plan::CaStage, survey::records::RestoreRecord};
+use crate::logic::{
+    plan::CaStage,
+    survey::{Answer, records::RestoreRecord},
+};
 
 /// Three stopped members with these revisions, and their lock.
 fn stopped(revisions: [Option<u64>; 3]) -> World {
@@ -12,7 +15,7 @@ fn stopped(revisions: [Option<u64>; 3]) -> World {
     world.known = world.assess().known;
     for (number, revision) in (1..).zip(revisions) {
         world.stop([number]);
-        world.node(number).inspection.revision = revision;
+        world.node(number).queries.inspection.revision = revision;
     }
     world
 }
@@ -62,7 +65,7 @@ fn a_member_that_only_waits_for_an_old_address_gets_new_settings_once_it_serves(
     let mut world = stopped([Some(7); 3]);
     (1..=2).for_each(|number| change_address(&mut world, number));
     wait_for_quorum(&mut world, 3);
-    world.node(3).drift = None;
+    world.node(3).queries.drift = Answer::NotAsked;
     let changes = world.changes();
     assert_eq!(changes[0], (ChangeKind::BringBackAddress, vec![2, 1]));
     assert_eq!(changes.last(), Some(&(ChangeKind::Restart, vec![3])));
@@ -79,10 +82,10 @@ fn a_setup_does_not_continue_once_a_member_has_lost_its_data() {
         w.node(3).data = None;
     });
 
-    world.node(2).inspection.failures = vec!["bind: address already in use".to_owned()];
+    world.node(2).queries.inspection.failures = vec!["bind: address already in use".to_owned()];
     assert_eq!(world.changes(), [(ChangeKind::SetUp, vec![1, 2, 3])]);
 
-    world.node(2).inspection.failures =
+    world.node(2).queries.inspection.failures =
         vec!["member 8e9e05c52164694d has already been bootstrapped".to_owned()];
     assert_eq!(world.assess().plan().refusal(), Some(Reason::QuorumDataLost));
 }
@@ -94,7 +97,7 @@ fn a_silent_member_is_removed_only_if_the_leader_refuses_its_ca() {
         (1..=3).for_each(|number| world.tls(number).trust = Trust::Both);
         world.tls(refusing).trust = Trust::Old;
         world.tls(refusing).certificate = CertificateState::OldCa;
-        world.node(2).running = None;
+        world.node(2).queries.running = Answer::Unknown;
         world.assess().plan().has(ChangeKind::Remove)
     };
     assert!(is_removed(1));

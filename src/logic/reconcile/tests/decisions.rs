@@ -37,7 +37,7 @@ fn lose_data(world: &mut World, numbers: &[usize]) {
     for number in numbers {
         world.stop([*number]);
         world.node(*number).data = None;
-        world.node(*number).tls = None;
+        world.node(*number).queries.tls = Answer::NotAsked;
     }
 }
 
@@ -89,7 +89,7 @@ fn the_notes_are_about_the_release_that_the_plan_leaves_running() {
 #[test]
 fn v2_keys_prevent_the_upgrade_to_3_6() {
     let mut world = upgrade("3.5.37", "3.6.18");
-    world.node(4).inspection.has_v2_keys = Some(true);
+    world.node(4).queries.inspection.has_v2_keys = Some(true);
     assert_eq!(refusal(&mut world), Some(Reason::V2Keys(3)));
 }
 
@@ -142,7 +142,7 @@ fn one_plan_installs_the_root_user_and_then_changes_the_member_list() {
     lose_data(&mut world, &[2]);
     for number in [1, 3, 4, 5] {
         let task = TaskId::new(Step::Certificates, task_name::ROOT_USER_CERT);
-        world.node(number).drift = Some([(task, Vec::new())].into());
+        world.node(number).queries.drift = Answer::Found([(task, Vec::new())].into());
     }
 
     let changes = world.changes();
@@ -158,9 +158,9 @@ fn recover_does_not_choose_while_a_revision_is_unknown() {
     let mut world = serving(|w| w.request.operation = Operation::Recover);
     world.stop(1..=5);
     lose_data(&mut world, &[1, 2, 3]);
-    world.node(5).inspection.revision = None;
+    world.node(5).queries.inspection.revision = None;
     assert_eq!(refusal(&mut world), Some(Reason::UnknownRevision(4)));
-    world.node(5).inspection.revision = Some(8);
+    world.node(5).queries.inspection.revision = Some(8);
     assert_eq!(world.assess().plan().survivor(), Some(4));
 }
 
@@ -198,7 +198,7 @@ fn an_unmounted_disk_is_not_lost_data() {
 #[test]
 fn a_log_that_lacks_committed_entries_is_damaged_data() {
     let mut world = serving(|w| w.damage(2));
-    world.node(2).inspection.failures =
+    world.node(2).queries.inspection.failures =
         vec!["panic: tocommit(494) is out of range [lastIndex(427)].".to_owned()];
     assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
 }

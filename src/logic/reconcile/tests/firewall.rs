@@ -10,7 +10,7 @@ use crate::{
             NodeContext, NodeFiles, Operation, check_across_nodes, firewall::findings::left_over,
             preflight::check_node, request::Defragment,
         },
-        survey::{facts::PortState, firewall::Firewall, interface::Interface},
+        survey::{Answer, facts::PortState, firewall::Firewall, interface::Interface},
     },
 };
 
@@ -95,7 +95,7 @@ fn firewalls_open_before_a_member_joins_and_close_after_one_has_left() {
         let list = w.list().clone();
         w.stop([5]);
         w.node(5).data = None;
-        w.node(5).tls = None;
+        w.node(5).queries.tls = Answer::NotAsked;
         w.node(5).settings_lines.clear();
         (1..=4).for_each(|number| w.etcd(number).members.clone_from(&list));
         w.known.as_mut().unwrap().members.retain(|member| member.id != fifth.id);
@@ -106,7 +106,7 @@ fn firewalls_open_before_a_member_joins_and_close_after_one_has_left() {
     let mut world = serving(|w| {
         turn_on(w, &ALL, &[]);
         let fifth = w.etcd(5).clone();
-        w.node(1).remote_members.push(fifth);
+        w.node(1).queries.remote_members = Answer::Found(vec![fifth]);
         w.power_off(5);
         w.cluster.members.pop();
     });

@@ -6,7 +6,7 @@ use crate::{
     logic::{
         plan::{Firewalls, Lock, MemberEntry, MemberReport, Node, Settings},
         script::task_name,
-        survey::records::RestoreRecord,
+        survey::{Answer, records::RestoreRecord},
     },
 };
 
@@ -73,7 +73,7 @@ fn runs_at(w: &mut World, address: &str) {
 }
 
 fn drifts(w: &mut World, task: &str) {
-    w.node(1).drift = Some([(TaskId::new(Step::Start, task), Vec::new())].into());
+    w.node(1).queries.drift = Answer::Found([(TaskId::new(Step::Start, task), Vec::new())].into());
 }
 
 /// Leaves the record of an unfinished restore, whose result has the ID `cluster`.
@@ -112,7 +112,7 @@ fn leaving_member(w: &mut World) {
 }
 
 fn silent(w: &mut World) {
-    w.node(1).running = None;
+    w.node(1).queries.running = Answer::Unknown;
 }
 
 struct Case {
@@ -144,7 +144,7 @@ fn cases() -> Vec<Case> {
         case("Observed.downgrade", |w| w.etcd(2).downgrade = Some(V), Some(V)),
         case("Observed.corrupt", |w| w.etcd(2).is_corrupt = true, true),
         case("Observed.agreeing", |w| w.set_hashes([1, 2, 1, 1, 2]), [0, 2, 3].map(|at| serving(|_| ()).list()[at].id)),
-        case("Node.refuses_new_certificates", |w| w.node(1).refuses_local_certificates = true, true),
+        case("Node.refuses_new_certificates", |w| w.node(1).queries.refuses_local_certificates = Answer::Found(true), true),
         case("Observed.access", |w| w.etcd(2).access = Access::Denied, Some(Access::Denied)),
         case("Observed.access", |w| w.stop(1..=5), NONE),
         case("Observed.lacking_root_user", |w| drifts(w, task_name::ROOT_USER_CERT), [0]),
@@ -173,7 +173,7 @@ fn cases() -> Vec<Case> {
         case("Node.certificate", |w| w.tls(1).certificate = CertificateState::Unusable, CertificateState::Unusable),
         case("Node.trust", |w| w.tls(1).trust = Trust::Both, Trust::Both),
         case("Node.runs_with_new_ca", |w| w.tls(1).trust = Trust::Old, false),
-        case("Node.runs_with_new_ca", |w| { silent(w); w.node(1).inspection.ca_changed = true; }, false),
+        case("Node.runs_with_new_ca", |w| { silent(w); w.node(1).queries.inspection.ca_changed = true; }, false),
         case("Node.install_source", |w| w.node(1).upstream = Some(V), InstallSource::Release),
         case("Node.install_source", |w| w.node(1).process.as_mut().unwrap().unit = None, InstallSource::Foreign),
         case("Node.installed_version", |w| w.node(1).installed = Some(V), Some(V)),
@@ -194,17 +194,17 @@ fn cases() -> Vec<Case> {
         case("Data.cluster", other_cluster, ClusterId(9)),
         case("Data.member", other_member, MemberId(9)),
         case("Data.revision", |w| w.etcd(1).revision = Some(9), Some(9)),
-        case("Data.revision", |w| { w.stop([1]); w.node(1).inspection.revision = None; }, NONE),
-        case("Data.version", |w| w.node(1).inspection.data_version = Some(V), Some(V)),
+        case("Data.revision", |w| { w.stop([1]); w.node(1).queries.inspection.revision = None; }, NONE),
+        case("Data.version", |w| w.node(1).queries.inspection.data_version = Some(V), Some(V)),
         case("Data.unused", |w| w.node(1).never_written = true, true),
-        case("Data.has_v2_keys", |w| w.node(1).inspection.has_v2_keys = Some(true), Some(true)),
+        case("Data.has_v2_keys", |w| w.node(1).queries.inspection.has_v2_keys = Some(true), Some(true)),
         case("Data.damaged", |w| w.damage(1), true),
         case("Data.damaged", |w| { w.stop([1]); w.node(1).data = Some(Data::Unknown); }, true),
         case("MemberReport.id", other_member, MemberId(9)),
         case("MemberReport.cluster", other_cluster, ClusterId(9)),
         case("MemberReport.version", |w| w.etcd(1).version = Some(V), Some(V)),
         case("MemberReport.revision", |w| w.etcd(1).revision = None, NONE),
-        case("MemberReport.revision", |w| { silent(w); w.node(1).inspection.revision = Some(9); }, Some(9)),
+        case("MemberReport.revision", |w| { silent(w); w.node(1).queries.inspection.revision = Some(9); }, Some(9)),
         case("MemberReport.index", |w| w.etcd(1).index = 9, Some(9)),
         case("MemberReport.index", silent, NONE),
         case("MemberReport.is_leader", |w| w.etcd(1).leader = None, false),
@@ -238,7 +238,7 @@ fn every_field_follows_the_facts() {
 fn a_member_that_answers_no_client_is_described_by_its_disk_and_peer_port() {
     let healthy = serving(|_| ()).assess().observed.reports.remove(0);
     let mut world = serving(silent);
-    world.node(1).peer_members = world.list.clone();
+    world.node(1).queries.peer_members = Answer::or_unknown(world.list.clone());
     let expected = MemberReport { index: None, is_leader: false, consistent: false, ..healthy };
     assert_eq!(world.assess().observed.reports[0], expected);
     world.tls(1).trust = Trust::Old;

@@ -19,7 +19,8 @@ pub(super) fn try_on_first(world: &mut World, content: Content) {
     first.process = Some(Process { pid: 7, unit: None, shared_unit, ..etcd_process() });
     first.data = Some(Data::Member(MemberId(1), ClusterId(9)));
     let data_dirs = vec!["/var/lib/etcd".to_owned()];
-    first.attempt = Some(Attempt { data_dirs, content, keys: None, is_ending: false });
+    first.queries.attempt =
+        Answer::Found(Attempt { data_dirs, content, keys: None, is_ending: false });
 }
 
 fn agreed(content: Content) -> World {
@@ -37,7 +38,7 @@ fn with_package(members: usize, content: Content) -> World {
         let version = first.offered;
         first.package = version;
         first.installed = version;
-        first.running = Some(RunningEtcd { revision: Some(1), version, ..etcd });
+        first.queries.running = Answer::Found(RunningEtcd { revision: Some(1), version, ..etcd });
         first.process = Some(Process { settings: BTreeMap::new(), ..etcd_process() });
     })
 }

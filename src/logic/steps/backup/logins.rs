@@ -114,14 +114,14 @@ impl LoginChange {
 /// The authentication in the newest data. Changing a user raises no revision, so members with the
 /// same revision can disagree.
 fn newest(members: &[&Facts]) -> Option<Authentication> {
-    let serves = |facts: &Facts| facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let serves = |facts: &Facts| facts.running().is_some_and(|etcd| etcd.quorum);
     let has_quorum = members.iter().any(|facts| serves(facts));
     let highest = members.iter().map(|facts| facts.revision()).max()?;
     let is_newest =
         |facts: &&&Facts| if has_quorum { serves(facts) } else { facts.revision() == highest };
 
     let mut states =
-        members.iter().filter(is_newest).filter_map(|facts| facts.authentication.as_ref());
+        members.iter().filter(is_newest).filter_map(|facts| facts.queries.authentication.found());
     let first = states.next()?.clone();
     states.try_fold(first, Authentication::merge)
 }
@@ -138,7 +138,7 @@ fn names<'a>(users: impl Iterator<Item = &'a String>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Digest;
+    use crate::{cluster::Digest, logic::survey::Answer};
 
     /// `users` are `NAME:PASSWORD`, with spaces between them.
     fn state(is_on: bool, users: &str) -> Authentication {
@@ -192,8 +192,9 @@ mod tests {
     fn only_the_newest_data_shows_the_current_state() {
         let member = |revision, is_on: Option<bool>| {
             let authentication = is_on.map(|is_on| state(is_on, ""));
-            let mut facts = Facts { authentication, ..Facts::default() };
-            facts.inspection.revision = Some(revision);
+            let mut facts = Facts::default();
+            facts.queries.authentication = Answer::or_unknown(authentication);
+            facts.queries.inspection.revision = Some(revision);
             facts
         };
         let older = member(5, Some(false));

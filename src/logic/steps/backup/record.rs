@@ -95,7 +95,7 @@ impl RestoreRecord {
 
     /// Whether the node's data may be moved aside without asking again.
     pub fn supersedes(&self, facts: &Facts) -> bool {
-        let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+        let serves = facts.running().is_some_and(|etcd| etcd.quorum);
         let is_listed =
             |(member, id)| self.superseded.contains(&member) && self.replaces.contains(&id);
         !serves && facts.owner().is_some_and(is_listed)
@@ -190,7 +190,7 @@ mod tests {
 
     fn with_data(revision: u64, mut facts: Facts) -> Facts {
         facts.data = Some(Data::Member(MemberId(1), CLUSTER));
-        facts.inspection.revision = Some(revision);
+        facts.queries.inspection.revision = Some(revision);
         facts
     }
 

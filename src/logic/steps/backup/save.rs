@@ -45,7 +45,7 @@ pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
 pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     let save = if facts.runs_on_deleted_data() {
         include_str!("stream_deleted.sh")
-    } else if facts.running.is_some() {
+    } else if facts.running().is_some() {
         include_str!("stream.sh")
     } else {
         "copy_database \"$file\"; cat \"$file\"\n"

@@ -39,7 +39,7 @@ pub fn to_import(address: Address, facts: &Facts) -> Option<Address> {
     let [url] = urls[..] else { return None };
 
     // An address that several members advertise is a virtual IP, which may leave this machine.
-    let members = facts.running.iter().flat_map(|etcd| &etcd.members);
+    let members = facts.running().into_iter().flat_map(|etcd| &etcd.members);
     if members.filter(|member| member.client_urls.iter().any(|other| other == url)).count() > 1 {
         return None;
     }

@@ -126,7 +126,7 @@ fn of_process(address: Address, process: &Process) -> KeptSettings {
 /// its new certificate.
 fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings {
     let is_certified = |url: &&str| {
-        let (Some(url), Some(tls)) = (Url::parse(url), &facts.tls) else { return false };
+        let (Some(url), Some(tls)) = (Url::parse(url), facts.tls()) else { return false };
         url.ip().is_none() && tls.local_names.contains(url.host)
     };
     let names = process.urls(ADVERTISE).filter(is_certified).join(",");
@@ -142,7 +142,7 @@ fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings 
     }
 
     let mut kept = of_process(address, &secured);
-    let has_users = facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open);
+    let has_users = facts.running().is_some_and(|etcd| etcd.access != Access::Open);
     kept.retain(|key, _| [LISTEN, ADVERTISE].contains(key) || (*key == CERT_AUTH && has_users));
     kept
 }

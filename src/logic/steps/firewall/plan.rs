@@ -351,7 +351,8 @@ fn needs_rules(cluster: &Cluster, member: &Member, node: &SurveyedNode, surveys:
         sources.any(|source| cluster.members.iter().all(|peer| peer.address.ip() != *source));
     let has_blocked_port = surveys
         .values()
-        .any(|peer| peer.facts.obstacles.readiness.blocked_ports.contains_key(&address));
+        .filter_map(|peer| peer.facts.queries.readiness.found())
+        .any(|readiness| readiness.blocked_ports.contains_key(&address));
     if is_new && (firewall.is_stopped || has_other_source || has_blocked_port) {
         return true;
     }

@@ -133,7 +133,7 @@ pub fn trial_download(
     inputs: &NodeInputs,
 ) -> Option<Script> {
     // A takeover copies the running programs. An earlier attempt has stopped by then.
-    let copied = if facts.attempt.is_none() { facts.foreign_release() } else { None };
+    let copied = if facts.queries.attempt.is_found() { None } else { facts.foreign_release() };
     let version = missing_release(cluster, facts, inputs).filter(|v| copied != Some(*v))?;
 
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);

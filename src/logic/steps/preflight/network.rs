@@ -32,7 +32,8 @@ fn check_port(cluster: &Cluster, nodes: &Surveys, port: u16) -> Option<Diagnosis
     for target in &cluster.members {
         let address = target.address.ip();
         for (name, SurveyedNode { facts, inputs }) in nodes {
-            let Some(blocked) = facts.obstacles.readiness.blocked_ports.get(&address) else {
+            let Some(readiness) = facts.queries.readiness.found() else { continue };
+            let Some(blocked) = readiness.blocked_ports.get(&address) else {
                 continue;
             };
             if blocked.port == port && !inputs.firewalls.opens(address) {
@@ -61,11 +62,12 @@ fn next_member<'a>(cluster: &'a Cluster, name: &MemberName) -> Option<&'a Member
 
 /// TCP uses the smaller MTU of its two ends, so packets above a peer's own MTU may be lost.
 fn check_large_packets(cluster: &Cluster, nodes: &Surveys) -> Option<Diagnosis> {
-    let mtu_of = |name: &MemberName| nodes.get(name)?.facts.obstacles.readiness.mtu;
+    let mtu_of = |name: &MemberName| nodes.get(name)?.facts.queries.readiness.found()?.mtu;
     let mut evidence = Vec::new();
     for (name, node) in nodes {
-        let Some(mtu) = mtu_of(name) else { continue };
-        let lost = &node.facts.obstacles.readiness.large_packets_lost;
+        let Some(readiness) = node.facts.queries.readiness.found() else { continue };
+        let Some(mtu) = readiness.mtu else { continue };
+        let lost = &readiness.large_packets_lost;
         for peer in cluster.members.iter().filter(|peer| lost.contains(&peer.address.ip())) {
             if mtu_of(&peer.name).is_some_and(|peer_mtu| peer_mtu >= mtu) {
                 evidence.push(format!("{name} → {}: no answer to {mtu} bytes", peer.name));
@@ -124,7 +126,8 @@ fn may_be_accepted(node: &NodeContext<'_>, source: IpAddr, names: &[String]) -> 
     let avoids_check = node.inputs.etcd.settings.iter().any(|(flag, value)| {
         flag.ends_with("peer-skip-client-san-verification") || value.contains("SetMemberLocalAddr")
     });
+    let readiness = node.facts.queries.readiness.found();
     avoids_check
         || !names.iter().all(is_standard)
-        || node.facts.obstacles.readiness.named_sources.contains(&source)
+        || readiness.is_some_and(|readiness| readiness.named_sources.contains(&source))
 }

@@ -48,7 +48,9 @@ fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let path = node.facts.obstacles.read_only.as_ref()?;
-    let has_own_finding = !node.is_member() && node.facts.obstacles.readiness.is_immutable(path);
+    let readiness = node.facts.queries.readiness.found();
+    let has_own_finding =
+        !node.is_member() && readiness.is_some_and(|found| found.is_immutable(path));
     if has_own_finding && node.facts.unmounted.is_none() {
         return None;
     }
@@ -58,7 +60,7 @@ fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 /// quorate's settings make etcd listen on `localhost`; someone else's may not.
 fn check_localhost(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    if node.facts.obstacles.readiness.is_loopback_down {
+    if node.facts.queries.readiness.found().is_some_and(|readiness| readiness.is_loopback_down) {
         return Some(node_finding(node, Key::NO_LOCALHOST_DOWN, values!()));
     }
     let is_needed = !node.facts.is_foreign() || node.inputs.may_move_aside;

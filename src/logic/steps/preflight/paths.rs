@@ -18,7 +18,7 @@ pub(super) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
 
     let name = &node.member.name;
     let failure = format!("{name} cannot store etcd's files");
-    let problems = node.facts.obstacles.readiness.paths.iter();
+    let problems = node.facts.queries.readiness.found().into_iter().flat_map(|found| &found.paths);
     let problems = problems.filter(|problem| needs_finding(node, problem));
 
     let mut findings = Vec::new();

@@ -19,16 +19,17 @@ pub(super) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
 
 /// The programs that would hide the installed ones, and that can be moved aside.
 pub(crate) fn broken_programs<'a>(node: &NodeContext<'a>) -> &'a [String] {
-    let obstacles = &node.facts.obstacles;
-    if node.is_member() || obstacles.restrictions.has_read_only_local {
+    let Some(readiness) = node.facts.queries.readiness.found() else { return &[] };
+    if node.is_member() || node.facts.obstacles.restrictions.has_read_only_local {
         return &[];
     }
-    &obstacles.readiness.broken_programs
+    &readiness.broken_programs
 }
 
 /// The drop-ins that set `ExecStart=`, if etcd cannot start as planned with them.
 pub(crate) fn conflicting_drop_ins(node: &NodeContext<'_>) -> Vec<String> {
-    let lines = &node.facts.obstacles.readiness.start_lines;
+    let Some(readiness) = node.facts.queries.readiness.found() else { return Vec::new() };
+    let lines = &readiness.start_lines;
 
     // The unit's own command has no flags, and systemd allows only one command.
     let mut commands: Vec<&[String]> = vec![&[]];
@@ -79,11 +80,11 @@ fn check_arguments(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.release().is_some() {
         return None;
     }
-    let flag = conflicting_flag(node, &node.facts.obstacles.readiness.daemon_flags)?;
+    let flag = conflicting_flag(node, &node.facts.queries.readiness.found()?.daemon_flags)?;
     Some(node_finding(node, Key::FLAG_AND_VARIABLE_ARGUMENTS, values!(flag = flag)))
 }
 
 fn check_dependency(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let dependency = node.facts.obstacles.readiness.dependency.as_ref()?;
+    let dependency = node.facts.queries.readiness.found()?.dependency.as_ref()?;
     Some(node_finding(node, Key::UNIT_DEPENDENCY_DROP_IN, values!(dependency = dependency)))
 }

@@ -7,7 +7,7 @@ use crate::{
     logic::{
         steps::{ExistingCluster, NodeFiles, NodeInputs},
         survey::{
-            Facts,
+            Answer, Facts,
             facts::OtherDataDir,
             obstacles::{LocalUnit, Override},
             readiness::Readiness,
@@ -131,7 +131,8 @@ fn only_what_would_fail_the_first_start_stops_a_setup() {
         ("arguments --data-dir", Some(("flag-and-variable", Stop))),
         ("arguments --log-level", None),
     ] {
-        let found = findings_after(|f| f.obstacles.readiness = Readiness::parse(output));
+        let found =
+            findings_after(|f| f.queries.readiness = Answer::Found(Readiness::parse(output)));
         let expected = expected.map(|(id, severity)| (id.to_owned(), severity));
         assert_eq!(found, Vec::from_iter(expected), "{output}");
     }
@@ -156,7 +157,7 @@ fn another_source_address_stops_a_setup_only_if_no_name_can_cover_it() {
             peer_ports: [(peer, PortState::Refused)].into(),
             ..Facts::default()
         };
-        facts.obstacles.readiness = Readiness::parse(output);
+        facts.queries.readiness = Answer::Found(Readiness::parse(output));
         let inputs = &NodeInputs::default();
         let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
 

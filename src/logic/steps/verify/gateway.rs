@@ -17,11 +17,11 @@ use crate::logic::{
 pub fn finding<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> {
     let shares_user = |facts: &&Facts| {
         facts.process.as_ref().is_some_and(gateway_user::is_shared_with_clients)
-            && facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open)
+            && facts.running().is_some_and(|etcd| etcd.access != Access::Open)
     };
     let nodes: Vec<_> = nodes.filter(shares_user).collect();
 
-    let users = || nodes.iter().flat_map(|facts| &facts.gateway_users);
+    let users = || nodes.iter().flat_map(|facts| facts.queries.gateway_users.items());
     let with_roles = users().filter_map(|GatewayUser { name, roles }| {
         Some((name.as_str(), roles.as_ref().ok().filter(|roles| !roles.is_empty())?))
     });
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
     use crate::logic::{
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
-        survey::{local_etcd, process::Process},
+        survey::{Answer, Queries, local_etcd, process::Process},
     };
 
     fn member(name: &str, roles: Result<&[&str], &str>) -> Facts {
@@ -65,11 +65,14 @@ mod tests {
         let settings = [("ETCD_CLIENT_CERT_AUTH".to_owned(), "true".to_owned())].into();
         Facts {
             process: Some(Process { settings, ..Process::default() }),
-            running: Some(running),
-            gateway_users: vec![GatewayUser {
-                name: name.to_owned(),
-                roles: roles.map_err(str::to_owned),
-            }],
+            queries: Queries {
+                running: Answer::Found(running),
+                gateway_users: Answer::Found(vec![GatewayUser {
+                    name: name.to_owned(),
+                    roles: roles.map_err(str::to_owned),
+                }]),
+                ..Queries::default()
+            },
             ..Facts::default()
         }
     }
@@ -97,7 +100,7 @@ mod tests {
             assert_eq!(key(&facts), None, "{setting}");
         }
         let mut facts = member("n1", Ok(&["root"]));
-        facts.running.as_mut().unwrap().access = Access::Open;
+        facts.queries.running.found_mut().unwrap().access = Access::Open;
         assert_eq!(key(&facts), None);
     }
 

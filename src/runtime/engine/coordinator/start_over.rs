@@ -33,7 +33,7 @@ impl Coordinator {
 
         // The planner has no setup for a lab that continues after its first quorum.
         if is_waiting
-            && nodes.any(|facts| facts.attempt.is_some() && facts.process.is_some())
+            && nodes.any(|facts| facts.queries.attempt.is_found() && facts.process.is_some())
             && assessment.plan().has(ChangeKind::SetUp)
         {
             self.decide_before_setup(&plan.clone());

@@ -10,7 +10,7 @@ use crate::{
     logic::{
         plan::Access,
         survey::{
-            Facts,
+            Answer, Facts,
             facts::RunningEtcd,
             inspect::PEER_CA,
             local_etcd::{self, LOCAL_LABEL},
@@ -31,7 +31,7 @@ pub(crate) struct EtcdctlError {
     pub(crate) message: String,
 }
 
-/// Returns the running etcd's state, or `None` if it is down or does not respond.
+/// Asks the node's etcd for its status.
 ///
 /// # Errors
 /// If the connection to the node is gone, or etcd needs a login that quorate does not have.
@@ -40,16 +40,19 @@ pub(crate) fn running_etcd(
     member: &Member,
     facts: &Facts,
     vault: Option<&Vault>,
-) -> Result<Option<RunningEtcd>, HostError> {
+) -> Result<Answer<RunningEtcd>, HostError> {
     // etcd serves no clients until it first reaches a quorum.
     let process = match &facts.process {
         Some(process) if facts.may_be_ready() => process,
-        _ => return Ok(None),
+        Some(_) => return Ok(Answer::Unknown),
+        None => return Ok(Answer::Absent),
     };
 
     let result = vault.map(|vault| query_with_either_ca(host, member, facts, vault));
     let tls_error = match result {
-        Some(Ok(running)) if !needs_password(&running, process) => return Ok(Some(running)),
+        Some(Ok(running)) if !needs_password(&running, process) => {
+            return Ok(Answer::Found(running));
+        }
         Some(Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled)))) => {
             return Err(error);
         }
@@ -58,7 +61,7 @@ pub(crate) fn running_etcd(
     };
 
     let running = query_on_node(host, facts, process)?.ok();
-    Ok(running.map(|running| RunningEtcd { tls_error, ..running }))
+    Ok(Answer::or_unknown(running.map(|running| RunningEtcd { tls_error, ..running })))
 }
 
 /// Queries the member. If it has another CA than this computer, trusts that one too, and tries again.
@@ -72,7 +75,7 @@ fn query_with_either_ca(
     let result = query_member(host, member, version, vault);
 
     if result.as_ref().is_err_and(RequestError::is_ca_mismatch)
-        && let Some(old_ca) = facts.inspection.pem.get(PEER_CA.0)
+        && let Some(old_ca) = facts.queries.inspection.pem.get(PEER_CA.0)
         && let Some(files) = vault.files_for(&member.name)
     {
         vault.old_ca.record(old_ca, &files.ca);

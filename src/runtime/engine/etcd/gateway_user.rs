@@ -5,7 +5,7 @@ use crate::{
         plan::Access,
         steps::NodeFiles,
         survey::{
-            Facts,
+            Answer, Facts,
             gateway_user::{GatewayUser, certificates_script, roles_script},
         },
     },
@@ -24,27 +24,27 @@ pub(crate) fn find(
     host: &mut dyn Host,
     files: &NodeFiles,
     facts: &Facts,
-) -> Result<Vec<GatewayUser>, HostError> {
-    let running = facts.running.as_ref().filter(|etcd| etcd.quorum);
+) -> Result<Answer<Vec<GatewayUser>>, HostError> {
+    let running = facts.running().filter(|etcd| etcd.quorum);
     let process = facts.process.as_ref().filter(|process| process.is_on("ETCD_CLIENT_CERT_AUTH"));
     let Some((running, script)) = running.zip(process.and_then(certificates_script)) else {
-        return Ok(Vec::new());
+        return Ok(Answer::NotAsked);
     };
 
     let has_authentication = running.access != Access::Open;
     if !has_authentication && tls::has_gateway_cert(files, facts) {
-        return Ok(Vec::new());
+        return Ok(Answer::NotAsked);
     }
 
     let names = tls::user_names(run_one(host, &script)?.as_bytes());
     let planned = tls::user_name(files.gateway_cert().as_bytes());
     if !has_authentication && names.first() == planned.as_ref() {
-        return Ok(Vec::new());
+        return Ok(Answer::NotAsked);
     }
 
     let ask = |name: String| {
         let output = run_one(host, &roles_script(facts, &name))?;
         Ok(GatewayUser::parse(name, &output))
     };
-    names.into_iter().map(ask).collect()
+    names.into_iter().map(ask).collect::<Result<_, _>>().map(Answer::Found)
 }

@@ -59,11 +59,11 @@ fn only_on_nodes(surveys: &Surveys) -> Option<Diagnosis> {
 /// The nodes have their rights from the gateway's certificate, and the next one has another common name.
 fn check_gateway_user_change(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
     surveys.iter().find_map(|(member, SurveyedNode { facts, .. })| {
-        let old = facts.gateway_users.first()?;
+        let old = facts.queries.gateway_users.found()?.first()?;
         let new = tls::user_name(config.vault.files_for(member)?.gateway_cert().as_bytes());
         let is_root = match &old.roles {
             Ok(roles) => roles.iter().any(|role| role == "root"),
-            Err(_) => facts.running.as_ref().is_some_and(|etcd| etcd.access == Access::Granted),
+            Err(_) => facts.running().is_some_and(|etcd| etcd.access == Access::Granted),
         };
 
         let values = values!(old = old.name);

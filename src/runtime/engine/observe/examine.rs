@@ -16,7 +16,7 @@ use crate::{
         side_ports,
         steps::{NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode},
         survey::{
-            self, Facts,
+            self, Answer, Facts,
             attempt::{self, Attempt},
             inspect::{self, Inspection},
             listener,
@@ -127,26 +127,28 @@ impl Examination<'_> {
         {
             let output =
                 run_one(host, &inspect::script(self.cluster, facts, &inputs.etcd, timeout, false))?;
-            facts.inspection = Inspection::parse(&output);
+            facts.queries.inspection = Inspection::parse(&output);
         }
         check_metrics_ports(host, facts, inputs)?;
 
-        facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
+        facts.queries.running = discover::running_etcd(host, self.member, facts, self.vault)?;
         if matches!(self.intent, Intent::Up | Intent::Check) {
-            facts.gateway_users = gateway_user::find(host, self.files, facts)?;
-            facts.attempt = self.read_attempt(host, facts, inputs)?;
+            facts.queries.gateway_users = gateway_user::find(host, self.files, facts)?;
+            facts.queries.attempt = self.read_attempt(host, facts, inputs)?;
         }
 
         let is_restore =
             matches!(inputs.request.operation, Operation::Restore(_) | Operation::Recover)
                 || facts.restored.as_ref().is_some_and(|record| record.pending.is_some());
         if is_restore && facts.owner().is_some() {
-            facts.authentication = database::authentication(host, facts.data_dir(self.cluster));
+            facts.queries.authentication =
+                Answer::or_unknown(database::authentication(host, facts.data_dir(self.cluster)));
         }
 
         // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {
-            facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
+            facts.queries.inspection.revision = facts.running().and_then(|etcd| etcd.revision);
+            facts.queries.running = Answer::Unknown;
         }
         self.query_peer_port(host, facts, timeout);
         self.query_remote_members(host, facts, inputs)
@@ -155,15 +157,16 @@ impl Examination<'_> {
     /// Asks a member that has given no member list on its peer port, which needs no quorum.
     fn query_peer_port(&self, host: &mut dyn Host, facts: &mut Facts, timeout: Duration) {
         let Some(vault) = self.vault else { return };
-        let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
+        let has_list = facts.running().is_some_and(|etcd| !etcd.members.is_empty());
         let listens = facts.process.is_some() && !facts.is_stranded();
         if has_list || !listens || self.intent != Intent::Up {
             return;
         }
 
-        facts.peer_members = client::members_without_quorum(host, self.member, vault);
-        if facts.is_unresponsive() && facts.peer_members.is_some() {
-            facts.inspection.revision =
+        facts.queries.peer_members =
+            Answer::or_unknown(client::members_without_quorum(host, self.member, vault));
+        if facts.is_unresponsive() && facts.queries.peer_members.is_found() {
+            facts.queries.inspection.revision =
                 client::revision_without_quorum(host, self.member, vault, timeout);
         }
     }
@@ -189,7 +192,7 @@ impl Examination<'_> {
         let output =
             run_one(host, &survey::local_etcd::query_remote(facts, &inputs.etcd, &others))?;
         let answer = |address: &_| survey::local_etcd::parse(&output, &format!("{address}"));
-        facts.remote_members = others.iter().filter_map(answer).collect();
+        facts.queries.remote_members = Answer::Found(others.iter().filter_map(answer).collect());
         Ok(())
     }
 
@@ -198,26 +201,29 @@ impl Examination<'_> {
         host: &mut dyn Host,
         facts: &Facts,
         inputs: &NodeInputs,
-    ) -> Result<Option<Attempt>, HostError> {
+    ) -> Result<Answer<Attempt>, HostError> {
         if !start_over::is_possible(&inputs.request, self.known)
-            || !attempt::has_traces(facts)
             || start_over::is_known_member(self.cluster, facts)
         {
-            return Ok(None);
+            return Ok(Answer::NotAsked);
         }
+        if !attempt::has_traces(facts) {
+            return Ok(Answer::Absent);
+        }
+
         let output = run_one(host, &attempt::script(self.cluster, facts))?;
-        Ok(Attempt::parse(&output, facts))
+        Ok(Answer::or_absent(Attempt::parse(&output, facts)))
     }
 
     /// Adds the hash of a serving member's data to its facts.
     pub(crate) fn hash_data(&self, host: &mut dyn Host, facts: &mut Facts, revision: u64) {
-        let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+        let serves = facts.running().is_some_and(|etcd| etcd.quorum);
         let vault = if serves { self.vault } else { None };
         let identity = vault.and_then(|vault| client::identity_for(vault, &self.member.name).ok());
         let timeout = inspect::read_timeout(facts);
-        facts.data_hash = identity.and_then(|identity| {
+        facts.queries.data_hash = Answer::or_unknown(identity.and_then(|identity| {
             client::data_hash(host, self.member, &identity, Some(revision), timeout)
-        });
+        }));
     }
 
     /// The inspection and all probes take one round trip.
@@ -252,7 +258,7 @@ impl Examination<'_> {
             host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
 
         if let Some(answer) = answers.pop() {
-            facts.inspection = Inspection::parse(&answer.stdout);
+            facts.queries.inspection = Inspection::parse(&answer.stdout);
         }
         if let Some(tasks) = tasks {
             let answers = tasks.into_iter().zip(answers);
@@ -264,19 +270,19 @@ impl Examination<'_> {
                 outputs: answers,
             });
         }
-        facts.drift = probes.as_ref().map(ProbeCache::drift);
+        facts.queries.drift =
+            probes.as_ref().map(ProbeCache::drift).map_or(Answer::NotAsked, Answer::Found);
 
         self.compare_certificates(facts);
         Ok(())
     }
 
     fn compare_certificates(&self, facts: &mut Facts) {
-        let vault = self.vault.filter(|vault| !vault.lacks_certificates());
-        facts.tls =
-            vault.map(|_| tls::compare(self.files, facts, (unix_ms() + facts.ahead_ms) / 1000));
-        facts.refuses_local_certificates = vault.is_some_and(|vault| {
-            restriction::refuses_local_certificates(facts, vault.node_files())
-        });
+        let Some(vault) = self.vault.filter(|vault| !vault.lacks_certificates()) else { return };
+        let now = (unix_ms() + facts.ahead_ms) / 1000;
+        facts.queries.tls = Answer::Found(tls::compare(self.files, facts, now));
+        facts.queries.refuses_local_certificates =
+            Answer::Found(restriction::refuses_local_certificates(facts, vault.node_files()));
     }
 }
 
@@ -289,7 +295,8 @@ fn check_metrics_ports(
     let wanted = side_ports::new_metrics_listeners(&inputs.etcd, facts);
     if !wanted.is_empty() {
         let output = run_one(host, &listener::script(&wanted))?;
-        facts.obstacles.on_metrics_port = listener::in_the_way(&output, &wanted, facts);
+        facts.queries.on_metrics_port =
+            Answer::or_absent(listener::in_the_way(&output, &wanted, facts));
     }
     Ok(())
 }

@@ -116,7 +116,7 @@ impl Certificates {
 
 /// The certificates in the file that one of etcd's settings names.
 fn parse_on_node(facts: &Facts, (setting, _): (&str, &str)) -> Vec<X509> {
-    facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
+    facts.queries.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
 }
 
 struct Comparison<'a> {
@@ -233,7 +233,7 @@ impl Comparison<'_> {
     fn lost_names(&self) -> BTreeSet<String> {
         [PEER_CERT, SERVER_CERT]
             .into_iter()
-            .filter_map(|(setting, _)| self.facts.inspection.pem.get(setting))
+            .filter_map(|(setting, _)| self.facts.queries.inspection.pem.get(setting))
             .flat_map(|pem| extra_names::lost(pem, self.files.cert.as_bytes()))
             .collect()
     }
@@ -369,7 +369,7 @@ mod tests {
         let [ca, cert] = issue(900);
         let files = NodeFiles { ca, cert, ..NodeFiles::placeholder("key".into(), Arc::default()) };
         let mut facts = Facts::default();
-        facts.inspection.pem =
+        facts.queries.inspection.pem =
             [(PEER_CA.0.to_owned(), old_ca.into()), (PEER_CERT.0.to_owned(), old_cert.into())]
                 .into();
 

@@ -27,7 +27,7 @@ impl RunProgress {
     /// The newest revision that every serving member has.
     pub(crate) fn common_revision(&self) -> Option<u64> {
         let cluster = self.existing.as_ref()?.id;
-        let running = self.nodes.keys().filter_map(|name| self.facts(name)?.running.as_ref());
+        let running = self.nodes.keys().filter_map(|name| self.facts(name)?.running());
         let serving = running.filter(|etcd| etcd.quorum && etcd.cluster == cluster);
         serving.filter_map(|etcd| etcd.revision).min()
     }
@@ -56,7 +56,7 @@ impl RunProgress {
     }
 
     pub(crate) fn has_corrupt_alarm(&self) -> bool {
-        let mut running = self.nodes.keys().filter_map(|name| self.facts(name)?.running.as_ref());
+        let mut running = self.nodes.keys().filter_map(|name| self.facts(name)?.running());
         running.any(|etcd| etcd.is_corrupt)
     }
 
@@ -64,8 +64,6 @@ impl RunProgress {
     pub(crate) fn questions_data(&self, config: &RunConfig) -> bool {
         let mut named =
             config.request.consents.move_aside.iter().filter_map(|name| self.facts(name));
-        named.any(|facts| {
-            !facts.is_foreign() && facts.running.as_ref().is_some_and(|etcd| etcd.quorum)
-        })
+        named.any(|facts| !facts.is_foreign() && facts.running().is_some_and(|etcd| etcd.quorum))
     }
 }

@@ -315,8 +315,7 @@ impl RunProgress {
     /// quorum, but none responds. Returns whether a survey was scheduled.
     pub fn survey_electing_members(&mut self, config: &RunConfig) -> bool {
         // Members outside the file are asked last, so they alone may have seen the election end.
-        let serves =
-            |node: &SurveyedNode| node.facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+        let serves = |node: &SurveyedNode| node.facts.running().is_some_and(|etcd| etcd.quorum);
         let none_serves = !self.nodes.values().filter_map(|p| p.surveyed.as_ref()).any(serves);
         let lacks_quorum = self
             .existing
@@ -356,8 +355,8 @@ impl RunProgress {
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
             let is_starting = |SurveyedNode { facts, .. }: &mut SurveyedNode| {
                 facts.is_unit_started()
-                    && facts.running.is_none()
-                    && facts.inspection.failures.is_empty()
+                    && facts.running().is_none()
+                    && facts.queries.inspection.failures.is_empty()
             };
             if existing.role(name).entry().is_some()
                 && progress.surveyed.take_if(is_starting).is_some()

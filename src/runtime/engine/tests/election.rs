@@ -7,7 +7,7 @@ use crate::{
     cluster::{ClusterId, MemberId, Release},
     logic::{
         steps::ExistingCluster,
-        survey::{Facts, facts::RunningEtcd},
+        survey::{Answer, Facts, facts::RunningEtcd},
     },
     runtime::engine::scheduler::progress::RunProgress,
 };
@@ -18,7 +18,7 @@ fn facts(sign: char) -> Facts {
     if sign != 'x' {
         facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
         let etcd = RunningEtcd::without_status(ClusterId(1), MemberId(1), Vec::new());
-        facts.running = Some(RunningEtcd { quorum: sign == '+', ..etcd });
+        facts.queries.running = Answer::Found(RunningEtcd { quorum: sign == '+', ..etcd });
     }
     facts
 }

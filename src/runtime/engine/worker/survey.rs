@@ -10,7 +10,7 @@ use crate::{
         record::{Detail, Entry},
         script::Script,
         steps::{self, NodeContext, SurveyedNode},
-        survey::{Facts, ParseFactsError, readiness::Readiness},
+        survey::{Answer, Facts, ParseFactsError, readiness::Readiness},
     },
     runtime::{
         engine::{
@@ -52,7 +52,7 @@ impl Worker {
 
         self.examine(&mut surveyed, unreachable, hash_revision)?;
         if matches!(self.config.intent, Intent::Up | Intent::Check) {
-            surveyed.facts.obstacles.readiness = self.probe_readiness(&surveyed.facts)?;
+            surveyed.facts.queries.readiness = self.probe_readiness(&surveyed.facts)?;
         }
         self.check_release_download(&mut surveyed)?;
 
@@ -125,7 +125,7 @@ impl Worker {
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
             let node = NodeContext::new(&self.config.cluster, &self.member, files, surveyed);
             let what = Observation::Node(steps::preflight::summarize(&node));
-            let detail = surveyed.facts.running.as_ref().map(|etcd| Detail::Leadership {
+            let detail = surveyed.facts.running().map(|etcd| Detail::Leadership {
                 id: etcd.id,
                 leader: etcd.leader,
                 version: etcd.version,
@@ -143,7 +143,7 @@ impl Worker {
         }
     }
 
-    fn probe_readiness(&mut self, facts: &Facts) -> Result<Readiness, HostError> {
+    fn probe_readiness(&mut self, facts: &Facts) -> Result<Answer<Readiness>, HostError> {
         if let Some(readiness) = &self.readiness {
             return Ok(readiness.clone());
         }
@@ -153,7 +153,7 @@ impl Worker {
         let cluster = &self.config.cluster;
         let readiness =
             observe::probe_readiness(host.as_mut(), cluster, &self.member, facts, known.as_ref())?;
-        if !readiness.has_obstacle() {
+        if !readiness.found().is_some_and(Readiness::has_obstacle) {
             self.readiness = Some(readiness.clone());
         }
         Ok(readiness)

@@ -93,7 +93,7 @@ fn check_download(
     inputs: &NodeInputs,
     version: EtcdVersion,
 ) -> Option<Diagnosis> {
-    let error = facts.download_error.as_deref()?;
+    let error = facts.queries.download_error.found()?;
     let mut finding = journal(name, &[error]).into_iter().next()?;
     match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
         Some(Ok(_)) => {

@@ -11,7 +11,7 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         side_ports::PEER_NAME,
         steps::{OperationKind, SurveyedNode, configure::env_file},
-        survey::{Facts, inspect::PEER_CERT},
+        survey::{Answer, Facts, inspect::PEER_CERT},
     },
     runtime::engine::{
         config::RunConfig,
@@ -65,8 +65,8 @@ fn on_nodes(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) ->
     // A member that already runs with the restriction needs its new certificate to get back in.
     let refused = running.filter(|(_, node)| restriction.running_value(&node.facts) != Some(value));
     let refused = refused.filter_map(|(member, node)| {
-        let names =
-            restriction.refused_names(value, node.facts.inspection.pem.get(PEER_CERT.0)?)?;
+        let names = restriction
+            .refused_names(value, node.facts.queries.inspection.pem.get(PEER_CERT.0)?)?;
         Some(format!("the certificate on {member} has {names}"))
     });
     let evidence: Vec<_> = refused.collect();
@@ -123,15 +123,16 @@ fn on_running_members(
     restriction: &Restriction,
     surveys: &Surveys,
 ) -> Option<Diagnosis> {
-    let serves = |facts: &&Facts| facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let serves = |facts: &&Facts| facts.running().is_some_and(|etcd| etcd.quorum);
     let serving = || surveys.values().map(|node| &node.facts).filter(serves);
-    let is_installed = serving()
-        .all(|facts| facts.tls.as_ref().is_some_and(|tls| tls.certificate_change.is_none()));
+    let is_installed =
+        serving().all(|facts| facts.tls().is_some_and(|tls| tls.certificate_change.is_none()));
     if !is_installed || !restriction.is_for_peers() || stops_all(config) {
         return None;
     }
 
-    let mut refusing = serving().filter(|facts| facts.refuses_local_certificates);
+    let mut refusing =
+        serving().filter(|facts| facts.queries.refuses_local_certificates == Answer::Found(true));
     let value = refusing.find_map(|facts| restriction.running_value(facts))?;
     let evidence = local_evidence(config, restriction, value)?;
     let values = values!(flag = restriction.flag, value = value);
@@ -179,7 +180,7 @@ mod tests {
             let setting = is_in_force.then(|| (variable(PEER_NAME_FLAG), PEER_NAME.to_owned()));
             let process = Process { settings: setting.into_iter().collect(), ..Process::default() };
             let mut facts = Facts { process: Some(process), ..Facts::default() };
-            facts.inspection.pem.insert(PEER_CERT.0.to_owned(), pair.cert_pem);
+            facts.queries.inspection.pem.insert(PEER_CERT.0.to_owned(), pair.cert_pem);
 
             let surveys = [(config.cluster.members[0].name.clone(), facts.into())].into();
             assert_eq!(finding(&config, &surveys).is_some(), is_refused, "{name} {is_in_force}");
