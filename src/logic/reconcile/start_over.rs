@@ -19,7 +19,11 @@ use crate::{
             configure::env_file,
             start_over::{Teardown, has_token},
         },
-        survey::{Answer, Facts, Queries, attempt, facts::RunningEtcd, process::Process},
+        survey::{
+            Answer, Facts, Queries, attempt,
+            facts::RunningEtcd,
+            process::{Process, UNIT},
+        },
     },
 };
 
@@ -105,8 +109,16 @@ impl EarlierAttempt {
             return None;
         }
 
+        // A user who names nodes need not name those that a setup would take without consent.
+        let named = &inputs.request.consents.move_aside;
+        let may_skip = !named.is_empty() && existing.is_none() && content != Content::Kubernetes;
         let parts = cluster.members.iter().enumerate().filter_map(|(node, member)| {
-            Part::find(cluster, node, &member.name, &surveys.get(&member.name)?.facts)
+            let facts = &surveys.get(&member.name)?.facts;
+            let is_harmless = !facts.has_settings() && is_replaced_by_setup(cluster, facts);
+            if may_skip && is_harmless && !named.contains(&member.name) {
+                return None;
+            }
+            Part::find(cluster, node, &member.name, facts)
         });
         Some(Self {
             parts: parts.collect(),
@@ -129,6 +141,13 @@ impl EarlierAttempt {
         assessment.observed.attempt = self.parts.iter().map(|part| part.observed).collect();
         assessment.attempt = Some(self);
         assessment
+    }
+
+    /// Whether `--move-aside` with `--yes` may end the attempt, even if it has keys. Scripts rely on
+    /// that for nodes that share no cluster, and whose etcd is stopped or runs as `etcd.service`.
+    pub fn is_covered_by_move_aside(&self) -> bool {
+        let mut processes = self.parts.iter().filter_map(|part| part.process.as_ref());
+        self.cluster.is_none() && processes.all(|process| process.unit.as_deref() == Some(UNIT))
     }
 
     fn content(&self) -> Content {

@@ -37,16 +37,11 @@ impl Teardown {
         }
         units.dedup();
 
+        let attempt = facts.queries.attempt.found();
         Self {
             units,
             pid: process.filter(|process| process.unit.is_none()).map(|process| process.pid),
-            data_dirs: facts
-                .queries
-                .attempt
-                .found()
-                .into_iter()
-                .flat_map(|found| found.data_dirs.clone())
-                .collect(),
+            data_dirs: attempt.map(|found| found.data_dirs.clone()).unwrap_or_default(),
             renames_settings: facts.has_settings() && !has_token(cluster, facts),
         }
     }

@@ -233,7 +233,7 @@ fn preflight_findings(
     remove_symptoms(&mut found, plan);
 
     complete_consents(&mut found);
-    found.extend(unconfirmed_end(config, plan));
+    found.extend(unconfirmed_end(config, overview));
     found.extend(shared_ca::finding(config, plan));
     // A refusal already names what is in the way.
     if found.iter().any(|f| f.severity == Severity::Stop) {
@@ -366,9 +366,11 @@ pub fn local_faults(config: &RunConfig) -> Vec<Diagnosis> {
 }
 
 /// Refuses a run that would end a cluster with keys, and that nobody will be asked about.
-fn unconfirmed_end(config: &RunConfig, plan: &Plan) -> Option<Diagnosis> {
-    let is_confirmed = !config.approved || config.request.consents.ends_used_cluster;
-    if is_confirmed || !plan.has(ChangeKind::EndUsedCluster) {
+fn unconfirmed_end(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
+    let is_confirmed = !config.approved
+        || config.request.consents.ends_used_cluster
+        || overview.assessment.attempt.as_ref()?.is_covered_by_move_aside();
+    if is_confirmed || !overview.plan.has(ChangeKind::EndUsedCluster) {
         return None;
     }
     Some(findings::found(Key::START_OVER_UNCONFIRMED, None, values!(name = config.cluster.name)))

@@ -22,7 +22,6 @@ pub(crate) fn promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_th
     let running = format!("A cluster with 1 key is already on {NODE}");
     up(&[]).assert_exit(3).assert_prints(&running);
     up(&["--move-aside", "icc-etcd-3"]).assert_exit(3).assert_prints(&running);
-    up(&["--move-aside", NODE]).assert_exit(3).assert_prints("--confirm practice");
     assert_eq!(lab.fingerprints(), before, "while it runs");
     lab.run_on(NODE, "systemctl stop etcd\n");
     let before = lab.fingerprints();
@@ -34,9 +33,7 @@ pub(crate) fn promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_th
 
     lab.run_on(NODE, "systemctl start etcd\n");
     let inode = lab.run_on(NODE, "stat -c %i /var/lib/etcd/member\n");
-    up(&["--move-aside", NODE, "--confirm", "practice"])
-        .assert_exit(0)
-        .assert_prints("practice is healthy");
+    up(&["--move-aside", NODE]).assert_exit(0).assert_prints("practice is healthy");
     let newest = "$(ls -d /var/lib/etcd.2*Z | tail -1)";
     assert_eq!(lab.run_on(NODE, &format!("stat -c %i {newest}/member\n")), inode);
     let settings = lab.run_on(NODE, "cat $(ls -d /etc/default/etcd.2*Z | tail -1)\n");

@@ -117,3 +117,17 @@ fn only_a_unit_that_is_not_etcds_own_has_to_be_changed_by_the_user() {
     shared.node(1).process.as_mut().unwrap().shared_unit = store();
     assert_eq!(shared.findings(true), ["!etcd-starter icc-etcd-1", "replaces-etcd"]);
 }
+
+#[test]
+fn promise_11_a_shared_cluster_or_an_etcd_outside_its_usual_unit_takes_the_name() {
+    let is_covered = |world: &mut World| world.assess().attempt.unwrap().is_covered_by_move_aside();
+    let mut world = agreed(Content::Written);
+    assert!(!is_covered(&mut world));
+
+    for process in [Some(etcd_process()), None] {
+        let mut world = agreed(Content::Written);
+        world.node(1).process = process;
+        assert!(is_covered(&mut world));
+    }
+    assert!(!is_covered(&mut with_package(1, Content::Written)));
+}
