@@ -26,9 +26,12 @@ use crate::{
         },
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
+            Facts,
             facts::{Data, PortState},
             listener::Listener,
+            obstacles::LocalUnit,
             process::Process,
+            starter::Starter,
             tools,
         },
     },
@@ -492,6 +495,8 @@ fn describe_present(node: &NodeContext<'_>) -> Vec<String> {
     }
     if facts.etcd_runs() {
         present.push(NodeSeen::RUNS.to_owned());
+    } else if !facts.was_set_up() {
+        present.extend(describe_idle_unit(facts).map(str::to_owned));
     }
     if let Some(data) = facts.data {
         present.push(describe_data(node, data));
@@ -505,6 +510,19 @@ fn describe_present(node: &NodeContext<'_>) -> Vec<String> {
         present.push(format!("{files} of {total} files in place"));
     }
     present
+}
+
+/// A unit of someone else's etcd that has no process.
+fn describe_idle_unit(facts: &Facts) -> Option<&'static str> {
+    // systemd remembers the failure of a unit that has been deleted.
+    let is_loaded = facts.unit.get("LoadState").is_some_and(|state| state == "loaded");
+    if is_loaded && (facts.has_failed() || facts.is_unit_started()) {
+        return Some("a failed etcd");
+    }
+
+    let has_unit = facts.obstacles.unit == Some(LocalUnit::Foreign)
+        || facts.obstacles.starters.iter().any(|starter| matches!(starter, Starter::Unit(_)));
+    has_unit.then_some("another etcd's unit")
 }
 
 fn describe_data(node: &NodeContext<'_>, data: Data) -> String {

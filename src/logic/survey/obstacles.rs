@@ -7,6 +7,8 @@ use super::{restrictions::Restrictions, starter::Starter};
 pub struct Obstacles {
     /// Settings in files that systemd reads after `/etc/default/etcd`.
     pub overridden: Vec<Override>,
+    /// The files of [`Self::overridden`] that the unit file itself names, and no drop-in does.
+    pub unit_env_files: Vec<String>,
     /// The unit file in `/etc/systemd/system`, if any.
     pub unit: Option<LocalUnit>,
     /// Not looked for beside a member that quorate runs.
@@ -72,6 +74,7 @@ impl Obstacles {
                     value: value.to_owned(),
                 }));
             }
+            ("unit-env", [path]) => self.unit_env_files.push((*path).to_owned()),
             ("oldunit", ["ours"]) => self.unit = Some(LocalUnit::Managed),
             ("oldunit", ["fits"]) => self.unit = Some(LocalUnit::Compatible),
             ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),

@@ -23,6 +23,7 @@ done
 # Environment files after /etc/default/etcd override it.
 for f in ${files#*/etc/default/etcd}; do
   read_settings "$f" 2>/dev/null | sed "s|^|override $f |"
+  grep -qsF "$f" /dev/null $(systemctl show etcd -p DropInPaths --value) || echo "unit-env $f"
 done
 firewall=$(read_firewall "$own_address")
 echo "$firewall"
@@ -165,8 +166,13 @@ fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
   /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem \
   /etc/etcd/root-user.pem /etc/etcd/root-user-key.pem /etc/profile.d/etcdctl.sh
-sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
-stat -c 'mode %a %n' "$@" 2>/dev/null
+# Some versions of uutils stop at the first missing file.
+for f; do
+  shift
+  [ ! -f "$f" ] || set -- "$@" "$f"
+done
+[ $# = 0 ] || sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
+[ $# = 0 ] || stat -c 'mode %a %n' "$@" 2>/dev/null
 survey_restrictions
 # etcd listens on localhost.
 grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||

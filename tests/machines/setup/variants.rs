@@ -1,5 +1,10 @@
 //! Nodes with Ubuntu's userland, an immutable system, or the settings of security audits.
 
+use quorate::logic::{
+    script::layout::PROFILE,
+    survey::{self, Facts},
+};
+
 use crate::support::{
     backup::Backup,
     lab::Lab,
@@ -73,6 +78,11 @@ pub(crate) fn one_of_each_makes_a_cluster(lab: &Lab) {
     cluster.run(&["up"]).assert_exit(0);
     assert_backs_up_and_passes_check(&cluster);
     assert_eq!(cluster.on(&cluster.nodes, "bash -lc 'etcdctl put key value'\n"), ["OK"; 3]);
+
+    // The survey hashes this file last, after several that this cluster does not have.
+    for output in cluster.on(&cluster.nodes, &survey::script_alone().text) {
+        assert!(Facts::parse(&output, 0).expect("a survey").has_file(PROFILE), "{output}");
+    }
 }
 
 pub(crate) fn what_cannot_work_is_refused_with_a_command_that_fixes_it(lab: &Lab) {

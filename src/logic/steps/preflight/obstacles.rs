@@ -104,6 +104,14 @@ fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
     Some(node_finding(node, key, values!(mode = mode)))
 }
 
+/// Whether the run replaces the file that systemd has loaded as `etcd.service`. Drop-ins stay.
+fn gets_new_unit(node: &NodeContext<'_>) -> bool {
+    match node.release() {
+        Some(_) => node.facts.obstacles.unit != Some(LocalUnit::Managed),
+        None => !node.facts.has_server_package || has_conflicting_unit(node),
+    }
+}
+
 /// Reports only the overrides that differ from the planned value.
 fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
     let member = node.member;
@@ -113,7 +121,11 @@ fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis
             client_address::apply(address, key, value);
         }
     }
-    node.facts.lasting_overrides().iter().filter_map(move |setting| {
+
+    let facts = node.facts;
+    let unread: &[String] = if gets_new_unit(node) { &facts.obstacles.unit_env_files } else { &[] };
+    let lasting = facts.lasting_overrides().iter().filter(move |set| !unread.contains(&set.path));
+    lasting.filter_map(move |setting| {
         let (_, planned) =
             wanted.iter().find(|(key, value)| *key == setting.key && *value != setting.value)?;
         let Override { path, key, value } = setting;
