@@ -4,7 +4,7 @@
 //! anchor, the common name is ignored, and a missing extended key usage allows any use.
 
 mod chain;
-mod leaf;
+pub(crate) mod leaf;
 #[cfg(test)]
 pub(super) mod tests;
 

@@ -123,7 +123,11 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
 
     // A takeover promises that every client can still connect.
     let (key, names) = if members.iter().any(|node| node.facts.is_foreign()) {
-        (Key::NAMES_NEEDED_TAKEOVER, &names.listed | &names.unlisted)
+        let is_server_only =
+            members.iter().filter_map(|node| node.facts.tls()).any(|tls| tls.is_server_only);
+        let key =
+            if is_server_only { Key::NAMES_NEEDED_SERVER_ONLY } else { Key::NAMES_NEEDED_TAKEOVER };
+        (key, &names.listed | &names.unlisted)
     } else if names.listed.is_empty() {
         (Key::NAMES_DROPPED, names.unlisted)
     } else {

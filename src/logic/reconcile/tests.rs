@@ -74,6 +74,7 @@ fn stopped_member(member: &Member, identity: &Identity) -> Facts {
         certificate: CertificateState::Current,
         has_same_cas: true,
         keeps_old_ca: false,
+        is_server_only: false,
         other_client_cas: [].into(),
         other_cas: BTreeSet::new(),
         local_names: BTreeSet::new(),

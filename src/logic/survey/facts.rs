@@ -170,6 +170,9 @@ pub struct Tls {
     pub local_names: BTreeSet<String>,
     /// The names and addresses that only the node's certificate has.
     pub other_names: BTreeSet<String>,
+    /// Someone else's etcd has a server certificate without Client Authentication, so no member can
+    /// use it as its only certificate.
+    pub is_server_only: bool,
     /// The names and addresses that the local certificate adds to the node's.
     pub new_names: BTreeSet<String>,
     /// Identifies the node's CA files and the local ones, if they differ.

@@ -1,13 +1,18 @@
 //! The scripts that find certificates and keys on a node, without printing a key.
 
-use super::MAX_PEM_BYTES;
+use std::{collections::BTreeMap, path::Path};
+
+use super::{
+    MAX_PEM_BYTES,
+    inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
+};
 use crate::logic::script::Script;
 
 /// The most certificates, and the most keys, that are taken from one folder.
 const MAX_FILES: usize = 32;
 
 /// The PEM files in one folder, by name.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub struct Listing {
     /// An absolute path.
     pub folder: String,
@@ -37,7 +42,54 @@ impl Listing {
     }
 
     pub fn path(&self, name: &str) -> String {
-        format!("{}/{name}", self.folder)
+        path(&self.folder, name)
+    }
+
+    /// Adds files that may be in other folders, or have unusual names.
+    pub fn add(&mut self, files: &ConfiguredFiles) {
+        let prefix = format!("{}/", self.folder);
+        for (names, paths) in
+            [(&mut self.certificates, &files.certificates), (&mut self.keys, &files.keys)]
+        {
+            for path in paths {
+                let name = path.strip_prefix(&prefix).unwrap_or(path).to_owned();
+                if !names.contains(&name) {
+                    names.push(name);
+                }
+            }
+        }
+    }
+}
+
+/// The path of a listed file. The name of one outside the `folder` is its path.
+pub fn path(folder: &str, name: &str) -> String {
+    Path::new(folder).join(name).display().to_string()
+}
+
+/// The PEM files that the settings of a node's etcd name by absolute paths.
+#[derive(Debug, Default)]
+pub struct ConfiguredFiles {
+    /// The member's own come before those of the CAs.
+    pub certificates: Vec<String>,
+    keys: Vec<String>,
+}
+
+impl ConfiguredFiles {
+    /// `settings` are keyed by variable name.
+    pub fn new(settings: &BTreeMap<String, String>) -> Self {
+        let paths = |variables: &[&str]| {
+            let values = variables.iter().filter_map(|variable| settings.get(*variable));
+            values.filter(|path| path.starts_with('/')).cloned().collect()
+        };
+        Self {
+            certificates: paths(&[PEER_CERT.0, SERVER_CERT.0, PEER_CA.0, CLIENTS_CA.0]),
+            keys: paths(&["ETCD_PEER_KEY_FILE", "ETCD_KEY_FILE"]),
+        }
+    }
+
+    /// The folder of the member's certificate.
+    pub fn folder(&self) -> Option<&str> {
+        Path::new(self.certificates.first()?).parent()?.to_str()
     }
 }
 

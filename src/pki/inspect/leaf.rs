@@ -213,7 +213,7 @@ fn format_names(names: &describe::Names) -> String {
 }
 
 /// A missing extended key usage allows every use (RFC 5280, 4.2.1.12), and so does "any".
-fn allows_usage(cert: &X509, role: &str) -> bool {
+pub(crate) fn allows_usage(cert: &X509, role: &str) -> bool {
     let Some(usage) = cert.extended_key_usage() else { return true };
     let wanted = if role == "Server" {
         X509ExtendedKeyUsage::SSL_SERVER

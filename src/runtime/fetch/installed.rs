@@ -10,7 +10,11 @@ use crate::{
     cluster::{Member, Secret},
     logic::{
         script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY},
-        survey::{pem_files::KeyMatch, process::Process, read_pem},
+        survey::{
+            pem_files::{self, KeyMatch},
+            process::Process,
+            read_pem,
+        },
     },
     pki::pem,
     runtime::{
@@ -148,7 +152,7 @@ fn in_usual_folders(host: &mut dyn Host, member: &Member) -> Result<Vec<Installe
             let Some(key) = file.key.filter(|key| key.matches >= KeyMatch::Unknown) else {
                 continue;
             };
-            let key_path = format!("{}/{}", folder.path, key.name);
+            let key_path = pem_files::path(&folder.path, &key.name);
             pairs.push(InstalledPair {
                 member: member.clone(),
                 role: None,

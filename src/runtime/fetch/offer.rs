@@ -7,8 +7,11 @@ use openssl::x509::X509;
 use super::{Certificates, RemoteKey, search::SearchRequest};
 use crate::{
     cluster::{Address, Member, MemberName, TlsPaths},
-    logic::survey::pem_files::KeyMatch,
-    pki::{Bundle, Check, Need, Requirement, Verdict, describe, pem, sort},
+    logic::survey::pem_files::{self, KeyMatch},
+    pki::{
+        Bundle, Check, Need, Requirement, Verdict, describe, extra_names,
+        inspect::leaf::allows_usage, pem, sort,
+    },
 };
 
 // The lab's file names.
@@ -31,6 +34,8 @@ pub struct CertificateFile {
     pub(super) first: X509,
     rest: Vec<X509>,
     pub(super) is_ca: bool,
+    /// The settings of the node's etcd name this file.
+    pub(super) is_configured: bool,
     pub key: Option<KeyFile>,
 }
 
@@ -47,6 +52,9 @@ pub struct Offer {
     pub is_in_home: bool,
     pub ca: Option<OfferedCa>,
     pub pairs: Vec<OfferedPair>,
+    /// A certificate of the nodes' etcd that lacks Client Authentication, and has names that an
+    /// offered one lacks.
+    pub server_only: Option<String>,
     /// The files' names beside the cluster file.
     pub paths: TlsPaths,
     pub certificates: Certificates,
@@ -98,7 +106,15 @@ impl CertificateFile {
         let mut chain = pem::certificates(&pem).ok()?.into_iter();
         let first = chain.next()?;
         let is_ca = sort::is_ca(&first);
-        Some(Self { name: name.to_owned(), pem, first, rest: chain.collect(), is_ca, key: None })
+        Some(Self {
+            name: name.to_owned(),
+            pem,
+            first,
+            rest: chain.collect(),
+            is_ca,
+            is_configured: false,
+            key: None,
+        })
     }
 
     /// A home also has certificates for other purposes, such as `admin.pem`.
@@ -108,7 +124,20 @@ impl CertificateFile {
             names.ips.contains(&member.address.ip())
                 || names.dns.iter().any(|name| name == member.name.as_str())
         };
-        self.name == CERTIFICATE || members.iter().any(is_named)
+        self.is_configured || self.name == CERTIFICATE || members.iter().any(is_named)
+    }
+}
+
+impl FileInFolder<'_> {
+    /// See [`Offer::server_only`].
+    fn server_only_sibling(self) -> Option<String> {
+        let mut others =
+            self.folder.files.iter().filter(|other| other.is_configured && !other.is_ca);
+        let server = others.find(|other| {
+            !allows_usage(&other.first, "Client")
+                && !extra_names::lost(&other.pem, &self.file.pem).is_empty()
+        })?;
+        Some(server.name.clone())
     }
 }
 
@@ -202,7 +231,7 @@ impl<'a> Candidates<'a> {
             let files = files.map(|path| path.display().to_string());
             let is_new = certificates.insert(files[0].clone(), file.pem.clone()).is_none();
             if is_new && let Some(key) = &file.key {
-                let path = format!("{}/{}", folder.path, key.name);
+                let path = pem_files::path(&folder.path, &key.name);
                 keys.push(RemoteKey {
                     member: folder.member.clone(),
                     source: path.clone(),
@@ -216,6 +245,7 @@ impl<'a> Candidates<'a> {
             folder: first.folder.path.clone(),
             is_in_home: false,
             ca: ca.map(|ca| self.describe_ca(ca)),
+            server_only: chosen.iter().find_map(|(leaf, _)| leaf.server_only_sibling()),
             pairs: chosen.into_iter().map(|(_, pair)| pair).collect(),
             paths,
             certificates,
@@ -235,7 +265,11 @@ impl<'a> Candidates<'a> {
             let lacks_address = pair.verdict(Check::Address) == Some(Verdict::Wrong);
             let is_elsewhere = leaf.folder.member.name != member.name;
             let has_other_name = pair.file != CERTIFICATE;
-            (is_unusable, lacks_address, is_elsewhere, has_other_name, Reverse(pair.days_left))
+            // Of the peer and the server certificate, the one with more names locks fewer clients out.
+            let names = describe::names(&leaf.file.first);
+            let names_in_use = leaf.file.is_configured.then_some(names.dns.len() + names.ips.len());
+            let merit = Reverse((names_in_use, pair.days_left));
+            (is_unusable, lacks_address, is_elsewhere, has_other_name, merit)
         })
     }
 

@@ -12,13 +12,17 @@ use crate::{
     logic::{
         script::Script,
         survey::{
-            pem_files::{KeyMatch, Listing},
+            pem_files::{ConfiguredFiles, KeyMatch, Listing},
+            process::{self, Process},
             read_pem,
         },
     },
     pki::pem,
     runtime::{
-        engine::{Connector, exec::root_call},
+        engine::{
+            Connector,
+            exec::{root_call, run_one},
+        },
         ssh::{Cancel, Host, HostError, ssh_config::expand_tilde},
     },
 };
@@ -35,7 +39,8 @@ pub struct SearchRequest {
     pub members: Vec<Member>,
     /// The nodes to look on.
     pub nodes: Vec<MemberName>,
-    /// A relative folder is in the login user's home. `None` means that home, and `/etc/etcd`.
+    /// A relative folder is in the login user's home. `None` means that home, `/etc/etcd`, and the
+    /// files of the node's etcd.
     pub folder: Option<String>,
     /// Offer only this CA, in PEM.
     pub ca: Option<Vec<u8>>,
@@ -60,10 +65,12 @@ pub fn search(connector: &dyn Connector, request: &SearchRequest, now_unix: i64)
     let nodes: Vec<Vec<NodeFolder>> = answers.into_iter().flatten().flatten().collect();
 
     let mut offers = Vec::new();
-    for (index, folder) in folders.iter().enumerate() {
+    let count = folders.len() + usize::from(request.folder.is_none());
+    for index in 0..count {
+        let is_in_home = folders.get(index) == Some(&HOME);
         let copies: Vec<_> = nodes.iter().filter_map(|node| node.get(index)).collect();
         let offer = Offer::choose(request, &copies, now_unix);
-        offers.extend(offer.map(|offer| Offer { is_in_home: *folder == HOME, ..offer }));
+        offers.extend(offer.map(|offer| Offer { is_in_home, ..offer }));
     }
     offers.sort_by_key(|offer| !offer.is_usable());
     offers.dedup_by(|one, other| one.certificates == other.certificates);
@@ -72,7 +79,7 @@ pub fn search(connector: &dyn Connector, request: &SearchRequest, now_unix: i64)
     SearchResult { offers, searched: searched.collect() }
 }
 
-/// One entry for each of the `folders`; `None` if the node does not answer.
+/// `None` if the node does not answer.
 fn search_node(
     connector: &dyn Connector,
     member: &Member,
@@ -84,26 +91,48 @@ fn search_node(
     search_folders(connection.host.as_mut(), &member, &connection.user, folders).ok()
 }
 
-/// A relative folder is in the home of `user`.
+/// One entry for each of the `folders`, of which a relative one is in the home of `user`. If the
+/// node's etcd has its certificate in yet another folder, that one comes last.
 pub(super) fn search_folders(
     host: &mut dyn Host,
     member: &Member,
     user: &str,
     folders: &[&str],
 ) -> Result<Vec<NodeFolder>, HostError> {
-    let listings = run(host, folders.iter().map(|folder| Listing::script(user, folder)))?;
+    let configured = configured_files(host)?;
+    let outputs = run(host, folders.iter().map(|folder| Listing::script(user, folder)))?;
+    let mut listings: Vec<_> = outputs.iter().map(|output| Listing::parse(output)).collect();
+    if let Some(folder) = configured.folder() {
+        if let Some(listing) =
+            listings.iter_mut().flatten().find(|listing| listing.folder == folder)
+        {
+            listing.add(&configured);
+        } else {
+            let mut listing = Listing { folder: folder.to_owned(), ..Listing::default() };
+            listing.add(&configured);
+            listings.push(Some(listing));
+        }
+    }
 
     let mut found = Vec::new();
-    for output in listings {
+    for listing in listings {
         let mut folder = NodeFolder { member: member.clone(), path: String::new(), files: vec![] };
-        if let Some(listing) = Listing::parse(&output) {
+        if let Some(listing) = listing {
             folder.files = read_certificates(host, &listing)?;
+            for file in &mut folder.files {
+                file.is_configured = configured.certificates.contains(&listing.path(&file.name));
+            }
             match_keys(host, &listing, &mut folder.files)?;
             folder.path = listing.folder;
         }
         found.push(folder);
     }
     Ok(found)
+}
+
+fn configured_files(host: &mut dyn Host) -> Result<ConfiguredFiles, HostError> {
+    let etcd = Process::parse(&run_one(host, &process::script())?);
+    Ok(etcd.map(|etcd| ConfiguredFiles::new(&etcd.settings)).unwrap_or_default())
 }
 
 fn read_certificates(

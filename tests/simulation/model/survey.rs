@@ -176,6 +176,7 @@ impl Operator {
             },
             has_same_cas: machine.trusted_cas == ours,
             keeps_old_ca: machine.signed_by != self.ca && ours & 1 << machine.signed_by != 0,
+            is_server_only: false,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),
             other_client_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),

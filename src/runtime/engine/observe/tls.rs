@@ -23,6 +23,7 @@ use crate::{
     },
     pki::{
         describe, extra_names,
+        inspect::leaf::allows_usage,
         trust::{is_signed, signs},
     },
 };
@@ -63,6 +64,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             certificate: CertificateState::Current,
             has_same_cas: true,
             keeps_old_ca: false,
+            is_server_only: false,
             other_cas: BTreeSet::new(),
             other_client_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),
@@ -173,6 +175,9 @@ impl Comparison<'_> {
             other_client_cas,
             local_names: names(&local.chain),
             other_names: self.lost_names(),
+            is_server_only: parse_on_node(facts, SERVER_CERT)
+                .first()
+                .is_some_and(|leaf| !allows_usage(leaf, "Client")),
             new_names: self.new_names(),
             ca_change: self.ca_change(),
             certificate_change: replacement(leaf(&node.chain), leaf(&local.chain), |leaf| {

@@ -162,6 +162,10 @@ fn draw_checks(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     if offer.pairs.iter().any(|pair| pair.verdict(Check::Dates) == Some(Verdict::Look)) {
         writer.message(theme.warning(), "you will need a new certificate soon");
     }
+    if let Some(file) = &offer.server_only {
+        let text = format!("{file} lacks Client Authentication; keeping its names takes a renewal");
+        writer.message(theme.warning(), &text);
+    }
     draw_nodes_without_files(offer, theme, writer);
 
     let has_ca_key = offer.ca.as_ref().is_some_and(|ca| ca.has_key);
