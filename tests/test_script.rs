@@ -12,8 +12,8 @@ use std::{
 
 use tempfile::TempDir;
 
-const COMMIT: &str = "ad79677378302fcaddb29ced16e219d96ed4a021";
-const FOLDER: &str = "target/baseline/ad796773";
+const COMMIT: &str = "94933c56e0dfe5be458f540287b1879db79884b9";
+const FOLDER: &str = "target/baseline/94933c56";
 const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.

@@ -12,6 +12,8 @@ mod script;
 mod text;
 mod workplace;
 
+use std::{path::Path, process::Command};
+
 use libtest_mimic::Trial;
 
 use self::script::Script;
@@ -54,4 +56,23 @@ pub(crate) fn coverage_tests() -> [Trial; 3] {
             pairs::every_pair_of_features_is_on_some_cluster,
         ),
     ]
+}
+
+/// The scripts in `consents`, run by an older build. They show that it has accepted their commands.
+pub(crate) fn consent_tests_of(program: &Path) -> Vec<Test> {
+    let output = Command::new(program).arg("--version").output().expect("the older build starts");
+    let output = String::from_utf8_lossy(&output.stdout);
+    let version = output.split_whitespace().nth(1).expect("a version");
+
+    let scripts = Script::all().into_iter().filter(|script| !script.is_refused_by(version));
+    let tests = scripts.filter_map(|script| {
+        let name = script.name.strip_prefix("advice::consents::")?;
+        let program = program.to_owned();
+        Some(Test {
+            name: format!("setup::baseline::it_accepts_the_consents_of_{name}"),
+            fixture: script.fixture,
+            body: Box::new(move |lab| reader::run_with(&program, lab, &script)),
+        })
+    });
+    tests.collect()
 }

@@ -62,7 +62,7 @@ fn record(Row(label, value, limit, unit): Row) {
 pub(crate) fn print_table() -> ExitCode {
     if crate::setup::baseline::program().is_none() {
         println!(
-            "To compare with an older build too: QUORATE_BASELINE=$(scripts/baseline --release)\n"
+            "To compare with an older build too: QUORATE_BASELINE=$(scripts/baseline --profile dist)\n"
         );
     }
     if let Err(missed) = table::print(ROWS.lock().expect("the rows").drain(..)) {

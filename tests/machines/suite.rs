@@ -513,16 +513,15 @@ fn health() -> Vec<Test> {
 
 /// These need a second build to compare with.
 fn baseline() -> Vec<Test> {
-    if super::setup::baseline::program().is_none() {
-        return Vec::new();
-    }
+    let Some(program) = super::setup::baseline::program() else { return Vec::new() };
     let mut tests = tests! { setup:
         baseline::up_takes_at_most_a_tenth_longer => installed(5).benchmark(),
         baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).benchmark(),
         baseline::backup_and_restart_take_at_most_a_tenth_longer => cluster(3).benchmark(),
-        baseline::it_replays_a_new_log_and_its_saved_plan_is_checked => installed(3),
+        baseline::it_replays_a_new_log_and_its_saved_plan_is_applied => installed(3),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };
     tests.extend(tests! { tui: student::a_lab_that_the_baseline_has_begun_continues => image(), });
+    tests.extend(super::advice::consent_tests_of(&program));
     tests
 }

@@ -1,4 +1,7 @@
 //! What release 0.6.0 stored.
+//!
+//! In `operator/`, `up --move-aside --confirm` has ended a cluster with a key, and set up a new one.
+//! That has got Patroni and a backup, and the plan for a new setting is saved.
 
 use std::{
     path::{Path, PathBuf},
@@ -7,15 +10,24 @@ use std::{
 
 use quorate::{
     cluster::{Release, file},
+    event::Ended,
     logic::{
         render::plan_text::{Basis, PlanText},
         steps::{NodeFiles, SurveyedNode},
         survey::Facts,
     },
+    runtime::{
+        backup::Metadata,
+        history::{cluster_lock, connections},
+    },
     ui::screen::{PageId, answers::etcd},
 };
+use serde_json::Value;
 
-use super::{assert_has_answers, lines, resume_draft, screen};
+use super::{
+    assert_has_answers, assert_has_line, copy_folder, folded, lines, resume_draft, says, says_all,
+    screen, text,
+};
 
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.6").join(name)
@@ -76,4 +88,43 @@ members = [{ name = "n1", address = "127.0.9.1" }]
             assert_eq!(plan.has_number(number), number == own_number, "{options}: {number}");
         }
     }
+}
+
+#[test]
+fn the_log_of_starting_over_loses_nothing_and_ends_with_the_members() {
+    let log = sample("operator/start-over.ndjson");
+    assert_eq!(folded(&log).ended, Some(Ended::Well));
+
+    let replay = says(&tempfile::tempdir().unwrap(), &["replay", log.to_str().unwrap(), "--plain"]);
+    assert_has_line(&replay, &["store.service"]);
+    assert_has_line(&replay, &["bccdab4a75402957", "started", "icc-etcd-2"]);
+}
+
+#[test]
+fn an_operators_folder_keeps_its_cluster_and_its_application() {
+    let cluster_file = sample("operator/cluster.toml");
+    let lock = cluster_lock::read(&cluster_file).unwrap().unwrap();
+    assert_eq!((lock.cluster.to_string().as_str(), lock.serial), ("c84bc0919943956d", Some(0)));
+
+    let [patroni] = connections::read(&cluster_file).unwrap().try_into().unwrap();
+    assert_eq!(patroni.client.label(), "patroni");
+    assert_eq!((patroni.way_in.hosts.len(), patroni.way_in.trusted_cas.len()), (3, 1));
+
+    let dir = copy_folder(&sample("operator"), |text, _| text.to_owned());
+    let plan = says(&dir, &["plan", "cluster.toml"]);
+    let saved = text(&sample("operator/plan-5e4a-2fa0.txt"));
+    let rows: Vec<_> = saved.lines().filter(|line| line.contains("| started |")).collect();
+    assert_eq!(rows.len(), 3);
+    for row in rows {
+        assert_has_line(&plan, &[row]);
+    }
+}
+
+#[test]
+fn a_backups_metadata_loses_nothing() {
+    let stored = text(&sample("operator/backup.json"));
+    let metadata: Metadata = serde_json::from_str(&stored).unwrap();
+
+    let old: Value = serde_json::from_str(&stored).unwrap();
+    assert!(says_all(&serde_json::to_value(&metadata).unwrap(), &old), "{metadata:?}");
 }

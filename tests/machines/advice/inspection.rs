@@ -7,7 +7,11 @@ use super::{
     script::{self, Place, Shell},
     workplace::Workplace,
 };
-use crate::support::{application::install_packages_on, lab::Lab, scenario::N1};
+use crate::support::{
+    application::install_packages_on,
+    lab::{Lab, program},
+    scenario::N1,
+};
 
 pub(crate) const TEST: &str = "advice::commands_that_inspect_run";
 
@@ -64,7 +68,7 @@ pub(crate) fn only_inspects(command: &str) -> bool {
 
 /// Each has to succeed on a healthy cluster, or to run until it is interrupted.
 pub(crate) fn commands_that_inspect_run(lab: &Lab) {
-    let workplace = Workplace::new(lab, &script::folder().join("inspection"));
+    let workplace = Workplace::new(lab, &script::folder().join("inspection"), &program());
     let run =
         |place, script: &str| workplace.run(&Shell { place, script: script.to_owned() }).remove(0);
     let node = || Place::Nodes(vec![N1.to_owned()]);

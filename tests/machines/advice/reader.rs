@@ -2,7 +2,9 @@
 
 use std::{
     collections::BTreeMap,
-    fs, thread,
+    fs,
+    path::Path,
+    thread,
     time::{Duration, Instant},
 };
 
@@ -18,7 +20,7 @@ use crate::{
     support::{
         application::install_packages_on,
         foreign::Foreign,
-        lab::Lab,
+        lab::{Lab, program},
         run::{RunOutput, is_load_warning},
         verdict,
     },
@@ -65,8 +67,13 @@ impl Sign {
 }
 
 pub(crate) fn run(lab: &Lab, script: &Script) {
+    run_with(&program(), lab, script);
+}
+
+/// `program` is the quorate that the script's commands start.
+pub(crate) fn run_with(program: &Path, lab: &Lab, script: &Script) {
     let mut reader = Reader {
-        workplace: Workplace::new(lab, script.path.parent().expect("a topic")),
+        workplace: Workplace::new(lab, script.path.parent().expect("a topic"), program),
         placeholders: [("CLUSTER".to_owned(), "icc-etcd/".to_owned())].into(),
         screen: Screen::default(),
         last_shell: None,

@@ -83,6 +83,11 @@ impl Script {
         files("test").into_iter().map(Self::read).collect()
     }
 
+    /// Whether a `refused-by` line names this version of quorate.
+    pub(crate) fn is_refused_by(&self, version: &str) -> bool {
+        self.text.lines().any(|line| line.strip_prefix("refused-by ") == Some(version))
+    }
+
     /// Whether this computer has the programs that the script's `needs` lines name.
     pub(crate) fn has_programs(&self) -> bool {
         let path = env::var_os("PATH").unwrap_or_default();
@@ -128,7 +133,9 @@ impl Script {
         let mut joined: Vec<(usize, String)> = Vec::new();
         for (line, number) in self.text.lines().zip(1..) {
             let is_skipped = line.is_empty()
-                || ["#", "fixture ", "needs "].iter().any(|start| line.starts_with(start));
+                || ["#", "fixture ", "needs ", "refused-by "]
+                    .iter()
+                    .any(|start| line.starts_with(start));
             if let (Some(rest), Some((_, text))) = (line.strip_prefix("  "), joined.last_mut()) {
                 text.extend(["\n", rest]);
             } else if !is_skipped {

@@ -17,7 +17,7 @@ use crate::{
     support::{
         access::Folder,
         fixture::Stage,
-        lab::{Lab, program},
+        lab::Lab,
         releases::{self, releases},
         run::RunOutput,
         scenario::Scenario,
@@ -37,7 +37,7 @@ pub(crate) struct Workplace<'a> {
 
 impl<'a> Workplace<'a> {
     /// `topic` is the folder of the script.
-    pub(crate) fn new(lab: &'a Lab, topic: &Path) -> Self {
+    pub(crate) fn new(lab: &'a Lab, topic: &Path, program: &Path) -> Self {
         let folder = match lab.fixture().stage {
             Stage::Cluster { .. } => Folder::of_running(&Scenario::prepared(lab)),
             _ => Folder::with_certificates(&Scenario::file_only(lab, 3)),
@@ -56,6 +56,7 @@ impl<'a> Workplace<'a> {
         let named = [
             ("HERE", lab.own_address().to_string()),
             ("NET", format!("198.18.{}", lab.network())),
+            ("PROGRAM", text(program)),
             ("LAB", text(lab.dir())),
             ("ROOT", text(root())),
             ("RELEASES", text(&releases::folder())),
@@ -111,7 +112,7 @@ impl<'a> Workplace<'a> {
 
         let path = env::var("PATH").expect("a path");
         shell.env("PATH", format!("{}:{path}", script::folder().join("bin").display()));
-        shell.env("PROGRAM", program()).env("HOME", self.folder.parent());
+        shell.env("HOME", self.folder.parent());
         timed(|| shell.current_dir(self.folder.parent()).output().expect("sh starts"))
     }
 

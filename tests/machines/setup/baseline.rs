@@ -79,18 +79,22 @@ fn compare(name: &str, old: f64, new: f64) {
     speed::record_ratio(&format!("{name}, as a multiple"), new / old, MAX_RATIO);
 }
 
-/// The older build logs in for neither `status` nor its metrics, so these are compared with each other.
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let baseline = program().expect("a baseline");
     let current = lab::program();
     let [old, new] = race(lab, REPEATS * ROUNDS, [(&baseline, &["check"]), (&current, &["check"])]);
     compare("check", old, new);
 
-    let [usual, metrics] = race(
+    let [old, usual, metrics] = race(
         lab,
         REPEATS * ROUNDS,
-        [(&current, &["status"]), (&current, &["status", "--prometheus"])],
+        [
+            (&baseline, &["status"]),
+            (&current, &["status"]),
+            (&current, &["status", "--prometheus"]),
+        ],
     );
+    compare("status", old, usual);
     compare("status --prometheus", usual, metrics);
     hand_over_the_leadership(lab);
     let [after_election] = race(lab, REPEATS * ROUNDS, [(&current, &["status"])]);
@@ -139,7 +143,7 @@ pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &La
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
 }
 
-pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_checked(lab: &Lab) {
+pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_applied(lab: &Lab) {
     let baseline = |args: &[&str]| {
         let mut command = Command::new(program().expect("a baseline"));
         let output = command.args(args).env("QUORATE_STATE", lab.state()).output().expect("a run");
@@ -152,21 +156,9 @@ pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_checked(lab: &Lab) {
     };
     let file = lab.file();
     let saved = number(&baseline(&["plan", &file, "--live", "--save"]));
-    let is_same = saved == number(&lab.quorate(&["plan", &file, "--live"]).stdout);
-    let before = lab.fingerprints();
-    let up = lab.quorate(&["up", &file, "--plain", "--yes", "--plan", &saved]);
-    println!("{}", up.stdout);
-    if is_same {
-        up.assert_exit(0);
-    } else {
-        up.assert_exit(3).assert_prints("plan-changed").assert_prints("Nothing was changed");
-        assert!(!up.stdout.contains("There is no"), "the saved plan was not opened");
-        assert_eq!(lab.fingerprints(), before);
-        lab.quorate(&["up", &file, "--plain", "--yes"]).assert_exit(0);
-    }
+    lab.quorate(&["up", &file, "--plain", "--yes", "--plan", &saved]).assert_exit(0);
+
     let replay = baseline(&["replay", "last", "--plain"]);
     assert!(replay.contains("is healthy"), "{replay}");
-    // The baseline lacks `Detail::NoCluster`, which has no public event. It reads every other line.
-    let notes: Vec<_> = replay.lines().filter(|line| line.contains("Skipped")).collect();
-    assert_eq!(notes, ["quorate: Skipped 1 events from a newer version."]);
+    assert!(!replay.contains("Skipped"), "{replay}");
 }
