@@ -97,3 +97,12 @@ etcdctl_from() (
   shift
   timeout 20 programs/etcdctl "$@"
 )
+
+# Lets the wizard log in without a question.
+write_ssh_config() {
+  mkdir -p .ssh bin
+  # ssh finds its configuration through the password database, and ignores HOME.
+  printf '%s\n' '#!/bin/sh' "exec /usr/bin/ssh -F '$HOME/.ssh/config' \"\$@\"" >bin/ssh
+  chmod +x bin/ssh
+  printf '%s\n' 'User root' "IdentityFile $LAB/id_ed25519" 'IdentitiesOnly yes' "UserKnownHostsFile $LAB/known_hosts" >.ssh/config
+}

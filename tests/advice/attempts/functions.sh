@@ -10,10 +10,3 @@ unpack_programs() {
     cat "$RELEASES"/v3.5.37/*.tar.gz | on "$number" "tar -xzC /usr/local/bin --strip-components 1 --wildcards '*/etcd*'"
   done
 }
-
-# Lets the wizard log in without a question.
-use_default_key() {
-  mkdir -m 700 .ssh
-  cp "$LAB/id_ed25519" "$LAB/known_hosts" .ssh
-  echo 'User root' >.ssh/config
-}

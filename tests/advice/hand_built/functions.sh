@@ -2,14 +2,6 @@
 
 PATH=$HOME/bin:$PATH
 
-write_ssh_config() {
-  mkdir -p .ssh bin
-  # ssh finds its configuration through the password database, and ignores HOME.
-  printf '%s\n' '#!/bin/sh' "exec /usr/bin/ssh -F '$HOME/.ssh/config' \"\$@\"" >bin/ssh
-  chmod +x bin/ssh
-  printf '%s\n' 'User root' "IdentityFile $LAB/id_ed25519" 'IdentitiesOnly yes' "UserKnownHostsFile $LAB/known_hosts" >.ssh/config
-}
-
 # copy_programs FOLDER
 copy_programs() {
   [ "$SOURCE" = release ] || return 0
