@@ -15,7 +15,10 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, Member, url_login},
-    event::words::{count, number},
+    event::{
+        Finding,
+        words::{count, number},
+    },
     runtime::{
         engine::{connector::ssh::SshConnector, status::StatusReader},
         history::known,
@@ -40,7 +43,9 @@ pub struct SavedCluster {
     pub file: PathBuf,
     /// What quorate can and cannot do with the cluster, in sentences.
     pub verdict: String,
-    /// Whether the members answer with the saved files, which the cluster page needs.
+    /// Whether the members answer with the saved files.
+    pub status_works: bool,
+    /// Whether the cluster page can show the members, or else their repair.
     pub can_open: bool,
 }
 
@@ -117,7 +122,8 @@ impl PendingImport {
         let loaded = cluster_file::read(&self.file)?;
         known::remember(&loaded.cluster.name, &self.file)?;
 
-        let status_problem = if keys::can_connect(&loaded, &keys::missing(&loaded)) {
+        let has_keys = keys::can_connect(&loaded, &keys::missing(&loaded));
+        let status_problem = if has_keys {
             status_problem(&loaded, &self.found.cluster.members, ssh)?
                 .map(|why| format!("`status` gets no answer ({why})"))
         } else {
@@ -131,11 +137,27 @@ impl PendingImport {
             Some(problem) => format!("`backup` works; {problem}."),
         };
 
-        let sentences = [self.describe_changes(&loaded.argument()), works];
+        let sentences = match self.found.repair.clone() {
+            Some(repair) => {
+                let repair = repair.for_cluster(&loaded.argument());
+                let Finding { says, cause, remedy, .. } = repair.finding();
+                let mut sentences = vec![says, cause, remedy];
+                if repair.fixes().is_empty() {
+                    sentences.push(format!(
+                        "Then `quorate check {}` shows the next step.",
+                        loaded.argument()
+                    ));
+                }
+                sentences.extend((!has_keys).then_some(works));
+                sentences
+            }
+            None => vec![self.describe_changes(&loaded.argument()), works],
+        };
         Ok(SavedCluster {
             file: self.file.clone(),
             verdict: sentences.into_iter().chain(self.found.user_advice()).join(" "),
-            can_open: status_problem.is_none(),
+            status_works: status_problem.is_none(),
+            can_open: status_problem.is_none() || (has_keys && self.found.repair.is_some()),
         })
     }
 

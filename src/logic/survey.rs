@@ -26,6 +26,7 @@ pub mod records;
 pub mod response;
 pub mod restrictions;
 pub mod route;
+pub mod service;
 pub mod settings;
 pub mod starter;
 pub mod tools;

@@ -22,6 +22,7 @@ use crate::{
     cluster::{Address, Cluster, Etcd, Member, MemberName},
     event::observation::KnownMember,
     logic::{
+        findings::Diagnosis,
         spec::ExtraName,
         survey::{Facts, facts::RunningEtcd, records::FileVersion},
     },
@@ -44,6 +45,8 @@ pub struct Discovery {
     pub running: RunningEtcd,
     /// Why quorate cannot take the cluster over, as a clause.
     pub obstacle: Option<String>,
+    /// The fault that has to be repaired before any other change.
+    pub repair: Option<Diagnosis>,
     /// Only `enable-tls` can bring the members under quorate's management.
     pub needs_tls_move: bool,
     /// Whether another unit or configuration than quorate's starts the members.
@@ -73,6 +76,7 @@ struct NodeSurvey {
     certificates: BTreeMap<&'static str, Vec<u8>>,
     /// Why the member answers no consistent read, as a clause.
     problem: Option<String>,
+    has_expired: bool,
 }
 
 /// The settings that name a certificate and its key.

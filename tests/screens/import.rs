@@ -95,6 +95,7 @@ pub(super) fn saved(can_open: bool) -> Model {
     let saved = SavedCluster {
         file: "/prod/cluster.toml".into(),
         verdict: "`backup` works.".into(),
+        status_works: can_open,
         can_open,
     };
     let effects = report(&mut model, ImportReport::Saved(saved));

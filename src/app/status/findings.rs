@@ -54,6 +54,9 @@ impl Evidence<'_> {
     ) -> Vec<Diagnosis> {
         let Self { loaded, status, trust, now_unix, warning_days, .. } = *self;
         let mut all = status.findings();
+        if !lock_file::is_managed(loaded) {
+            all = all.into_iter().map(before_takeover).collect();
+        }
         all.extend_from_slice(&trust.local_faults);
         // A faulty certificate in the folder has to be replaced before anything is installed.
         if trust.local_faults.is_empty() {
@@ -272,5 +275,14 @@ impl Evidence<'_> {
         let outputs = Arc::new(reader).read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root);
         ports.extend(outputs.into_iter().map(|(node, output)| (node, ClientPort::parse(&output))));
         ports
+    }
+}
+
+/// Replaces a remedy that needs a cluster which quorate manages.
+fn before_takeover(finding: Diagnosis) -> Diagnosis {
+    if finding.is(Key::ALARM_NOSPACE) || finding.is(Key::NEVER_STARTED) {
+        finding.with_remedy_of(Key::REPAIR_FIRST)
+    } else {
+        finding
     }
 }

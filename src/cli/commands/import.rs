@@ -97,7 +97,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     if global.json {
         let result = json!({
             "file": file,
-            "status_works": saved.can_open,
+            "status_works": saved.status_works,
             "says": saved.verdict,
             "notes": found.notes,
         });
@@ -108,7 +108,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
         writeln!(out, "{} Saved {file}. No machine was changed.", paint.green("✓"))?;
         writeln!(out, "{}", saved.verdict)?;
     }
-    Ok(if saved.can_open { Exit::Success } else { Exit::NeedsAttention })
+    Ok(if saved.status_works { Exit::Success } else { Exit::NeedsAttention })
 }
 
 /// Returns whether the user agrees. Without a `question`, there is no key to copy.

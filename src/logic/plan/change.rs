@@ -40,6 +40,9 @@ pub enum ChangeKind {
     /// Start one member that has its data.
     Start,
     RenewCertificates,
+    /// Replace the expired certificates of someone else's members, under their own paths. A new CA
+    /// also takes a restart of their own units.
+    RenewInPlace,
     /// Mark members as joined in their settings, so that etcd refuses to start if their data is
     /// lost. Otherwise, such a member would vote with an empty log.
     ProtectVotes,
@@ -309,7 +312,7 @@ impl ChangeKind {
                 WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings,
                 ScheduleBackups, RemoveLeftovers, Enable,
             ]],
-            Self::RenewCertificates => &[&[WriteCertificates]],
+            Self::RenewCertificates | Self::RenewInPlace => &[&[WriteCertificates]],
             Self::ProtectVotes => &[&[MarkJoined]],
             Self::FinishJoin => &[PREPARE_JOIN, JOIN],
             Self::JoinAsLearner => &[PREPARE_JOIN, &[AddLearner], JOIN],

@@ -135,6 +135,7 @@ fn restores_service(change: &Change) -> bool {
         ChangeKind::ContinueAlone,
         ChangeKind::BringBackAddress,
         ChangeKind::RenewCertificates,
+        ChangeKind::RenewInPlace,
         ChangeKind::StopOldCluster,
         ChangeKind::FinishRestore,
         ChangeKind::OpenFirewall,
@@ -164,7 +165,10 @@ impl Forecast<'_> {
             return expected.observed;
         }
 
-        if matches!(change.kind, ChangeKind::BringBackAddress | ChangeKind::OpenFirewall) {
+        if matches!(
+            change.kind,
+            ChangeKind::BringBackAddress | ChangeKind::OpenFirewall | ChangeKind::RenewInPlace
+        ) {
             expected.end_waiting();
         }
         expected.update_reports(situation);
@@ -286,7 +290,7 @@ impl Forecast<'_> {
         }
 
         self.change_membership(action, index);
-        if action == Action::WriteCertificates {
+        if action == Action::WriteCertificates && change.kind != ChangeKind::RenewInPlace {
             self.install_root_user(index);
         }
     }
@@ -373,6 +377,11 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
         Action::WriteCaFiles if change.kind != ChangeKind::Repair => {
             let only_new = change.ca_stage == CaStage::OnlyNew;
             node.trust = if only_new { Trust::New } else { Trust::Both };
+        }
+        Action::WriteCertificates if change.kind == ChangeKind::RenewInPlace => {
+            node.certificate = CertificateState::Differs;
+            node.trust = Trust::New;
+            node.runs_with_new_ca = true;
         }
         Action::WriteCertificates => {
             let keeps = change.ca_stage == CaStage::AcceptBoth;

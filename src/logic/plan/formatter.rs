@@ -50,6 +50,10 @@ impl<'a> PlanFormatter<'a> {
                 format!("Restart {nodes}, so that it accepts the new CA")
             }
             ChangeKind::RenewCertificates => format!("Renew the certificates of {nodes}"),
+            ChangeKind::RenewInPlace if change.ca_stage == CaStage::OnlyNew => {
+                format!("Replace the expired certificates of {nodes}")
+            }
+            ChangeKind::RenewInPlace => format!("Restart {nodes} with a new CA and certificates"),
             ChangeKind::ProtectVotes => format!("Keep {nodes} from ever starting without its data"),
             ChangeKind::FinishJoin => format!("Start {nodes}, which was added but has never run"),
             ChangeKind::JoinAsLearner => format!("Add {nodes} as a learner"),

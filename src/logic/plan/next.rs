@@ -10,7 +10,8 @@ use super::{
     guard,
     maintenance::back_up_first,
     observed::{
-        CertificateState, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Scope, Trust, Unit,
+        CertificateState, Data, InstallSource, MemberEntry, Node, NodeIndex, RestoreProgress,
+        Scope, Trust, Unit,
     },
     reason::Reason,
     reconnect, restore,
@@ -91,6 +92,7 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
 /// The change that the cluster's state calls for, when no restore or move to TLS comes first.
 fn change_for_state(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     let members = situation.members_or_last_known();
+    let expired = expired_foreign_members(situation);
     let change = match State::classify(situation) {
         State::ForeignData(node, cluster) => return Err(Reason::ForeignData { node, cluster }),
         State::InConflict => return Err(conflict(situation)),
@@ -102,6 +104,10 @@ fn change_for_state(situation: Situation<'_>) -> Result<Option<Change>, Reason> 
         }
         State::Lost => return Err(Reason::QuorumDataLost),
         _ if situation.request.recover => return Err(Reason::QuorumHasData),
+        // A takeover restarts one member at a time, so all have to serve first.
+        _ if !expired.is_empty() && situation.request.scope != Scope::Database => {
+            return Ok(Some(Change::for_nodes(ChangeKind::RenewInPlace, expired)));
+        }
         State::Running => return differences::next(situation, &members),
         State::Stopped | State::Waiting if situation.request.scope == Scope::Database => {
             return Err(Reason::NoQuorum);
@@ -119,6 +125,15 @@ fn change_for_state(situation: Situation<'_>) -> Result<Option<Change>, Reason> 
 
     guard::check(situation, &change)?;
     with_release(situation, change).map(Some)
+}
+
+fn expired_foreign_members(situation: Situation<'_>) -> Vec<NodeIndex> {
+    let expired = situation.nodes().filter(|(_, node)| {
+        node.install_source == InstallSource::Foreign
+            && node.unit.has_process()
+            && node.certificate == CertificateState::Unusable
+    });
+    expired.map(|(index, _)| index).collect()
 }
 
 /// The setup, or the end of an earlier attempt that has to precede it.

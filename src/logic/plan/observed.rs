@@ -199,7 +199,8 @@ pub struct Data {
     pub member: MemberId,
     /// `None` if reading the database timed out.
     pub revision: Option<u64>,
-    /// The cluster version stored in the database. Read only while etcd is stopped.
+    /// The cluster version stored in the database. Read only while etcd is stopped. If someone
+    /// else's etcd runs but does not answer, this is the version of its program.
     pub version: Option<EtcdVersion>,
     /// The WAL shows that no client has ever written.
     pub unused: bool,

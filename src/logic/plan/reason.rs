@@ -98,6 +98,8 @@ pub enum Reason {
         node: NodeIndex,
         cluster: EtcdVersion,
     },
+    /// Nothing shows which etcd has written the node's data, and the file names none.
+    UnknownVersion(NodeIndex),
     /// A restore needs every node of the file, and this one was not reached.
     NeededForRestore(NodeIndex),
     /// A restore cannot replace an etcd that someone else's unit runs.
@@ -160,6 +162,7 @@ impl Reason {
                 | Self::UpgradeWithAuth
                 | Self::V2Keys(_)
                 | Self::NeedsVersion { .. }
+                | Self::UnknownVersion(_)
                 | Self::AccessDenied
                 | Self::NewerData { .. }
                 | Self::UnknownRevision(_)

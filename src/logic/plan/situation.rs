@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::{
     observed::{
-        CertificateState, Data, InitialState, MemberEntry, MemberReport, Node, NodeIndex, Observed,
-        OldAddress, ResolvedRequest, Trust, Unit,
+        CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberReport, Node,
+        NodeIndex, Observed, OldAddress, ResolvedRequest, Trust, Unit,
     },
     rules::{Rule, Rules},
 };
@@ -252,7 +252,12 @@ impl<'a> Situation<'a> {
             return Some(running);
         }
         let (index, data) = self.data_of(member)?;
-        self.node(index)?.installed_version.max(data.version)
+        let node = self.node(index)?;
+        // Someone else's unit may start another etcd than the installed one.
+        if node.install_source == InstallSource::Foreign && node.unit.has_process() {
+            return data.version;
+        }
+        node.installed_version.max(data.version)
     }
 
     /// Whether a node without data may have lost it, rather than never started. The initial cluster

@@ -15,7 +15,36 @@ pub(super) fn with_release(situation: Situation<'_>, change: Change) -> Result<C
     for index in &change.nodes {
         version = version.or(release(situation, change.kind, *index)?);
     }
+
+    // A cluster with a quorum reports its version itself.
+    if !change.kind.joins() && situation.members().is_none() {
+        change.nodes.iter().try_for_each(|index| check_data(situation, *index, version))?;
+    }
     Ok(change.with_version(version))
+}
+
+/// Checks that the node starts no older etcd than its data allows. Without a `release`, it keeps
+/// the etcd that is installed, or gets the package.
+fn check_data(
+    situation: Situation<'_>,
+    index: NodeIndex,
+    release: Option<EtcdVersion>,
+) -> Result<(), Reason> {
+    let Some(node) = situation.node(index) else { return Ok(()) };
+    let Some(data) = node.data.filter(|data| !data.unused) else { return Ok(()) };
+    let starts = release.or(node.installed_version).or(node.candidate_version);
+    let reported = situation.reports().filter_map(|report| report.version).min();
+    // A package beside someone else's etcd says nothing about the data.
+    let is_known = reported.is_some()
+        || (node.install_source != InstallSource::Foreign && situation.version().is_some());
+
+    match data.version {
+        Some(cluster) if starts.is_none_or(|version| version.minor < cluster.minor) => {
+            Err(Reason::NeedsVersion { node: index, cluster })
+        }
+        None if release.is_none() && !is_known => Err(Reason::UnknownVersion(index)),
+        _ => Ok(()),
+    }
 }
 
 fn release(

@@ -68,7 +68,10 @@ fn changes_hosts(assessment: &Assessment, plan: &Plan) -> bool {
 fn writes_certificates(kind: ChangeKind) -> bool {
     kind.switches()
         || kind.starts()
-        || matches!(kind, ChangeKind::Restore | ChangeKind::RenewCertificates)
+        || matches!(
+            kind,
+            ChangeKind::Restore | ChangeKind::RenewCertificates | ChangeKind::RenewInPlace
+        )
 }
 
 fn trusts_old_ca(observed: &Observed) -> bool {

@@ -575,7 +575,11 @@ impl<'a> Observer<'a> {
             cluster,
             member: id,
             revision: if hides_revision { None } else { facts.revision() },
-            version: facts.queries.inspection.data_version,
+            version: if facts.is_unresponsive() {
+                facts.running_version()
+            } else {
+                facts.queries.inspection.data_version
+            },
             unused: facts.never_written,
             has_v2_keys: facts.queries.inspection.has_v2_keys,
             damaged: is_unreadable || is_outvoted || damage(&member.name, facts).is_some(),

@@ -2,7 +2,10 @@
 
 use std::fmt::Display;
 
-use super::takeover::{WAL_DIR, log_files};
+use super::{
+    manual_repair::has_expired,
+    takeover::{WAL_DIR, log_files},
+};
 use crate::{
     cluster::{Member, releases::Feature},
     logic::{
@@ -31,6 +34,7 @@ enum ObstacleKind {
     Setting,
     OtherCa,
     Url,
+    CombinedFile,
 }
 
 struct Obstacle {
@@ -59,6 +63,7 @@ pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
         ObstacleKind::OldVersion => Key::CANNOT_TAKE_OVER_UPGRADE,
         ObstacleKind::Setting => Key::CANNOT_TAKE_OVER_SETTING,
         ObstacleKind::OtherCa => Key::CANNOT_TAKE_OVER_OTHER_CA,
+        ObstacleKind::CombinedFile => Key::CANNOT_TAKE_OVER_COMBINED_FILE,
         ObstacleKind::Url => Key::CANNOT_TAKE_OVER_URL,
     };
 
@@ -129,9 +134,11 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
         return None;
     }
 
-    // An old CA that is only kept for clients does not make the peers accept the new one.
+    // An old CA that is only kept for clients does not make the peers accept the new one. Members
+    // whose certificates have expired get the new one before their takeover.
     let has_other_ca = facts.tls().is_some_and(|tls| {
-        !tls.other_cas.is_empty() || (tls.keeps_old_ca && tls.trust == Trust::Old)
+        !tls.other_cas.is_empty()
+            || (tls.keeps_old_ca && tls.trust == Trust::Old && !has_expired(facts))
     });
     if has_other_ca {
         let why =
@@ -140,6 +147,15 @@ fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obst
         let mut files: Vec<_> = files.iter().filter_map(|key| process.setting(key)).collect();
         files.dedup();
         return Some(Obstacle::new(ObstacleKind::OtherCa, why, files.join(" and ")));
+    }
+
+    let has_one_file = |prefix: &&str| {
+        let cert = process.setting(&format!("{prefix}_CERT_FILE"));
+        cert.is_some() && cert == process.setting(&format!("{prefix}_KEY_FILE"))
+    };
+    if has_expired(facts) && ["ETCD", "ETCD_PEER"].iter().any(has_one_file) {
+        let why = "its expired certificate and its key are in one file";
+        return Some(Obstacle::new(ObstacleKind::CombinedFile, why, ""));
     }
 
     let (why, url) = kept::obstacle(member.address, process)?;

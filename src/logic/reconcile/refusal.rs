@@ -105,6 +105,7 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::NeedsVersion { node, cluster } => {
             needs_version(subject(node), cluster, &"another version")
         }
+        Reason::UnknownVersion(node) => about(Key::UNKNOWN_VERSION, node),
         Reason::NeededForRestore(node) => about(Key::NEEDED_FOR_RESTORE, node),
         Reason::NotTakenOver(node) => about(Key::NOT_TAKEN_OVER, node),
         Reason::SnapshotVersion { node, version, snapshot } => {
@@ -200,6 +201,7 @@ mod tests {
             UpgradeWithAuth,
             V2Keys(node),
             NeedsVersion { node, cluster: version },
+            UnknownVersion(node),
             NeededForRestore(node),
             NotTakenOver(node),
             SnapshotVersion { node, version, snapshot: version },

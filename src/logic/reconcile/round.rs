@@ -105,7 +105,7 @@ fn records_file(round: &Round, scope: Scope) -> bool {
     // Nothing is recorded until a move to TLS is final: a rollback would return the nodes to a
     // setup that quorate does not manage.
     let is_undecided = kind.moves_to_tls() && kind != ChangeKind::FinishTlsMove;
-    if is_undecided || scope == Scope::Database {
+    if is_undecided || kind == ChangeKind::RenewInPlace || scope == Scope::Database {
         return false;
     }
 

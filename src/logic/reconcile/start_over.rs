@@ -163,6 +163,10 @@ fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
     if attempt.is_ending || attempt.data_dirs.iter().any(|dir| nested.contains(&dir.into())) {
         return false;
     }
+    let has_own_unit = facts.queries.service.found().is_some_and(|unit| unit.etcd.is_foreign());
+    if has_own_unit && !attempt.content.is_unused() {
+        return false;
+    }
     if facts.process.is_none() && facts.data.is_none() && !facts.has_settings() {
         return true;
     }
@@ -223,6 +227,7 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
     facts.queries = Queries {
         attempt: Answer::Absent,
         running: Answer::Absent,
+        service: Answer::Absent,
         peer_members: Answer::NotAsked,
         remote_members: Answer::NotAsked,
         gateway_users: Answer::NotAsked,

@@ -1,6 +1,6 @@
 //! The tasks of each planned action. Only these tasks ever change an existing cluster.
 
-use super::{address, rehearsal, restart_member, takeover, tls_move};
+use super::{address, rehearsal, renew_in_place, restart_member, takeover, tls_move};
 use crate::{
     event::Step,
     logic::{
@@ -107,6 +107,9 @@ pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
 fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
     match action {
         Action::RollBack => restart_member::roll_back(node.facts).into_iter().collect(),
+        Action::WriteCertificates if assignment.kind == ChangeKind::RenewInPlace => {
+            renew_in_place::task(node).into_iter().collect()
+        }
         Action::WriteCaFiles | Action::WriteCertificates => {
             let tasks = certificates::tasks(node).into_iter();
             tasks

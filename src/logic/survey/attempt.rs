@@ -28,6 +28,7 @@ pub fn has_traces(facts: &Facts) -> bool {
     facts.process.is_some()
         || facts.data.is_some()
         || facts.elsewhere.is_some()
+        || facts.queries.service.found().is_some_and(|service| service.data.is_some())
         || facts.has_state_dir
         || !facts.obstacles.unrelated_files.is_empty()
 }
@@ -40,10 +41,16 @@ pub fn nested_dirs(cluster: &Cluster, facts: &Facts) -> Vec<PathBuf> {
 pub fn script(cluster: &Cluster, facts: &Facts) -> Script {
     let others = facts.previous_data_dir.iter().chain(&facts.elsewhere).map(|other| &other.dir);
     let nested = nested_dirs(cluster, facts);
-    let dirs = others.chain([&cluster.data_dir]).chain(&nested).map(|dir| dir.display());
+    let service = facts.queries.service.found();
+    let own = service.map(|service| PathBuf::from(&service.data_dir));
+    let wal_dir = service.and_then(|service| service.etcd.wal_dir.as_deref());
+    let dirs =
+        others.chain([&cluster.data_dir]).chain(&nested).chain(&own).map(|dir| dir.display());
     local_etcd::process_ctl(facts)
         .var("note", ATTEMPT_NOTE)
         .flag("answers", facts.running().is_some())
+        .var("own", service.map_or("", |service| &service.data_dir))
+        .var("wal_dir", wal_dir.unwrap_or_default())
         .args(dirs)
         .include(wal::HAS_NO_DATA)
         .include(include_str!("attempt.sh"))

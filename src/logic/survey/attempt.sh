@@ -27,6 +27,7 @@ print_log() {
     if [ ! -d "$dir/member" ] || has_no_data "$dir"; then continue; fi
     printf 'dir %s\n' "$dir"
     set -- "$dir"/member/wal/*.wal
+    [ -z "$wal_dir" ] || [ ! "$dir" -ef "$own" ] || set -- "$wal_dir"/*.wal
     case "$# ${1##*/}" in '1 0000000000000000-'*) print_log "$1" ;; esac
     # Every API server creates these namespaces when it first starts.
     ! LC_ALL=C timeout 20 grep -qszF /namespaces/kube- "$dir/member/snap/db" || echo 'owner kubernetes'

@@ -498,10 +498,7 @@ impl Facts {
         // quorate also uses the package's unit, so the unit alone does not tell whose etcd this is.
         // The unused etcd that the package starts has no peer URLs, and does not count as foreign.
         let has_other_tls = |process: &Process| {
-            let keys = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"];
-            let is_standard = keys.iter().all(|key| process.setting(key) == Some(layout::CERT))
-                && process.is_on("ETCD_CLIENT_CERT_AUTH");
-            !is_standard && process.setting("ETCD_LISTEN_PEER_URLS").is_some()
+            !process.has_standard_tls() && process.setting("ETCD_LISTEN_PEER_URLS").is_some()
         };
         self.obstacles.unit == Some(LocalUnit::Foreign)
             || self.process.as_ref().is_some_and(|process| {
@@ -551,6 +548,12 @@ impl Facts {
         self.lacks_tls() || (self.is_foreign() && process.is_some_and(is_unfit))
     }
 
+    /// The version of the running etcd. Its program tells if etcd itself does not answer.
+    pub fn running_version(&self) -> Option<EtcdVersion> {
+        let of_program = || self.process.as_ref().and(self.queries.service.found())?.version;
+        self.running().and_then(|etcd| etcd.version).or_else(of_program)
+    }
+
     /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on,
     /// only `etcdutl` restores a snapshot.
     pub fn foreign_release(&self) -> Option<EtcdVersion> {
@@ -558,7 +561,7 @@ impl Facts {
             return None;
         }
         let tools = &self.process.as_ref()?.tools;
-        let version = self.running()?.version?;
+        let version = self.running_version()?;
         let can_restore = version.lacks(Feature::RestoreNeedsEtcdutl) || tools.contains("etcdutl");
         (tools.contains("etcdctl") && can_restore).then_some(version)
     }
@@ -685,7 +688,7 @@ fn check_complete(output: &str) -> Result<(), ParseFactsError> {
 
 impl Data {
     /// Parses the owner from the hex-encoded start of the WAL.
-    fn from_wal(hex: &str) -> Self {
+    pub(super) fn from_wal(hex: &str) -> Self {
         wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Member(member, cluster))
     }
 }

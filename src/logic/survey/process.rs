@@ -8,7 +8,10 @@ use yaml_rust2::{Yaml, YamlLoader};
 use crate::{
     base::sanitize,
     cluster::etcd::variable,
-    logic::{script::Script, survey::settings},
+    logic::{
+        script::{Script, layout},
+        survey::settings,
+    },
 };
 
 /// The unit that quorate starts.
@@ -154,6 +157,18 @@ impl Process {
     /// The folder of the executable and its [`Self::tools`].
     pub fn program_dir(&self) -> String {
         self.path(self.executable.rsplit_once('/').map_or("/", |(dir, _)| dir))
+    }
+
+    /// Whether it has its certificate where quorate puts it, and asks clients for theirs.
+    pub(super) fn has_standard_tls(&self) -> bool {
+        let keys = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"];
+        keys.iter().all(|key| self.setting(key) == Some(layout::CERT))
+            && self.is_on("ETCD_CLIENT_CERT_AUTH")
+    }
+
+    /// Whether quorate can manage it without a takeover, whoever has set it up.
+    pub fn has_quorates_layout(&self) -> bool {
+        !self.is_foreign() && self.has_standard_tls()
     }
 
     /// Whether the process uses a unit, binary or configuration that quorate does not manage.

@@ -12,6 +12,7 @@ use super::{
     listener::Listener,
     readiness::Readiness,
     response::DataHash,
+    service::Service,
 };
 use crate::event::{TaskId, observation::KnownMember};
 
@@ -35,6 +36,8 @@ pub struct Queries {
     pub authentication: Answer<Authentication>,
     /// Each part is asked separately. What it lacks is unknown, never absent.
     pub inspection: Inspection,
+    /// Asked only if the survey shows a unit that may start someone else's etcd.
+    pub service: Answer<Service>,
     /// Asked only before a first setup.
     pub attempt: Answer<Attempt>,
     /// The tasks of a member that are not done, with the output of their probes.

@@ -115,7 +115,7 @@ fn section_title(kind: ChangeKind) -> &'static str {
         ChangeKind::StopOldCluster => "Stop the old cluster",
         ChangeKind::FinishRestore => "Finish the restore",
         ChangeKind::ContinueAlone => "Continue alone",
-        ChangeKind::RenewCertificates => "Renew",
+        ChangeKind::RenewCertificates | ChangeKind::RenewInPlace => "Renew",
         ChangeKind::Repair => "Update",
         ChangeKind::ProtectVotes => "Mark as joined",
         ChangeKind::MoveAddress | ChangeKind::BringBackAddress | ChangeKind::FreeAddress => "Move",

@@ -2,6 +2,7 @@
 
 mod certificates;
 mod missing_keys;
+mod repair_first;
 mod root_user;
 mod shared_ca;
 
@@ -386,6 +387,10 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
         && let Some(reason @ Reason::ConfirmCluster(_)) = blocker
     {
         return Some(vec![overview.explain(config, reason)]);
+    }
+
+    if let Some(repair) = repair_first::finding(config, overview) {
+        return Some(vec![repair]);
     }
 
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);

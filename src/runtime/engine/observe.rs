@@ -4,6 +4,7 @@ pub(crate) mod database;
 pub(super) mod examine;
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod restriction;
+pub(crate) mod service;
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod tls;
 

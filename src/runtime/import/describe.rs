@@ -73,6 +73,7 @@ pub(super) fn describe(
         cluster,
         etcd: Etcd { version: version_to_pin(&all_facts), ..Etcd::default() },
         obstacle: takeover_obstacle(&surveyed),
+        repair: None,
         needs_tls_move: all_facts.iter().any(|facts| facts.needs_tls_move()),
         needs_takeover: all_facts.iter().any(|facts| facts.is_foreign()),
         notes: member_notes(&running, &nodes),
@@ -126,7 +127,7 @@ fn version_to_pin(all_facts: &[&Facts]) -> Option<EtcdVersion> {
     if are_packaged {
         return None;
     }
-    all_facts.iter().filter_map(|facts| facts.running()?.version).max()
+    all_facts.iter().filter_map(|facts| facts.running_version()).max()
 }
 
 fn takeover_obstacle(surveyed: &[(&Node, &NodeSurvey)]) -> Option<String> {

@@ -16,6 +16,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         machine_list::{Machine, parse_machine},
+        reconcile::manual_repair::{self, Unmanaged},
         script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
             self, Answer, Facts,
@@ -29,8 +30,11 @@ use crate::{
     pki::pem,
     runtime::{
         engine::{
-            Connector, connector::ssh::SshConnector, etcd::discover::query_on_node, exec::run_one,
-            observe,
+            Connector,
+            connector::ssh::SshConnector,
+            etcd::discover::query_on_node,
+            exec::run_one,
+            observe::{self, service},
         },
         ssh::{
             Cancel, Host, aliases,
@@ -123,8 +127,37 @@ pub fn discover(
     }
 
     let mut nodes = survey_members(connector, entry, &running, logins, survey, cancel)?;
-    members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
-    describe(name, entry.login.clone(), running, nodes)
+    nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
+    let surveyed = nodes
+        .iter()
+        .filter_map(|node| Some((node.member.name.as_str(), node.survey.as_ref().ok()?)));
+    let repair = Unmanaged::new(surveyed.clone().map(|(name, node)| (name, &node.facts))).repair();
+    let expired: Vec<_> =
+        surveyed.filter(|(_, node)| node.has_expired).map(|(name, _)| name).collect();
+    let expiry = manual_repair::expiry(&expired);
+
+    for node in &mut nodes {
+        if node.survey.as_ref().is_ok_and(|survey| !is_running(&survey.facts)) {
+            node.survey = Err("its etcd is not running".to_owned());
+        }
+    }
+    let found = members::identify(&mut running, &mut nodes)
+        .ok_or_else(unlisted)
+        .and_then(|()| describe(name, entry.login.clone(), running, nodes));
+    match (found, repair) {
+        (Ok(found), repair) => {
+            let expiry = expiry.filter(|_| found.obstacle.is_none());
+            Ok(Discovery { repair: repair.or(expiry), ..found })
+        }
+        (Err(_), Some(repair)) => Err(ImportError::NeedsRepair(repair.finding().into())),
+        (Err(error), None) => Err(error),
+    }
+}
+
+/// A member without data keeps crashing, and has a process only for a moment.
+fn is_running(facts: &Facts) -> bool {
+    let has_data = facts.queries.service.found().is_none_or(|service| service.data.is_some());
+    facts.process.is_some() && (has_data || facts.running().is_some())
 }
 
 fn unsupported(error: &dyn ToString) -> ImportError {
@@ -134,8 +167,14 @@ fn unsupported(error: &dyn ToString) -> ImportError {
 /// Surveys the first machine, which must run etcd.
 fn survey_entry(host: &mut dyn Host, entry: &Entry) -> Result<NodeSurvey, ImportError> {
     let survey = survey_node(host).map_err(|reason| entry.error(reason))?;
-    if survey.facts.process.is_none() {
-        return Err(ImportError::NotRunning(entry.host.clone()));
+    if !is_running(&survey.facts) {
+        let service = survey.facts.queries.service.found();
+        return Err(
+            match service.and_then(|unit| manual_repair::first_machine(&entry.host, unit)) {
+                Some(repair) => ImportError::NeedsRepair(repair.finding().into()),
+                None => ImportError::NotRunning(entry.host.clone()),
+            },
+        );
     }
 
     if survey.problem.is_some() {
@@ -201,9 +240,10 @@ fn survey_members(
             None => log_in_and_survey(connector, entry, &member, cancel),
         };
         let survey = survey.and_then(|survey| match &survey.facts.process {
-            None => Err("its etcd is not running".to_owned()),
-            Some(_) if members::matches(listed, running.cluster, &survey.facts) => Ok(survey),
-            Some(_) => Err("its machine runs another member".to_owned()),
+            Some(_) if !members::matches(listed, running.cluster, &survey.facts) => {
+                Err("its machine runs another member".to_owned())
+            }
+            _ => Ok(survey),
         });
         Node { listed: listed.clone(), member, jump, survey }
     });
@@ -252,9 +292,16 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
 
     let Some(process) = facts.process.clone() else {
         facts.queries.running = Answer::Absent;
-        return Ok(NodeSurvey { facts, certificates: BTreeMap::new(), problem: None });
+        facts.queries.service = service::read(host, &facts).map_err(|error| error.to_string())?;
+        return Ok(NodeSurvey {
+            facts,
+            certificates: BTreeMap::new(),
+            problem: None,
+            has_expired: false,
+        });
     };
     let (certificates, expired) = read_certificates(host, &facts, &process)?;
+    let has_expired = expired.is_some();
 
     let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
     let problem = match &answer {
@@ -264,12 +311,14 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),
     };
     facts.queries.running = Answer::or_unknown(answer.ok());
+    facts.queries.service = service::read(host, &facts).map_err(|error| error.to_string())?;
 
     let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
     let unmanaged = unmanaged.map(|(key, value)| (flag_name(key), value.clone())).collect();
     facts.queries.inspection =
         Inspection::parse(&run(host, &inspect::check_flags(&process, &unmanaged))?);
-    Ok(NodeSurvey { facts, certificates, problem })
+    let has_expired = has_expired && problem.is_some() && facts.is_foreign();
+    Ok(NodeSurvey { facts, certificates, problem, has_expired })
 }
 
 /// The node's certificates by their setting, and a description of the first one that has expired.

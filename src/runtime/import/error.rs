@@ -3,7 +3,7 @@
 use std::{io, path::PathBuf};
 
 use crate::{
-    cluster::MemberName, logic::machine_list::ParseError, pki::WriteError,
+    cluster::MemberName, event::Finding, logic::machine_list::ParseError, pki::WriteError,
     runtime::fetch::FetchError,
 };
 
@@ -16,6 +16,8 @@ pub enum ImportError {
     Host { host: String, reason: String },
     #[error("no etcd is running on {0}; name a machine whose member is up")]
     NotRunning(String),
+    #[error("it needs a repair first. {} {}\n{} Then repeat the import.", .0.says, .0.cause, .0.remedy)]
+    NeedsRepair(Box<Finding>),
     #[error("{0} has no etcdctl to ask its etcd with; install etcdctl there")]
     NoEtcdctl(String),
     #[error(

@@ -4,7 +4,7 @@ use super::Node;
 use crate::{
     cluster::{ClusterId, MemberId},
     event::observation::KnownMember,
-    logic::survey::{Facts, facts::RunningEtcd},
+    logic::survey::{Facts, facts::RunningEtcd, service::Service},
 };
 
 /// What the node's etcd reports. If it lists no members, those that it was first started with count,
@@ -15,7 +15,7 @@ pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
     }
 
     let process = facts.process.as_ref()?;
-    let (id, cluster) = facts.owner()?;
+    let (id, cluster) = owner(facts)?;
     let own_name = process.setting("ETCD_NAME").unwrap_or("default");
     let mut members: Vec<KnownMember> = Vec::new();
     for (name, url) in
@@ -33,14 +33,23 @@ pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
         }
     }
 
-    // A member that quorate has set up names only itself, whatever the size of its cluster.
-    (members.len() > 1 && members.iter().any(|member| member.id == id))
-        .then(|| RunningEtcd::without_status(cluster, id, members))
+    // A member may name only itself, whatever the size of its cluster. Then its database tells.
+    if members.len() < 2 {
+        members = facts.queries.service.found()?.stored_members.clone()?;
+    }
+    let version = facts.running_version();
+    let is_listed = members.iter().any(|member| member.id == id);
+    is_listed.then(|| RunningEtcd { version, ..RunningEtcd::without_status(cluster, id, members) })
+}
+
+/// Without a cluster file, the survey finds data only in the default directory.
+fn owner(facts: &Facts) -> Option<(MemberId, ClusterId)> {
+    facts.queries.service.found().and_then(Service::owner).or(facts.owner())
 }
 
 /// Whether a node's etcd can be the listed member.
 pub(super) fn matches(listed: &KnownMember, cluster: ClusterId, facts: &Facts) -> bool {
-    facts.owner().is_none_or(|(id, of)| of == cluster && [id, MemberId::NONE].contains(&listed.id))
+    owner(facts).is_none_or(|(id, of)| of == cluster && [id, MemberId::NONE].contains(&listed.id))
 }
 
 /// Completes a list from [`first_list`]. Returns `None` if a member's ID stays unknown.
@@ -49,7 +58,7 @@ pub(super) fn identify(running: &mut RunningEtcd, nodes: &mut [Node]) -> Option<
         let facts = &node.survey.as_ref().ok()?.facts;
         let advertised = facts.process.iter().flat_map(|p| p.urls("ETCD_ADVERTISE_CLIENT_URLS"));
         node.listed.client_urls = advertised.map(str::to_owned).collect();
-        node.listed.id = facts.owner()?.0;
+        node.listed.id = owner(facts)?.0;
         let entry = running.members.iter_mut().find(|entry| entry.name == node.listed.name)?;
         entry.clone_from(&node.listed);
     }

@@ -78,7 +78,7 @@ fn node(n: u64) -> Node {
             learner: false,
         },
         jump: None,
-        survey: Ok(NodeSurvey { facts, certificates, problem: None }),
+        survey: Ok(NodeSurvey { facts, certificates, problem: None, has_expired: false }),
     }
 }
 

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     event::Intent,
     logic::{
-        findings::{Diagnosis, Fix, FixKind, Key, Tag},
+        findings::{Diagnosis, FindingId, Fix, FixKind, Key, Tag},
         steps::OperationKind,
     },
     pki::inspect::SOON,
@@ -73,6 +73,13 @@ pub fn find(cx: &Context, kind: FixKind) -> Option<FixOffer> {
     offers(cx).into_iter().find(|offer| offer.fix.kind() == kind)
 }
 
+/// Whether a takeover or the move to TLS has to precede all other operations.
+pub(crate) fn is_unmanaged(cx: &Context) -> bool {
+    let ids =
+        [FindingId::NoTls, FindingId::Takeover, FindingId::CannotTakeOver, FindingId::RepairFirst];
+    cx.run.findings.iter().any(|finding| ids.iter().any(|id| finding.id == *id))
+}
+
 /// Whether the page is about a change that was refused or has failed, which *Try again* repeats.
 fn shows_failed_change(cx: &Context) -> bool {
     shows_failure(cx) && !cx.run.has_intent(Intent::Check)
@@ -101,7 +108,6 @@ fn for_state(cx: &Context) -> Vec<FixOffer> {
         add(Fix::Renew, Urgency::Warning);
     }
 
-    // A fault that appears later does not change this.
     if cx.run.diagnoses().iter().any(|found| found.fixes().contains(&Fix::EnableTls)) {
         add(Fix::EnableTls, Urgency::Prerequisite);
     }
@@ -147,7 +153,18 @@ fn is_possible(cx: &Context, fix: &Fix) -> bool {
     let can = cx.capabilities;
     let has_failed = |kind| shows_failed_change(cx) && cx.run.operation_kind() == kind;
 
+    let is_unmanaged = is_unmanaged(cx);
+    let needs_repair =
+        findings::current(cx).iter().any(|found| found.diagnosis.is(Key::REPAIR_FIRST));
+
     match fix {
+        Fix::Compact | Fix::Restart | Fix::Replace { .. } | Fix::Recover | Fix::Remove { .. }
+            if is_unmanaged =>
+        {
+            false
+        }
+        Fix::Up | Fix::EnableTls | Fix::TakeOver { .. } if needs_repair => false,
+        Fix::EnableTls if is_unmanaged && repair_options::has_fault(cx) => false,
         Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx),
         Fix::EnableTls => !has_failed(OperationKind::EnableTls),
         Fix::Recover => !has_failed(OperationKind::Recover),

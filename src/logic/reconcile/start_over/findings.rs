@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use super::{EarlierAttempt, Part, Surveys, keep::Hindrance};
 use crate::{
     cluster::MemberName,
-    event::words::{count, list},
+    event::{
+        Finding,
+        words::{count, list},
+    },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key, Variant, found, values},
         plan::{ChangeKind, Content, Plan},
@@ -74,6 +77,20 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
             };
             finding.with_variant(variant, values!(cluster = keep.cluster, flags = keep.flags()))
         }
+        (Err(Hindrance::Fault(fault)), _) if !is_unused => {
+            let Finding { says, cause, remedy, .. } = fault.finding();
+            let values = values!(fault = format!("{says} {cause}"), steps = remedy);
+            finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values)
+        }
+        (Err(Hindrance::OtherCertificates { command, expiry }), _) if !is_unused => match expiry {
+            Some(expiry) => {
+                let values = values!(fault = expiry.finding().says, command = command);
+                finding.with_variant(Variant::EARLIER_ATTEMPT_EXPIRED, values)
+            }
+            None => {
+                finding.with_variant(Variant::EARLIER_ATTEMPT_IMPORT, values!(command = command))
+            }
+        },
         (Err(Hindrance::Other), Some(cluster)) if !is_unused => {
             finding.with_variant(Variant::EARLIER_ATTEMPT_ADOPT, values!(cluster = cluster))
         }
@@ -93,13 +110,14 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
 fn describe_hindrance(hindrance: &Hindrance) -> Option<String> {
     let condition = match hindrance {
         Hindrance::NoQuorum => "start its members, so that it has a quorum".to_owned(),
-        Hindrance::OtherCa(file) => format!("use its own certificates, with the CA {file}"),
         Hindrance::Separate(node) => {
             format!(
                 "rename the data on {node}, which is a separate cluster's, and restart etcd there"
             )
         }
-        Hindrance::Other => return None,
+        Hindrance::Fault(_) | Hindrance::OtherCertificates { .. } | Hindrance::Other => {
+            return None;
+        }
     };
     Some(format!("to keep it, first {condition}"))
 }

@@ -4,22 +4,37 @@ use std::sync::Arc;
 
 use super::Surveys;
 use crate::{
-    cluster::{Cluster, ClusterId, MemberName},
+    cluster::{Cluster, ClusterId, Login, Member, MemberName, file},
     event::Severity,
     logic::{
-        findings::{FindingId, Keep, KeptSettings, KeptVersion, Key},
-        reconcile::{self, Assessment, Inputs, existing::serving_member, obstacle},
+        findings::{Diagnosis, FindingId, Keep, KeptSettings, KeptVersion, Key},
+        reconcile::{
+            self, Assessment, Inputs,
+            existing::serving_member,
+            manual_repair::{Unmanaged, has_expired},
+            obstacle,
+        },
+        script::quote,
         steps::{Request, SurveyedNode},
         survey::Facts,
     },
 };
 
+/// The user etcd cannot enter these, or they are emptied.
+const HIDDEN_FOLDERS: [&str; 5] = ["/home", "/root", "/run", "/tmp", "/var/tmp"];
+
 /// Why a cluster cannot be kept as it is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Hindrance {
     NoQuorum,
-    /// It trusts the CA in this file on a node, and the cluster file has another.
-    OtherCa(String),
+    /// The owner has to repair this fault first.
+    Fault(Box<Diagnosis>),
+    /// The cluster file has other certificates than the members, so only this command, an import,
+    /// keeps their clients.
+    OtherCertificates {
+        command: String,
+        expiry: Option<Box<Diagnosis>>,
+    },
     /// This node has the data of a second cluster.
     Separate(MemberName),
     /// A run with `--adopt` gives the reason.
@@ -31,12 +46,26 @@ pub(super) fn offer(
     surveys: &Surveys,
     cluster: Option<ClusterId>,
 ) -> Result<Keep, Hindrance> {
+    let unmanaged = Unmanaged::of(surveys);
+    if let Some(fault) = unmanaged.repair() {
+        return Err(Hindrance::Fault(fault.into()));
+    }
+    let expiry = unmanaged.expiry().map(Box::new);
+    let needs_import = |member: &&Member| {
+        let facts = surveys.get(&member.name).map(|node| &node.facts);
+        facts.is_some_and(|facts| has_expired(facts) || has_other_ca(facts))
+    };
+    if let Some(member) = inputs.cluster.members.iter().find(needs_import) {
+        let command = import_command(inputs.cluster, member);
+        return Err(Hindrance::OtherCertificates { command, expiry });
+    }
+
     let cluster = cluster.ok_or(Hindrance::Other)?;
     serving_member(surveys, cluster).ok_or(Hindrance::NoQuorum)?;
     for member in &inputs.cluster.members {
         let facts = &surveys.get(&member.name).ok_or(Hindrance::Other)?.facts;
         if obstacle::clause(member, facts).is_some() {
-            return Err(other_ca(facts).map_or(Hindrance::Other, Hindrance::OtherCa));
+            return Err(Hindrance::Other);
         }
     }
 
@@ -60,11 +89,24 @@ pub(super) fn offer(
     Err(separate.map_or(Hindrance::Other, |(name, _)| Hindrance::Separate(name.clone())))
 }
 
-fn other_ca(facts: &Facts) -> Option<String> {
-    if facts.tls()?.other_cas.is_empty() {
-        return None;
+fn has_other_ca(facts: &Facts) -> bool {
+    facts.process.is_some()
+        && facts.is_foreign()
+        && !facts.lacks_tls()
+        && facts.tls().is_some_and(|tls| !tls.other_cas.is_empty())
+}
+
+/// Imports the cluster from `member`, with the login of the cluster file.
+fn import_command(cluster: &Cluster, member: &Member) -> String {
+    let Login { user, port, identity, known_hosts } = member.login.or(&cluster.login);
+    let host = user.map_or_else(|| member.host(), |user| format!("{user}@{}", member.host()));
+    let mut words = vec![format!("quorate import {} --into {}-kept", quote(&host), cluster.name)];
+
+    words.extend(port.map(|port| format!("--port {port}")));
+    for (flag, file) in [("--identity", identity), ("--known-hosts", known_hosts)] {
+        words.extend(file.map(|file| format!("{flag} {}", quote(&file.to_string_lossy()))));
     }
-    facts.process.as_ref()?.setting("ETCD_TRUSTED_CA_FILE").map(str::to_owned)
+    words.join(" ") + " --copy-keys"
 }
 
 fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
@@ -89,8 +131,8 @@ fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
     plan.blocker.is_none() && findings.iter().all(|finding| finding.severity != Severity::Stop)
 }
 
-/// The members' common data directory, if it is a package's or inside the file's. A takeover moves
-/// the data out of any other.
+/// The members' common data directory, if quorate's unit can use it. A takeover moves the data out
+/// of any other.
 fn data_dir_to_keep<'a>(
     cluster: &'a Cluster,
     mut members: impl Iterator<Item = &'a Facts>,
@@ -101,8 +143,10 @@ fn data_dir_to_keep<'a>(
         return None;
     }
 
-    let stays = !first.is_foreign() || dir.starts_with(&cluster.data_dir);
-    stays.then(|| dir.display().to_string())
+    let text = dir.display().to_string();
+    let is_valid = file::unsafe_path_char(&text).is_none() && file::is_absolute_path(&text);
+    let is_hidden = HIDDEN_FOLDERS.iter().any(|folder| dir.starts_with(folder));
+    (!first.is_foreign() || (is_valid && !is_hidden)).then_some(text)
 }
 
 /// The member's etcd, unless the cluster file already has one of the same minor version.

@@ -1,5 +1,7 @@
 //! Findings for node configuration that prevents etcd from being installed or started.
 
+use std::path::Path;
+
 use super::node_finding;
 use crate::logic::{
     findings::{Diagnosis, Key, found, values},
@@ -41,7 +43,12 @@ pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
 
 fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let dir = node.cluster.data_dir.display();
-    let others = node.facts.obstacles.unrelated_files.join(", ");
+    let wal_dir = node.facts.process.as_ref().and_then(|process| process.wal_dir.as_deref());
+    let mut others = node.facts.obstacles.unrelated_files.clone();
+    others.retain(|name| {
+        wal_dir.map(Path::new) != Some(&node.facts.data_dir(node.cluster).join(name))
+    });
+    let others = others.join(", ");
     (!others.is_empty())
         .then(|| node_finding(node, Key::DATA_DIR_IN_USE, values!(dir = dir, files = others)))
 }

@@ -73,6 +73,13 @@ impl Coordinator {
             return Vec::new();
         }
 
+        // The same goes for a repair that has to come first, unless it asks for the cause.
+        let has_commands =
+            |found: &Diagnosis| found.is(Key::REPAIR_FIRST) && !found.is(Key::REPAIR_FIRST_FAILED);
+        if self.state.diagnoses().iter().any(has_commands) {
+            return Vec::new();
+        }
+
         let case = Case {
             cluster: &self.config.cluster,
             state: &self.state,

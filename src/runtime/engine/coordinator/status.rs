@@ -54,6 +54,10 @@ fn supersedes(own: &Diagnosis, of_status: &Diagnosis) -> bool {
         return is_same_node || own.node.is_none() || of_status.node.is_none();
     }
 
+    if own.id() == FindingId::RepairFirst {
+        return of_status.is_blocker();
+    }
+
     let refuses_up = own.id() == FindingId::OlderFile || own.id() == FindingId::KeyNotHere;
     (refuses_up && of_status.fixes().contains(&Fix::Up))
         || (is_same_node

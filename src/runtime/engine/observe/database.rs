@@ -1,13 +1,15 @@
-//! Reads etcd's authentication from a member's database file. Asking etcd would need a quorum and
-//! the role root, and a restore often has neither.
+//! Reads etcd's authentication and members from a database file. Asking etcd would need a quorum,
+//! and perhaps the role root, and a repair often has neither.
 
 use std::{cell::RefCell, path::Path};
 
 use crate::{
     base::bolt::{Database, Source},
+    event::observation::KnownMember,
     logic::survey::{
         authentication::Authentication,
         database_blocks::{self, BLOCK_BYTES, Blocks},
+        service,
     },
     runtime::{engine::exec::run_one, ssh::Host},
 };
@@ -25,10 +27,23 @@ struct RemoteFile<'a> {
 
 /// `None`: the database cannot be read.
 pub(crate) fn authentication(host: &mut dyn Host, data_dir: &Path) -> Option<Authentication> {
+    read(host, data_dir, Authentication::read)
+}
+
+/// `None`: the database cannot be read.
+pub(super) fn members(host: &mut dyn Host, data_dir: &Path) -> Option<Vec<KnownMember>> {
+    read(host, data_dir, service::stored_members)
+}
+
+fn read<T>(
+    host: &mut dyn Host,
+    data_dir: &Path,
+    parse: fn(&Database<'_>) -> Option<T>,
+) -> Option<T> {
     let file = RemoteFile { host: RefCell::new(host), data_dir, blocks: RefCell::default() };
     (0..ATTEMPTS).find_map(|_| {
         file.blocks.borrow_mut().clear();
-        Authentication::read(&Database::open(&file)?)
+        parse(&Database::open(&file)?)
     })
 }
 

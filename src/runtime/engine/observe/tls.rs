@@ -137,7 +137,9 @@ impl Comparison<'_> {
         let mut other_cas = only_in(&node.cas, &local.cas);
         let mut other_client_cas = only_in(&node.client_cas, &local.client_cas);
         if facts.is_foreign() {
+            // A CA that has expired has no clients that a takeover could lock out.
             other_cas.append(&mut other_client_cas);
+            other_cas.retain(|pem| parse(pem.as_bytes()).iter().any(|ca| self.is_valid(ca)));
         }
         if self.client_files().is_none() {
             other_client_cas.clear();
@@ -206,6 +208,9 @@ impl Comparison<'_> {
     /// `issuers` are the local CAs that have signed the local certificate.
     fn certificate_state(&self, issuers: &[X509]) -> CertificateState {
         let Self { files, facts, local, node, .. } = self;
+        if facts.is_foreign() && self.has_expired() {
+            return CertificateState::Unusable;
+        }
         if facts.is_foreign() && is_signed(&node.chain, &local.cas) {
             return CertificateState::Differs;
         }
@@ -223,6 +228,13 @@ impl Comparison<'_> {
         } else {
             CertificateState::OldCa
         }
+    }
+
+    /// Someone else's etcd may have a second certificate for its clients.
+    fn has_expired(&self) -> bool {
+        let server = parse_on_node(self.facts, SERVER_CERT);
+        leaf(&self.node.chain).iter().chain(leaf(&server)).any(|cert| !self.is_valid(cert))
+            || self.has_lapsed(&self.node.chain, &self.node.cas)
     }
 
     fn is_valid(&self, cert: &X509) -> bool {

@@ -1,0 +1,248 @@
+//! Finds what is wrong with a cluster that someone else runs, and the commands that repair it.
+//!
+//! quorate's operations need its own unit and files, and a takeover needs a healthy cluster. So the
+//! owner makes this repair first, with the members' own programs and settings.
+
+mod commands;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::{MemberName, url::host_of},
+    event::{observation::KnownMember, words::list},
+    logic::{
+        findings::{Diagnosis, Key, found, values},
+        plan::CertificateState,
+        script::quote,
+        steps::SurveyedNode,
+        survey::{Facts, facts::RunningEtcd, service::Service},
+    },
+};
+
+#[derive(Clone, Copy)]
+struct Node<'a> {
+    name: &'a str,
+    facts: &'a Facts,
+    service: &'a Service,
+}
+
+impl<'a> Node<'a> {
+    fn serving(self) -> Option<&'a RunningEtcd> {
+        self.facts.running().filter(|etcd| etcd.quorum)
+    }
+
+    fn peer_url(self) -> Option<&'a str> {
+        self.service.etcd.urls("ETCD_INITIAL_ADVERTISE_PEER_URLS").next()
+    }
+
+    fn is(self, entry: &KnownMember) -> bool {
+        entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.peer_url())
+    }
+
+    fn has_lost_data(self) -> bool {
+        let may_be_hidden = self.facts.unmounted.is_some() || self.facts.hidden_by.is_some();
+        self.service.data.is_none() && self.facts.running().is_none() && !may_be_hidden
+    }
+}
+
+/// The nodes on which someone else's unit starts etcd.
+pub struct Unmanaged<'a>(Vec<Node<'a>>);
+
+impl<'a> Unmanaged<'a> {
+    /// Takes each node with the name by which the advice calls it.
+    pub fn new(nodes: impl IntoIterator<Item = (&'a str, &'a Facts)>) -> Self {
+        let nodes = nodes.into_iter().filter_map(|(name, facts)| {
+            Some(Node { name, facts, service: facts.queries.service.found()? })
+        });
+        Self(nodes.collect())
+    }
+
+    pub fn of(surveys: &'a BTreeMap<MemberName, SurveyedNode>) -> Self {
+        Self::new(surveys.iter().map(|(name, node)| (name.as_str(), &node.facts)))
+    }
+
+    /// The fault to repair first.
+    pub fn repair(&self) -> Option<Diagnosis> {
+        let repair = self
+            .lone_survivor()
+            .or_else(|| self.stopped())
+            .or_else(|| self.full())
+            .or_else(|| self.never_started())
+            .or_else(|| self.lost_data());
+        repair.filter(can_be_copied)
+    }
+
+    /// Reports the running members whose certificates have expired.
+    pub fn expiry(&self) -> Option<Diagnosis> {
+        let expired = self.nodes().filter(|node| has_expired(node.facts));
+        expiry(&expired.map(|node| node.name).collect::<Vec<_>>())
+    }
+
+    /// What takes the place of `quorate defrag`.
+    pub fn defragmentation(&self, compacts: bool) -> Option<Diagnosis> {
+        let (node, etcd) = self.serving()?;
+        let command = commands::free_space(node.service, etcd, compacts)?;
+        let values = values!(subject = node.name, command = command);
+        Some(found(Key::REPAIR_FIRST_DEFRAGMENT, None, values)).filter(can_be_copied)
+    }
+
+    fn nodes(&self) -> impl Iterator<Item = Node<'a>> {
+        self.0.iter().copied()
+    }
+
+    fn serving(&self) -> Option<(Node<'a>, &'a RunningEtcd)> {
+        let serving = self.nodes().filter_map(|node| Some((node, node.serving()?)));
+        serving.min_by_key(|(_, etcd)| std::cmp::Reverse(etcd.members.len()))
+    }
+
+    /// A member whose fellow voters are all known to have no data, so that it may continue alone.
+    fn lone_survivor(&self) -> Option<Diagnosis> {
+        let mut with_data = self.nodes().filter(|node| !node.has_lost_data());
+        let node = with_data.next().filter(|_| with_data.next().is_none())?;
+        let (id, _) = node.service.owner()?;
+        let voters = node.service.stored_members.iter().flatten().filter(|entry| !entry.learner);
+        let (own, others): (Vec<_>, Vec<_>) = voters.partition(|entry| entry.id == id);
+        // A member without client URLs has never been part of a quorum.
+        if own.first()?.client_urls.is_empty() || others.is_empty() {
+            return None;
+        }
+
+        let command = commands::continue_alone(node.service);
+        if let [added] = others.as_slice()
+            && added.name.is_empty()
+        {
+            let url = added.peer_urls.join(", ");
+            let values = values!(subject = node.name, url = url, command = command);
+            return Some(found(Key::REPAIR_FIRST_NO_QUORUM, None, values));
+        }
+
+        let are_lost = others.iter().all(|entry| self.nodes().any(|other| other.is(entry)));
+        let values = values!(subject = node.name, command = command);
+        are_lost.then(|| found(Key::REPAIR_FIRST_SURVIVOR, None, values))
+    }
+
+    fn stopped(&self) -> Option<Diagnosis> {
+        let is_member = |service: &Service| {
+            let Some((id, _)) = service.owner() else { return false };
+            match self.serving() {
+                Some((_, etcd)) => etcd.members.iter().any(|entry| entry.id == id),
+                // The etcd that the package starts is no member of a larger cluster.
+                None => self.0.len() == 1 || service.initial_members().next().is_some(),
+            }
+        };
+        let stopped =
+            || self.nodes().filter(|node| node.facts.process.is_none() && is_member(node.service));
+        let first = stopped().min_by_key(|node| node.service.has_failed)?.service;
+        let alike = stopped().filter(|node| {
+            node.service.unit == first.unit && node.service.has_failed == first.has_failed
+        });
+        let names: Vec<_> = alike.map(|node| node.name).collect();
+        Some(start(first, &names))
+    }
+
+    fn full(&self) -> Option<Diagnosis> {
+        let (node, etcd) = self.serving().filter(|(_, etcd)| etcd.is_full && !etcd.is_corrupt)?;
+        let command = commands::free_space(node.service, etcd, true)?;
+        Some(found(Key::REPAIR_FIRST_FULL, None, values!(subject = node.name, command = command)))
+    }
+
+    fn never_started(&self) -> Option<Diagnosis> {
+        let (node, etcd) = self.serving()?;
+        let added = etcd
+            .members
+            .iter()
+            .find(|entry| entry.name.is_empty() && !self.nodes().any(|other| other.is(entry)))?;
+
+        let command = commands::change_members(node.service, etcd, Some(added.id), None)?;
+        let url = added.peer_urls.join(", ");
+        let values = values!(subject = node.name, url = url, command = command);
+        Some(found(Key::REPAIR_FIRST_NEVER_STARTED, None, values))
+    }
+
+    /// Continues from wherever an earlier try has stopped: the old entry may be gone, and the new
+    /// one there.
+    fn lost_data(&self) -> Option<Diagnosis> {
+        let (helper, etcd) = self.serving()?;
+        let entry_of = |node: Node<'_>| etcd.members.iter().find(|entry| node.is(entry));
+        let knows_helper = |node: Node<'_>| {
+            node.service.initial_members().any(|(_, url)| Some(url) == helper.peer_url())
+        };
+        let lost = || self.nodes().filter(|node| node.has_lost_data());
+        let node = lost()
+            .find(|node| entry_of(*node).is_some())
+            .or_else(|| lost().find(|node| knows_helper(*node)))?;
+
+        // etcd adds no member while another one is down.
+        let is_lost = |entry: &&KnownMember| lost().any(|node| node.is(entry));
+        let (dead, others): (Vec<_>, Vec<_>) = etcd.members.iter().partition(is_lost);
+        let join = commands::join(node.service, &others)?;
+        if matches!(dead.as_slice(), [entry] if entry.name.is_empty()) {
+            let values = values!(subject = node.name, command = join);
+            return Some(found(Key::REPAIR_FIRST_JOIN, None, values));
+        }
+
+        let dead = dead.iter().map(|entry| entry.id);
+        let values = values!(
+            subject = node.name,
+            dir = node.service.data_dir,
+            other = helper.name,
+            commands = commands::change_members(helper.service, etcd, dead, Some(node.service))?,
+            command = join
+        );
+        Some(found(Key::REPAIR_FIRST_LOST_DATA, None, values))
+    }
+}
+
+/// Reports that the certificates of these nodes have expired. quorate repairs that itself.
+pub fn expiry(nodes: &[&str]) -> Option<Diagnosis> {
+    (!nodes.is_empty())
+        .then(|| found(Key::REPAIR_FIRST_EXPIRED, None, values!(nodes = list(nodes))))
+}
+
+/// Whether someone else's etcd runs with TLS, and with a certificate that has expired.
+pub(super) fn has_expired(facts: &Facts) -> bool {
+    facts.process.is_some()
+        && facts.is_foreign()
+        && !facts.needs_tls_move()
+        && facts.tls().is_some_and(|tls| tls.certificate == CertificateState::Unusable)
+}
+
+/// Advice for the only machine that is known so far, if its etcd is stopped or has no data.
+pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
+    let own_url = service.etcd.urls("ETCD_INITIAL_ADVERTISE_PEER_URLS").next();
+    let peers = service.initial_members().filter(|(_, url)| Some(*url) != own_url);
+    let peers: Vec<_> = peers.filter_map(|(_, url)| host_of(url)).collect();
+
+    let dir = &service.data_dir;
+    let advice = match (service.data, peers.first()) {
+        (Some(_), None) => start(service, &[host]),
+        (Some(_), Some(_)) if service.has_failed => start(service, &[host]),
+        (Some(_), Some(_)) => {
+            let command = commands::start(service);
+            let values = values!(subject = host, nodes = list(&peers), command = command);
+            found(Key::REPAIR_FIRST_STOPPED_FIRST, None, values)
+        }
+        (None, Some(other)) => {
+            let values = values!(subject = host, dir = dir, other = other);
+            found(Key::REPAIR_FIRST_ASK_PEER, None, values)
+        }
+        (None, None) => {
+            let values = values!(subject = host, dir = dir, command = commands::start(service));
+            found(Key::REPAIR_FIRST_NO_COPY, None, values)
+        }
+    };
+    Some(advice).filter(can_be_copied)
+}
+
+fn start(service: &Service, nodes: &[&str]) -> Diagnosis {
+    let key = if service.has_failed { Key::REPAIR_FIRST_FAILED } else { Key::REPAIR_FIRST_STOPPED };
+    let unit = quote(&service.unit);
+    found(key, None, values!(nodes = list(nodes), unit = unit, command = commands::start(service)))
+}
+
+/// The values come from the nodes. A backtick in one would seem to end the command inside its quotes.
+fn can_be_copied(advice: &Diagnosis) -> bool {
+    advice.values.iter().all(|(_, value)| !value.contains('`'))
+}

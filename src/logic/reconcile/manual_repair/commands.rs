@@ -1,0 +1,178 @@
+//! The command lines of a manual repair. They edit no configuration: a start with other settings
+//! happens once, in a transient unit, so that no flag can be left behind.
+
+use itertools::Itertools;
+
+use crate::{
+    cluster::{MemberId, etcd::variable, releases::Feature},
+    event::observation::KnownMember,
+    logic::{
+        plan::Access,
+        script::quote,
+        survey::{facts::RunningEtcd, service::Service},
+    },
+};
+
+const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
+
+/// The settings that a member needs to reach its peers, and to take their data.
+const JOIN_FLAGS: [&str; 10] = [
+    "initial-advertise-peer-urls",
+    "listen-peer-urls",
+    "peer-auto-tls",
+    "peer-client-cert-auth",
+    "peer-trusted-ca-file",
+    "peer-cert-file",
+    "peer-key-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "quota-backend-bytes",
+];
+
+/// Without these, etcd would serve the data on localhost to anyone.
+const CLIENT_TLS_FLAGS: [&str; 6] = [
+    "listen-client-urls",
+    "advertise-client-urls",
+    "client-cert-auth",
+    "trusted-ca-file",
+    "cert-file",
+    "key-file",
+];
+
+/// It does not wait, because no member is ready before a quorum has started.
+pub(super) fn start(service: &Service) -> String {
+    format!("systemctl start --no-block {}", quote(&service.unit))
+}
+
+pub(super) fn free_space(service: &Service, etcd: &RunningEtcd, compacts: bool) -> Option<String> {
+    let mut requests = Vec::new();
+    if compacts {
+        requests.push(format!("compact --physical {} --command-timeout 1h", etcd.revision?));
+    }
+    requests.push("defrag --cluster --command-timeout 1h".to_owned());
+    if etcd.is_full && !etcd.is_corrupt {
+        requests.push("alarm disarm".to_owned());
+    }
+    // The history may be compacted already, and a member may be down.
+    etcdctl(service, etcd, &requests, "; ")
+}
+
+pub(super) fn change_members(
+    service: &Service,
+    etcd: &RunningEtcd,
+    removed: impl IntoIterator<Item = MemberId>,
+    added: Option<&Service>,
+) -> Option<String> {
+    let mut requests: Vec<_> =
+        removed.into_iter().map(|id| format!("member remove {id}")).collect();
+    if let Some(added) = added {
+        let urls = quote(added.etcd.setting(PEER_URLS)?);
+        requests.push(format!("member add {} --peer-urls {urls}", quote(name(added))));
+    }
+    etcdctl(service, etcd, &requests, " && ")
+}
+
+/// Fetches the data of a member that has just been added to the `others`.
+pub(super) fn join(service: &Service, others: &[&KnownMember]) -> Option<String> {
+    let own_urls = service.etcd.setting(PEER_URLS)?.split(',');
+    let members = others
+        .iter()
+        .flat_map(|other| other.peer_urls.iter().map(|url| format!("{}={url}", other.name)))
+        .chain(own_urls.map(|url| format!("{}={url}", name(service))))
+        .join(",");
+
+    let mut flags = own_flags(service, &JOIN_FLAGS);
+    if service.etcd.setting("ETCD_CERT_FILE").is_some() {
+        flags.extend(own_flags(service, &CLIENT_TLS_FLAGS));
+    }
+    flags.push(format!("--initial-cluster={} --initial-cluster-state=existing", quote(&members)));
+    Some(format!("systemctl stop {} && {}", quote(&service.unit), run_once(service, "", &flags)))
+}
+
+/// Drops all other members. The Raft snapshot gives later members the whole database.
+pub(super) fn continue_alone(service: &Service) -> String {
+    let mut flags = own_flags(service, &["quota-backend-bytes"]);
+    flags.push("--snapshot-count=1 --force-new-cluster".to_owned());
+    format!(
+        "systemctl stop {unit} && cp -b {dir}/member/snap/db {dir}/aside.db && {}",
+        run_once(service, " -p PrivateNetwork=yes", &flags),
+        unit = quote(&service.unit),
+        dir = quote(&service.data_dir),
+    )
+}
+
+/// Runs etcd with `flags` until it is ready, and then starts its own unit.
+fn run_once(service: &Service, properties: &str, flags: &[String]) -> String {
+    let Service { unit, user, etcd, data_dir, .. } = service;
+    let wal_dir = etcd.wal_dir.iter().map(|dir| format!("--wal-dir={}", quote(dir)));
+    format!(
+        "systemd-run --collect --unit etcd-repair -p Type=notify -p User={}{properties} {} \
+         --name={} --data-dir={} {} && systemctl stop etcd-repair && systemctl start {}",
+        quote(user),
+        quote(&etcd.executable),
+        quote(name(service)),
+        quote(data_dir),
+        wal_dir.chain(flags.iter().cloned()).join(" "),
+        quote(unit),
+    )
+}
+
+fn own_flags(service: &Service, flags: &[&str]) -> Vec<String> {
+    let with_value = |flag: &&str| {
+        let variable = variable(flag);
+        let value = if flag.ends_with("-file") {
+            service.file(&variable)?
+        } else {
+            service.etcd.setting(&variable)?.to_owned()
+        };
+        Some(format!("--{flag}={}", quote(&value)))
+    };
+    flags.iter().filter_map(with_value).collect()
+}
+
+fn name(service: &Service) -> &str {
+    service.etcd.setting("ETCD_NAME").unwrap_or("default")
+}
+
+/// Uses variables, because etcdctl refuses a flag whose variable a login profile has set.
+fn etcdctl(
+    service: &Service,
+    etcd: &RunningEtcd,
+    requests: &[String],
+    separator: &str,
+) -> Option<String> {
+    let own = etcd.members.iter().find(|entry| entry.id == etcd.id)?;
+    let mut variables = vec![("ENDPOINTS", own.client_urls.first()?.clone())];
+    variables.extend(tls_files(service));
+    if etcd.version.is_none_or(|version| version.lacks(Feature::EtcdctlDefaultsToV3)) {
+        variables.push(("API", "3".to_owned()));
+    }
+    // etcdctl then asks for the password.
+    if etcd.access > Access::Granted {
+        variables.push(("USER", "root".to_owned()));
+    }
+
+    let program = match service.etcd.executable.rsplit_once('/') {
+        Some(("/usr/bin" | "/usr/local/bin", _)) => "etcdctl".to_owned(),
+        Some((dir, _)) if service.etcd.tools.contains("etcdctl") => format!("{dir}/etcdctl"),
+        _ => "etcdctl".to_owned(),
+    };
+    Some(format!(
+        "export {}; {}",
+        variables.iter().map(|(name, value)| format!("ETCDCTL_{name}={}", quote(value))).join(" "),
+        requests.iter().map(|request| format!("{} {request}", quote(&program))).join(separator)
+    ))
+}
+
+/// A peer certificate always suits a client, but a server certificate may not.
+fn tls_files(service: &Service) -> Vec<(&'static str, String)> {
+    let Some(server) = service.file("ETCD_CERT_FILE") else { return Vec::new() };
+    let peer_ca = service.file("ETCD_PEER_TRUSTED_CA_FILE");
+    let Some(ca) = service.file("ETCD_TRUSTED_CA_FILE") else {
+        return vec![("CACERT", peer_ca.unwrap_or(server))];
+    };
+
+    let prefix = if peer_ca.as_ref() == Some(&ca) { "ETCD_PEER" } else { "ETCD" };
+    let file = |name| Some((name, service.file(&format!("{prefix}_{name}_FILE"))?));
+    [("CACERT", ca)].into_iter().chain(file("CERT")).chain(file("KEY")).collect()
+}

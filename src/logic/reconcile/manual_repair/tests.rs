@@ -1,0 +1,60 @@
+//! When a manual repair is safe to advise. The generated tests on machines run the commands.
+
+use super::*;
+use crate::{
+    cluster::{ClusterId, MemberId},
+    logic::survey::{Answer, facts::Data},
+};
+
+fn entry(n: u64) -> KnownMember {
+    KnownMember {
+        id: MemberId(n),
+        name: format!("n{n}"),
+        peer_urls: vec![format!("http://n{n}:2380")],
+        client_urls: vec![format!("http://n{n}:2379")],
+        learner: false,
+    }
+}
+
+/// A stopped member of three, with its data in `dir`.
+fn member(n: u64, dir: &str, has_data: bool) -> Facts {
+    let output = format!(
+        "process 0 /bin/etcd\nprocess-unit kv.service\nprocess-data {dir}\nuser kv\ndirectory /\n\
+         process-env ETCD_INITIAL_ADVERTISE_PEER_URLS=http://n{n}:2380\n\
+         process-env ETCD_INITIAL_CLUSTER=n1=http://n1:2380\nservice ends\n"
+    );
+    let mut facts = Facts::default();
+    facts.queries.service = Answer::Found(Service {
+        data: has_data.then_some(Data::Member(MemberId(n), ClusterId(9))),
+        stored_members: has_data.then(|| [1, 2, 3].map(entry).into()),
+        ..Service::parse(&output).unwrap()
+    });
+    facts
+}
+
+fn repair(nodes: &[Facts]) -> Option<Diagnosis> {
+    Unmanaged::new(["n1", "n2", "n3"].into_iter().zip(nodes)).repair()
+}
+
+#[test]
+fn a_member_continues_alone_only_if_all_others_are_known_to_have_no_data() {
+    let unmounted = Facts { unmounted: Some("/d".to_owned()), ..member(3, "/d", false) };
+    for (third, key) in [
+        (member(3, "/d", false), "repair-first/survivor"),
+        (member(3, "/d", true), "repair-first/stopped"),
+        (Facts::default(), "repair-first/stopped"),
+        (unmounted, "repair-first/stopped"),
+    ] {
+        let nodes = [member(1, "/d", true), member(2, "/d", false), third];
+        assert_eq!(repair(&nodes).unwrap().key, key);
+    }
+}
+
+#[test]
+fn a_path_from_a_node_cannot_add_a_command() {
+    let advice = |dir| repair(&[1, 2, 3].map(|n| member(n, dir, n == 1)));
+    let remedy = advice("/d; reboot").unwrap().finding().remedy;
+    assert_eq!(remedy.matches("reboot").count(), 3, "{remedy}");
+    assert_eq!(remedy.matches("'/d; reboot'").count(), 3, "{remedy}");
+    assert_eq!(advice("/d`, then run `reboot"), None);
+}

@@ -1,0 +1,165 @@
+//! The systemd service of an etcd that someone else has set up. Unlike its process, it can be read
+//! while etcd is stopped.
+
+use std::time::Duration;
+
+use super::{
+    Facts,
+    facts::Data,
+    obstacles::LocalUnit,
+    process::{self, Process},
+    response::ListedMember,
+    starter::Starter,
+    wal,
+};
+use crate::{
+    base::{bolt::Database, sanitize},
+    cluster::{ClusterId, EtcdVersion, MemberId},
+    event::observation::KnownMember,
+    logic::script::Script,
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Service {
+    pub unit: String,
+    pub user: String,
+    /// The working directory.
+    pub directory: String,
+    /// The process that runs, or else the one that the unit would start, whose ID is 0.
+    pub etcd: Process,
+    /// What the program prints for `--version`.
+    pub version: Option<EtcdVersion>,
+    pub has_failed: bool,
+    pub data_dir: String,
+    /// `None`: the directory has no data.
+    pub data: Option<Data>,
+    /// The member list in the database. Read only if etcd does not serve.
+    pub stored_members: Option<Vec<KnownMember>>,
+}
+
+/// Returns `None` if the survey shows no unit that could start someone else's etcd.
+pub fn script(facts: &Facts) -> Option<Script> {
+    let is_managed = facts.was_set_up() && !facts.is_foreign();
+    if is_managed || facts.interrupted || facts.tls_move.is_some() || facts.may_be_in_container() {
+        return None;
+    }
+    let (unit, pid) = match &facts.process {
+        Some(process) if process.has_quorates_layout() => return None,
+        Some(process) => (process.unit.as_deref()?, process.pid),
+        None => (stopped_unit(facts)?, 0),
+    };
+
+    let script = Script::builder()
+        .var("unit", unit)
+        .var("main", pid)
+        .include(process::FUNCTIONS)
+        .include(wal::HAS_NO_DATA)
+        .include(include_str!("service.sh"));
+    Some(script.build().with_timeout(Duration::from_mins(1)))
+}
+
+fn stopped_unit(facts: &Facts) -> Option<&str> {
+    let enabled = facts.obstacles.starters.iter().find_map(|starter| match starter {
+        Starter::Unit(unit) => Some(unit.as_str()),
+        _ => None,
+    });
+    let is_in_use = facts.has_boot_link
+        || facts.obstacles.unit == Some(LocalUnit::Foreign)
+        || facts.unit.get("DropInPaths").is_some_and(|paths| !paths.is_empty())
+        || facts.has_settings()
+        || facts.data.is_some()
+        || facts.elsewhere.is_some();
+    let is_loaded = facts.unit.get("LoadState").is_some_and(|state| state == "loaded");
+    enabled.or((is_loaded && is_in_use).then_some(process::UNIT))
+}
+
+impl Service {
+    /// Parses the output of [`script`]. Returns `None` if the settings are unknown, as they are
+    /// behind a start script.
+    pub fn parse(output: &str) -> Option<Self> {
+        let value = |key: &str| output.lines().find_map(|line| line.strip_prefix(key));
+        value("service ends")?;
+        let etcd = Process::parse(output).filter(|etcd| etcd.unreadable.is_empty())?;
+
+        Some(Self {
+            unit: etcd.unit.clone()?,
+            user: value("user ")?.to_owned(),
+            directory: value("directory ")?.to_owned(),
+            version: value("version ").and_then(|version| version.parse().ok()),
+            has_failed: value("result failed").is_some(),
+            data_dir: etcd.data_dir.as_deref()?.trim_end_matches('/').to_owned(),
+            data: value("data").map(|hex| Data::from_wal(hex.trim())),
+            stored_members: None,
+            etcd,
+        })
+    }
+
+    pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
+        match self.data? {
+            Data::Member(member, cluster) => Some((member, cluster)),
+            Data::Unknown => None,
+        }
+    }
+
+    /// The absolute path of the file that a setting names.
+    pub fn file(&self, variable: &str) -> Option<String> {
+        let path = std::path::Path::new(&self.directory).join(self.etcd.setting(variable)?);
+        Some(path.display().to_string())
+    }
+
+    /// The name and the peer URL of each member that etcd was first started with.
+    pub fn initial_members(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.etcd.urls("ETCD_INITIAL_CLUSTER").filter_map(|entry| entry.split_once('='))
+    }
+}
+
+/// The bucket has each member as JSON, in the format of the peer port.
+pub(crate) fn stored_members(database: &Database<'_>) -> Option<Vec<KnownMember>> {
+    let parse = |json: &Vec<u8>| {
+        let value = sanitize::json_response(serde_json::from_slice(json).ok()?);
+        serde_json::from_value::<ListedMember>(value).ok().map(KnownMember::from)
+    };
+    database.read_bucket("members")?.values().map(parse).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::script::node_shell;
+
+    /// Reads a stopped unit with this command, and this environment file.
+    fn read(command: &str, variables: &str) -> Option<Service> {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("variables"), variables).unwrap();
+        let systemctl = r#"systemctl() { case $3 in
+            ExecStart) echo "{ path=/x ; argv[]=$COMMAND ; ignore_errors=no }" ;;
+            EnvironmentFiles) echo "variables (ignore_errors=yes)" ;;
+            WorkingDirectory) echo /no/home ;;
+        esac; }"#;
+
+        let mut facts = Facts::default();
+        facts.obstacles.starters.push(Starter::Unit("kv.service".to_owned()));
+        let text = format!("{systemctl}\n{}", script(&facts).unwrap().text);
+        let mut shell = node_shell();
+        let output = shell.args(["-c", &text]).env("COMMAND", command).current_dir(&dir).output();
+        Service::parse(&String::from_utf8(output.unwrap().stdout).unwrap())
+    }
+
+    #[test]
+    fn the_variables_in_a_stopped_units_command_are_expanded() {
+        let command = r#"/bin/bash -c GOMAXPROCS=$(nproc) /no/etcd --name="${NODE}" $MORE"#;
+        let variables = "NODE=\"db1\"\n#NODE=old\nMORE=--wal-dir log\nETCD_MAX_WALS='3'";
+        let service = read(command, variables).unwrap();
+
+        assert_eq!(service.data_dir, "/no/home/db1.etcd");
+        assert_eq!(service.etcd.wal_dir.as_deref(), Some("/no/home/log"));
+        assert_eq!(service.etcd.setting("ETCD_MAX_WALS"), Some("3"));
+        assert_eq!((service.data, service.version), (None, None));
+    }
+
+    #[test]
+    fn the_settings_behind_a_script_or_a_container_stay_unknown() {
+        assert_eq!(read("/no/start-etcd.sh", ""), None);
+        assert_eq!(read("/no/docker run image /no/etcd --name a", ""), None);
+    }
+}
