@@ -124,6 +124,11 @@ fn a_takeover_finishes_after_any_interruption() {
 }
 
 #[test]
+fn a_cluster_in_an_outage_is_repaired_before_its_takeover_and_never_gets_an_older_etcd() {
+    assert_histories_pass(&[], Ending::TakeoverInOutage, sample(0..400));
+}
+
+#[test]
 fn promise_11_starting_over_takes_no_cluster_with_keys_for_an_empty_one() {
     assert_histories_pass(&[], Ending::StartOver, sample(0..1_000));
 }

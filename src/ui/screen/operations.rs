@@ -1,6 +1,6 @@
 //! The operations that menus offer, and their labels.
 
-use super::{Context, Destination, Effect, edits::EditKind, live};
+use super::{Context, Destination, Effect, edits::EditKind, fixes, live};
 use crate::logic::{
     findings::Key,
     script::quote,
@@ -12,6 +12,10 @@ pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact)
 
 /// The operations under *Make changes*, in menu order.
 pub fn menu(cx: &Context) -> Vec<Operation> {
+    if fixes::is_unmanaged(cx) {
+        return Vec::new();
+    }
+
     let restart = Operation::Restart { before_ms: cx.timestamp().as_millisecond() };
     let replace = cx.selected().map(|node| Operation::Replace(node.plan.name.clone()));
     let defragment = Operation::Defragment(Defragment::KeepHistory);

@@ -158,6 +158,9 @@ impl RoundRunner<'_> {
                 self.record_file(world, node, assignment);
                 return tls_move::apply(world, operator, action, node);
             }
+            Action::WriteCertificates if assignment.kind == ChangeKind::RenewInPlace => {
+                foreign::renew(world, operator, node);
+            }
             Action::RollBack => {
                 if let Some(files) = machine.replaced.take_if(|_| machine.unit == Unit::Failed) {
                     machine.swap_files(files);
@@ -172,7 +175,8 @@ impl RoundRunner<'_> {
                 }
             }
             Action::Install => {
-                machine.release = assignment.version.map_or(machine.release, release_of);
+                machine.release =
+                    assignment.version.map(release_of).or(world.package).unwrap_or(machine.release);
                 (machine.installed, machine.owner) = (true, Owner::Quorate);
             }
             Action::StopAttempt => start_over::stop(world, node),
@@ -337,7 +341,11 @@ impl RoundRunner<'_> {
                 CaStage::Keep => machine.trusted_cas,
                 _ => self.authorities(assignment),
             },
-            release: assignment.version.map_or(machine.release, release_of),
+            release: assignment
+                .version
+                .map(release_of)
+                .or(world.package)
+                .unwrap_or(machine.release),
         });
         (machine.replaced, machine.unit) = (Some(old), Unit::Stopped);
         let before = *machine;

@@ -3,16 +3,16 @@
 use quorate::logic::{
     plan::Reason,
     steps::Operation,
-    survey::{Facts, obstacles::LocalUnit},
+    survey::{Answer, Facts, obstacles::LocalUnit, service::Service},
 };
 
 use super::{
     day_two::follow_advice,
     events::apply_event,
     history::{heal, up},
-    names::restored_cluster,
+    names::{RELEASES, restored_cluster},
     operator::{Operator, RunOutcome},
-    world::{Log, Machine, MachineIndex, Owner, Settings, World},
+    world::{Log, Machine, MachineIndex, Owner, Query, Settings, World},
 };
 
 /// Turns the healthy cluster into someone else's, and the operator's folder into a fresh import.
@@ -45,8 +45,26 @@ pub(crate) fn disguise(world: &World, node: MachineIndex, facts: &mut Facts) {
         return;
     }
     facts.obstacles.unit = world.shares_unit_name.then_some(LocalUnit::Foreign);
-    let Some(process) = &mut facts.process else { return };
+    let is_readable = world.timeout != Some((node, Query::Revision));
+    let version = is_readable.then(|| RELEASES[machine.running_release]);
+    let Some(process) = &mut facts.process else {
+        facts.queries.inspection.data_version = version;
+        return;
+    };
     process.ignores_env_file = true;
+    if world.is_expired(node) {
+        facts.queries.service = Answer::Found(Service {
+            unit: "etcd.service".to_owned(),
+            user: "root".to_owned(),
+            directory: "/".to_owned(),
+            etcd: process.clone(),
+            version,
+            has_failed: false,
+            data_dir: "/data".to_owned(),
+            data: facts.data,
+            stored_members: None,
+        });
+    }
     let scheme = if machine.owner == Owner::Plain { "http:" } else { "https:" };
     process.settings.values_mut().for_each(|value| *value = value.replace("https:", scheme));
     if !machine.owner.has_tls_from_ca() {
@@ -125,6 +143,48 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     operator.reads_output = true;
     hand_over(world, operator, Owner::Foreign);
     try_with_faults(world, operator, &Operation::Apply);
+    follow_advice(world, operator);
+    check_adopted(world, operator);
+}
+
+/// `renew_in_place.sh`
+pub(crate) fn renew(world: &mut World, operator: &Operator, node: MachineIndex) {
+    let machine = &mut world.machines[node];
+    (machine.certificate, machine.signed_by) = (operator.certificate, operator.ca);
+    if machine.trusted_cas & 1 << operator.ca == 0 {
+        machine.trusted_cas = operator.cas();
+        world.restart(node);
+    }
+}
+
+/// The certificates expire. The first file has no version, and the package is the oldest etcd.
+pub(crate) fn outage(world: &mut World, operator: &mut Operator) {
+    operator.reads_output = true;
+    hand_over(world, operator, Owner::Foreign);
+    operator.certificate += 1;
+    operator.ca += u8::from(world.random.one_in(3));
+    world.valid_from = operator.certificate;
+    world.settle();
+    if let Some(event) = ["power cut", "are stopped"].get(world.random.below(3)) {
+        apply_event(world, operator, Some(*event));
+    }
+
+    if operator.release > 0 && world.random.one_in(2) {
+        (world.uses_packages, world.package) = (true, Some(0));
+        world.timeout = world.random.one_in(2).then_some((0, Query::Revision));
+        up(world, operator, usize::MAX);
+        if world.machines.iter().any(|m| m.disk.is_some() && m.release < operator.release) {
+            return world.fail("12: a member gets an older etcd than its data allows");
+        }
+        (world.uses_packages, world.package, world.timeout) = (false, None, None);
+    }
+
+    for node in 0..world.machines.len() {
+        if world.machines[node].owner == Owner::Foreign {
+            world.start(node);
+        }
+    }
+    world.settle();
     follow_advice(world, operator);
     check_adopted(world, operator);
 }

@@ -38,6 +38,8 @@ pub(crate) enum Ending {
     Firewalls,
     /// The healthy cluster turns out to be someone else's.
     Takeover,
+    /// The same, and its certificates have expired.
+    TakeoverInOutage,
     /// The same, and it has no TLS.
     MoveToTls,
     /// The same, and the operator has a new folder, and wants a new cluster.
@@ -82,6 +84,7 @@ pub(crate) fn run(
         ending,
         Ending::Firewalls
             | Ending::Takeover
+            | Ending::TakeoverInOutage
             | Ending::MoveToTls
             | Ending::Expiry
             | Ending::ResumedLab
@@ -125,6 +128,7 @@ pub(crate) fn run(
             Ending::DayTwo => day_two::history(&mut world, &mut operator),
             Ending::Firewalls => firewall::history(&mut world, &mut operator),
             Ending::Takeover => foreign::history(&mut world, &mut operator),
+            Ending::TakeoverInOutage => foreign::outage(&mut world, &mut operator),
             Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
             Ending::StartOver => start_over::history(&mut world, &mut operator),
             Ending::Replacement => replacement::history(&mut world, &mut operator),

@@ -236,7 +236,7 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         addresses: addresses.map(|address| host(address).member.address.ip()).collect(),
         installed,
         upstream: installed.filter(|_| !world.uses_packages),
-        offered: etcd.version.or(Some(RELEASES[machine.release])),
+        offered: etcd.version.or(Some(RELEASES[world.package.unwrap_or(machine.release)])),
         unit: entry(key, value),
         process: machine.is_running().then(process),
         settings_lines: settings_lines(machine),

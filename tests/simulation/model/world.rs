@@ -55,6 +55,8 @@ pub(crate) struct World {
     pub(crate) uses_fstab: bool,
     /// The file names no release, and each machine has its distribution's package.
     pub(crate) uses_packages: bool,
+    /// The release that apt would install, if it is not each machine's own.
+    pub(crate) package: Option<usize>,
     /// Every note about the applied cluster file that a node ever got.
     pub(crate) file_versions: Vec<(FileVersion, Vec<ReplacedValue>)>,
     pub(crate) restores: Restores,
@@ -278,6 +280,7 @@ impl World {
             fetched: None,
             shares_unit_name: false,
             uses_packages: false,
+            package: None,
             compacted: false,
             has_large_values: false,
             now_unix: 0,

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use super::Surveys;
 use crate::{
-    cluster::{Cluster, ClusterId, Login, Member, MemberName, file},
+    cluster::{
+        Cluster, ClusterId, Login, Member, MemberName,
+        file::etcd::{is_absolute_path, unsafe_path_char},
+    },
     event::Severity,
     logic::{
         findings::{Diagnosis, FindingId, Keep, KeptSettings, KeptVersion, Key},
@@ -144,7 +147,7 @@ fn data_dir_to_keep<'a>(
     }
 
     let text = dir.display().to_string();
-    let is_valid = file::unsafe_path_char(&text).is_none() && file::is_absolute_path(&text);
+    let is_valid = unsafe_path_char(&text).is_none() && is_absolute_path(&text);
     let is_hidden = HIDDEN_FOLDERS.iter().any(|folder| dir.starts_with(folder));
     (!first.is_foreign() || (is_valid && !is_hidden)).then_some(text)
 }

@@ -7,6 +7,7 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
+        fixes::is_unmanaged,
         input::{
             controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
         },
@@ -44,7 +45,7 @@ impl Form for Changes {
 
     fn controls(&self, cx: &Context) -> Controls<Control> {
         let mut controls = Controls::new();
-        if cx.capabilities.edit {
+        if cx.capabilities.edit && !is_unmanaged(cx) {
             for kind in EditKind::ALL {
                 controls = controls.entry(Control::Edit(kind), kind.title(), kind.description());
             }
@@ -80,8 +81,12 @@ impl Form for Changes {
 }
 
 impl Page for Changes {
-    fn question(&self, _: &Context) -> Option<Question> {
-        Some(Question::new("What do you want to change?"))
+    fn question(&self, cx: &Context) -> Option<Question> {
+        let question = Question::new("What do you want to change?");
+        if is_unmanaged(cx) {
+            return Some(question.detail("All other changes need a cluster that quorate manages."));
+        }
+        Some(question)
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {

@@ -4,7 +4,7 @@ use super::{Cluster, ClusterControl, shows_failure};
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        Context, Effect, Overlay,
+        Context, Effect, Overlay, fixes,
         input::{controls::Controls, key_hints::KeyHint, keymap::Command},
         live, operations,
     },
@@ -22,7 +22,7 @@ pub(super) fn member_rows(cx: &Context) -> Controls<ClusterControl> {
 
 /// A healthy cluster has no machine to replace.
 fn can_replace(cx: &Context) -> bool {
-    cx.capabilities.rerun && live::if_unhealthy(cx).is_some()
+    cx.capabilities.rerun && live::if_unhealthy(cx).is_some() && !fixes::is_unmanaged(cx)
 }
 
 /// Handles Enter on a member.
