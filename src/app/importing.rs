@@ -144,7 +144,7 @@ impl PendingImport {
                 let mut sentences = vec![says, cause, remedy];
                 if repair.fixes().is_empty() {
                     sentences.push(format!(
-                        "Then `quorate check {}` shows the next step.",
+                        "Then `quorate plan {} --live` shows the next step.",
                         loaded.argument()
                     ));
                 }

@@ -60,7 +60,7 @@ is_finished() { [ -e finished ]; }
 
 # The remedy of the first error, or else the last line with a command. The owner starts over only without keys.
 advice() {
-  { sed -n '/^✗/,$s/^ *to fix *//p' answer; grep -E '`|quorate [a-z]' answer | tac; } | head -n 1 |
+  { sed -n '/^✗/,$s/^ *to fix *//p' answer; grep -E '`|quorate [a-z]' answer | tac; } | head -n 1 | sed "s/For a company's CA.*//" |
     if [ "$STATE-$SIZE" = wiped-one ]; then cat; else sed 's/To start over.*//'; fi
 }
 

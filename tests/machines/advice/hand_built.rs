@@ -35,7 +35,7 @@ fn script_of(case: &[&'static str]) -> Script {
     let folder = script::folder().join("hand_built");
     let read = |name: &str| fs::read_to_string(folder.join(name)).expect("a part of a script");
     let kind = if case.contains(&"package") { "installed" } else { "bare" };
-    let gate = if IN_GATE.iter().any(|pair| has(case, *pair)) { " machines=3" } else { "" };
+    let gate = if IN_GATE.iter().any(|pair| has(case, *pair)) { " gate" } else { "" };
     let opening = if case.contains(&"wizard") { "wizard.part" } else { "import.part" };
 
     let mut parts = vec![format!("fixture {kind} 3{gate}")];
@@ -100,7 +100,7 @@ pub(crate) fn the_fewest_hand_built_clusters_cover_every_pair() {
     let cases = cases();
     assert_eq!(cases.len(), 6 * 3);
     assert!(!cases.iter().any(|case| has(case, IMPOSSIBLE)));
-    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 0);
+    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 2);
 
     for (left, (first, firsts)) in FACTORS.into_iter().enumerate() {
         for (right, (second, seconds)) in FACTORS.into_iter().enumerate().skip(left + 1) {

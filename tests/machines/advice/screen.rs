@@ -110,7 +110,7 @@ impl Screen {
     fn set_up(&mut self, machines: &str) -> Result<(), String> {
         self.choose("Set up your own servers")?;
         self.wait_for(&[wizard::NODES_PAGE])?;
-        wizard::paste(self.session()?, machines);
+        wizard::paste(self.session()?, &format!("{machines}\n"));
         self.press("<enter>")?;
 
         self.wait_for(&[wizard::CERTIFICATES_PAGE, "Choose a folder"])?;
