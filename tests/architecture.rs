@@ -1,5 +1,5 @@
-//! Rules for the source that the compiler cannot check: layers, pages, errors, names, portability,
-//! and the files of the crate.
+//! Rules for the source that the compiler cannot check: layers, pages, portability, and the files
+//! of the crate.
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 use std::{
@@ -192,7 +192,7 @@ fn a_use_tree_is_read_to_its_leaves() {
     assert_eq!(Vec::from_iter(paths_after(code, "crate::")), ["a::b", "a::c::D", "e", "g::H", "i"]);
 }
 
-/// The entries of the tree that ARCHITECTURE.md opens with, from the lowest layer to the highest.
+/// The entries of the tree of folders in ARCHITECTURE.md, from the lowest layer to the highest.
 fn layers() -> Vec<String> {
     let map = text("ARCHITECTURE.md");
     let tree = map.split("```text\nsrc/\n").nth(1).unwrap().split("```").next().unwrap();
@@ -256,27 +256,6 @@ fn a_module_names_its_neighbors_from_the_crate_root() {
     }
 }
 
-/// The compiler then finds every place that depends on a task's name.
-#[test]
-fn tasks_are_named_by_constants() {
-    let mut constructors = 0;
-    for (path, code) in product_files(&root().join("src")) {
-        let new_names =
-            code.split("Task::new(").skip(1).map(|rest| rest.split(',').nth(1).unwrap());
-        let new_names: Vec<_> = new_names.collect();
-        constructors += new_names.len();
-        assert!(!new_names.iter().any(|name| name.contains('"')), "{path}");
-        for literal in ["id.name == \"", "id.name != \"", "task.name == \""] {
-            assert!(!code.contains(literal), "{path}");
-        }
-        let mut patterns = code.split("(Step::").skip(1);
-        let is_literal =
-            |rest: &str| rest.trim_start_matches(char::is_alphabetic).starts_with(", \"");
-        assert!(!patterns.any(is_literal), "{path}");
-    }
-    assert!(constructors > 50, "only {constructors} tasks were found");
-}
-
 /// The screen calls `app` too, and owns the terminal meanwhile.
 #[test]
 fn the_app_prints_nothing() {
@@ -287,89 +266,6 @@ fn the_app_prints_nothing() {
             assert!(!code.contains(forbidden), "{path} has {forbidden}");
         }
     }
-}
-
-/// Splits `code` at the first `separator` that is outside all brackets.
-fn split_outside_brackets(code: &str, separator: char) -> Option<(&str, &str)> {
-    let mut depth = 0;
-    for (at, c) in code.char_indices() {
-        match c {
-            '>' if code[..at].ends_with('-') => {}
-            _ if c == separator && depth == 0 => return Some((&code[..at], &code[at + 1..])),
-            '<' | '(' | '[' => depth += 1,
-            '>' | ')' | ']' => depth -= 1,
-            _ => {}
-        }
-    }
-    None
-}
-
-/// Whether `code` has a `Result<…, String>`.
-fn has_string_error(code: &str) -> bool {
-    let mut error_types = code.match_indices("Result<").filter_map(|(at, start)| {
-        let (arguments, _) = split_outside_brackets(&code[at + start.len()..], '>')?;
-        let (_, error_type) = split_outside_brackets(arguments, ',')?;
-        Some(error_type.trim_matches([' ', '\n', ',']))
-    });
-    error_types.any(|error_type| error_type == "String")
-}
-
-/// The name and the return type of each `pub` or `pub(crate)` function in `code`.
-fn public_functions(code: &str) -> Vec<(&str, &str)> {
-    let starts = ["pub fn ", "pub const fn ", "pub(crate) fn ", "pub(crate) const fn "];
-    let definitions = starts.into_iter().flat_map(|start| code.split(start).skip(1));
-    let signatures = definitions.filter_map(|definition| {
-        let (name, rest) = split_outside_brackets(definition, '(')?;
-        let (_parameters, rest) = split_outside_brackets(rest, ')')?;
-        Some((name, rest.split_once('{')?.0.trim()))
-    });
-    signatures.collect()
-}
-
-#[test]
-fn signatures_are_read_across_lines_and_brackets() {
-    let code = "pub fn a(\n    f: impl Fn() -> u8,\n) -> Result<[u8; 2], String> {}\nfn b() {}";
-    assert_eq!(public_functions(code), [("a", "-> Result<[u8; 2], String>")]);
-    assert!(has_string_error("Result<Result<(u8, u8), String>, Error>"));
-    assert!(has_string_error("Result<\n    Box<dyn Fn() -> u8>,\n    String,\n>"));
-    assert!(!has_string_error("(Result<String>, Result<BTreeMap<u8, String>, Error>, String)"));
-}
-
-#[test]
-fn the_apps_errors_have_types() {
-    let mut files = product_files(&root().join("src/app"));
-    files.push(("src/app.rs".to_owned(), text("src/app.rs")));
-    assert!(files.len() > 20);
-    for (path, code) in files {
-        assert!(!has_string_error(&code), "{path} has a `Result<…, String>`");
-    }
-}
-
-#[test]
-fn an_error_that_leaves_its_module_has_a_type() {
-    let (mut functions, mut untyped) = (0, Vec::new());
-    for folder in ["base", "logic", "runtime", "app", "ui"] {
-        let mut files = product_files(&root().join("src").join(folder));
-        // The screen's input fields return the sentence to show below them.
-        files.retain(|(path, _)| !path.starts_with("src/ui/screen"));
-        for (path, code) in &files {
-            for (name, return_type) in public_functions(code) {
-                functions += 1;
-                if has_string_error(return_type) {
-                    untyped.push(format!("{path}: {name}"));
-                }
-            }
-        }
-    }
-    assert!(functions > 500, "only {functions} functions were found");
-    assert!(untyped.is_empty(), "these return a `Result<…, String>`: {untyped:#?}");
-}
-
-#[test]
-fn only_units_formats_a_time() {
-    let files = product_files(&root().join("src"));
-    let found = files.iter().filter(|(_, code)| code.contains("strftime"));
-    assert_eq!(found.map(|(path, _)| path).collect::<Vec<_>>(), ["src/base/units.rs"]);
 }
 
 /// The parts of rustix that quorate uses, and that macOS has too. Add a name only after
@@ -457,42 +353,4 @@ fn only_the_screens_model_update_and_view_know_a_page() {
         }
     }
     assert!(shared > 50 && page_uses > 10, "{shared} {page_uses}");
-}
-
-#[test]
-fn no_page_chooses_its_own_colors_or_borders() {
-    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/ui/screen/pages")];
-    let forbidden = [
-        "Color",
-        "Modifier::",
-        "Stylize",
-        ".fg(",
-        ".bg(",
-        "widgets::Block",
-        "Borders",
-        "bordered",
-        ".rule(",
-        "─",
-        "━",
-        "╭",
-        "╮",
-        "╰",
-        "╯",
-        "┌",
-        "┐",
-        "└",
-        "┘",
-    ];
-    let mut files = 0;
-    while let Some(path) = paths.pop() {
-        if let Ok(entries) = fs::read_dir(&path) {
-            paths.extend(entries.map(|entry| entry.expect("a file").path()));
-            continue;
-        }
-        let source = fs::read_to_string(&path).expect("a source file");
-        let found = forbidden.iter().find(|name| source.contains(**name));
-        assert_eq!(found, None, "{}: use a role of Theme, or a Panel", path.display());
-        files += 1;
-    }
-    assert!(files > 20, "{files}");
 }

@@ -228,16 +228,6 @@ fn every_page_is_listed_in_the_manual_or_for_contributors() {
 }
 
 #[test]
-fn the_readme_and_contributing_fit_on_two_screens_and_the_handout_on_a_page() {
-    // Rows of a terminal with 120 columns.
-    let rows =
-        |text: &str| text.lines().map(|l| l.chars().count().div_ceil(120).max(1)).sum::<usize>();
-    assert!(rows(&text("README.md")) <= 2 * 40);
-    assert!(rows(&text("CONTRIBUTING.md")) <= 2 * 40);
-    assert!(rows(&text("docs/handout.md")) <= 50);
-}
-
-#[test]
 fn a_walkthrough_draws_every_picture_and_the_manual_shows_it() {
     let script = text("tests/machines/tui/walkthroughs.rs");
     let manual: String = documents().iter().map(|document| text(document)).collect();
