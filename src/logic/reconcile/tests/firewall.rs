@@ -175,7 +175,7 @@ fn an_old_address_stays_admitted_until_it_is_gone_and_new_connections_work() {
     let first = world.cluster.members[0].address.ip();
     world.node(2).peer_ports.insert(first, PortState::Timeout);
     assert_eq!(world.changes(), []);
-    assert!(advice(&world).says.contains("connections of icc-etcd-2 are not proved"));
+    assert!(advice(&world).says.contains("connections of icc-etcd-2 could not be verified"));
     world.node(2).peer_ports.insert(first, PortState::Open);
 
     add_address(&mut world, 2, "10.0.0.9");

@@ -292,7 +292,11 @@ mod tests {
 
         for (problem, remedy) in failed.into_iter().chain([unreadable]) {
             for (usage, owner, cause) in [
-                (Usage::Member, "n1", "Members use it to prove who they are, in both directions."),
+                (
+                    Usage::Member,
+                    "n1",
+                    "Members identify themselves with this certificate, both as server and as client.",
+                ),
                 (Usage::Client, "the operator", "The nodes connect to etcd with it."),
             ] {
                 let finding = problem.finding(usage, None, "n1");
