@@ -199,7 +199,7 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     run_step(&mut session, "Start");
     assert!(do_step(lab, &mut session).contains(&"etcd runs".to_owned()));
     run_step(&mut session, "Verify");
-    assert_eq!(do_step(lab, &mut session), ["the cluster answers you"]);
+    assert_eq!(do_step(lab, &mut session), ["the cluster answers you"], "{}", session.text());
     leave_shell(&mut session);
     finish_run(session);
     let log = read_run_log(state.path());

@@ -207,7 +207,9 @@ pub(crate) fn follow_checklist(
         session.press(&(command.join("\r") + "\r"));
         session.wait_until("the echo", 1, |now| now != screen);
         let has_passed = |now: &str| {
+            let lacks_last_tick = now.contains("All done.") && !open_goals(now).is_empty();
             !now.contains("not checked yet")
+                && !lacks_last_tick
                 && (is_over(now) || shown_command(now).as_ref() != Some(&command))
         };
         session
