@@ -28,9 +28,8 @@ pub(super) fn render(latest: &RunRecord, total_runs: usize) -> String {
     let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
         let symbol = if has_succeeded { '✓' } else { '✗' };
         // Its duration is not that of the whole lab.
-        let lead =
-            if total_runs > 1 { "From the last run that reached the cluster:\n\n" } else { "" };
-        return format!("## Result\n\n{lead}{symbol} {}", render_result(latest));
+        let scope = if total_runs > 1 { " of the last run that reached the cluster" } else { "" };
+        return format!("## Result{scope}\n\n{symbol} {}", render_result(latest));
     };
 
     let (symbol, state) =
