@@ -89,6 +89,10 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
         );
 
         session = quit_and_return(lab, session, &quit);
+        if step == "Certificates" {
+            // The machines are still bare, so the lab begins at its review.
+            press_enter_until(&mut session, PROMPT);
+        }
         wait_for_checklist(&mut session, &title);
         session.press(&format!("{mistake}; echo typ''ed\r"));
         session.wait_longer("typed", STEP_TIMEOUT_FACTOR);

@@ -294,7 +294,9 @@ impl ByHand {
     pub fn done(&self, cx: &Context) -> bool {
         // In older logs, the page stays at a step that is done.
         if self.follows_setup && (!self.is_replay || cx.run.is_followed) {
-            return self.step == Some(Step::Verify) && cx.run.is_verified_by_hand();
+            return self.step == Some(Step::Verify)
+                && cx.run.is_verified_by_hand()
+                && checklist::first_mistake(self, cx).is_none();
         }
 
         let tasks = self.tasks(cx);

@@ -220,7 +220,7 @@ impl Guided {
     }
 
     fn run_choice(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
-        cx.is_node_picked = false;
+        let is_node_picked = std::mem::take(&mut cx.is_node_picked);
         let step = self.step(cx);
         match choice {
             GuidedChoice::Run(nodes) => {
@@ -238,6 +238,10 @@ impl Guided {
             }
             GuidedChoice::Next(next) => {
                 self.step = Some(next);
+                // The selection has followed quorate's work, and the handout begins on the first node.
+                if !is_node_picked {
+                    cx.node = 0;
+                }
                 Vec::from_iter(follow_student(cx))
             }
             GuidedChoice::RunRemaining => HandOver::Rest.request(cx),
