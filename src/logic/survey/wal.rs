@@ -89,7 +89,7 @@ impl<'a> Iterator for Records<'a> {
 fn is_client_write(entry: &[u8]) -> bool {
     /// The request's ID and header, cluster version, member attributes, downgrade; and the
     /// questions about alarms, authentication, users and roles, which go through the log too.
-    const INTERNAL_FIELDS: [u64; 11] = [1, 100, 1300, 1301, 1302, 10, 1013, 1101, 1106, 1107, 1201];
+    const INTERNAL_FIELDS: [u64; 11] = [1, 100, 1300, 1301, 1302, 10, 1013, 1102, 1106, 1107, 1202];
     let entry = decode_message(entry);
     // Since 3.7, fields with the value 0 are omitted.
     if number_field(&entry, 1).unwrap_or_default() != 0 {
