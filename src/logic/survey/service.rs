@@ -48,14 +48,23 @@ pub fn script(facts: &Facts) -> Option<Script> {
         Some(process) => (process.unit.as_deref()?, process.pid),
         None => (stopped_unit(facts)?, 0),
     };
+    Some(script_for(unit, pid))
+}
 
+/// Prints the services that have etcd in their names, for a node that has not been surveyed.
+pub fn list_units() -> Script {
+    Script::new("systemctl list-unit-files --no-legend '*etcd*.service' | cut -d ' ' -f 1 | head\n")
+}
+
+/// `pid` is that of the unit's etcd, or 0 if it is stopped.
+pub fn script_for(unit: &str, pid: u32) -> Script {
     let script = Script::builder()
         .var("unit", unit)
         .var("main", pid)
         .include(process::FUNCTIONS)
         .include(wal::HAS_NO_DATA)
         .include(include_str!("service.sh"));
-    Some(script.build().with_timeout(Duration::from_mins(1)))
+    script.build().with_timeout(Duration::from_mins(1))
 }
 
 fn stopped_unit(facts: &Facts) -> Option<&str> {

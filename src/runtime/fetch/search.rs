@@ -14,7 +14,7 @@ use crate::{
         survey::{
             pem_files::{ConfiguredFiles, KeyMatch, Listing},
             process::{self, Process},
-            read_pem,
+            read_pem, service,
         },
     },
     pki::pem,
@@ -130,9 +130,17 @@ pub(super) fn search_folders(
     Ok(found)
 }
 
+/// The files of the running etcd, or else those of a stopped unit.
 fn configured_files(host: &mut dyn Host) -> Result<ConfiguredFiles, HostError> {
-    let etcd = Process::parse(&run_one(host, &process::script())?);
-    Ok(etcd.map(|etcd| ConfiguredFiles::new(&etcd.settings)).unwrap_or_default())
+    if let Some(etcd) = Process::parse(&run_one(host, &process::script())?) {
+        return Ok(ConfiguredFiles::new(&etcd.settings));
+    }
+
+    let units = run_one(host, &service::list_units())?;
+    let outputs = run(host, units.lines().map(|unit| service::script_for(unit, 0)))?;
+    let stopped = outputs.iter().filter_map(|output| Process::parse(output));
+    let mut configured = stopped.map(|etcd| ConfiguredFiles::new(&etcd.settings));
+    Ok(configured.find(|files| files.folder().is_some()).unwrap_or_default())
 }
 
 fn read_certificates(
