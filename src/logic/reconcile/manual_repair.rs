@@ -9,6 +9,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use super::quota::{QUOTA_VARIABLE, parse_quota};
 use crate::{
     cluster::{MemberName, url::host_of},
     event::{observation::KnownMember, words::list},
@@ -39,6 +40,12 @@ impl<'a> Node<'a> {
 
     fn is(self, entry: &KnownMember) -> bool {
         entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.peer_url())
+    }
+
+    /// Only the next write raises the alarm, also after someone has cleared it too early.
+    fn is_full(self) -> bool {
+        let quota = parse_quota(self.service.etcd.setting(QUOTA_VARIABLE));
+        self.serving().is_some_and(|etcd| etcd.is_full || etcd.db_bytes >= quota)
     }
 
     fn has_lost_data(self) -> bool {
@@ -113,6 +120,9 @@ impl<'a> Unmanaged<'a> {
         if let [added] = others.as_slice()
             && added.name.is_empty()
         {
+            if let Some(waiting) = self.nodes().find(|other| other.is(added)) {
+                return join(waiting, &own);
+            }
             let url = added.peer_urls.join(", ");
             let values = values!(subject = node.name, url = url, command = command);
             return Some(found(Key::REPAIR_FIRST_NO_QUORUM, None, values));
@@ -143,7 +153,10 @@ impl<'a> Unmanaged<'a> {
     }
 
     fn full(&self) -> Option<Diagnosis> {
-        let (node, etcd) = self.serving().filter(|(_, etcd)| etcd.is_full && !etcd.is_corrupt)?;
+        let (node, etcd) = self.serving()?;
+        if etcd.is_corrupt || !self.nodes().any(Node::is_full) {
+            return None;
+        }
         let command = commands::free_space(node.service, etcd, true)?;
         Some(found(Key::REPAIR_FIRST_FULL, None, values!(subject = node.name, command = command)))
     }
@@ -177,10 +190,8 @@ impl<'a> Unmanaged<'a> {
         // etcd adds no member while another one is down.
         let is_lost = |entry: &&KnownMember| lost().any(|node| node.is(entry));
         let (dead, others): (Vec<_>, Vec<_>) = etcd.members.iter().partition(is_lost);
-        let join = commands::join(node.service, &others)?;
         if matches!(dead.as_slice(), [entry] if entry.name.is_empty()) {
-            let values = values!(subject = node.name, command = join);
-            return Some(found(Key::REPAIR_FIRST_JOIN, None, values));
+            return join(node, &others);
         }
 
         let dead = dead.iter().map(|entry| entry.id);
@@ -189,7 +200,7 @@ impl<'a> Unmanaged<'a> {
             dir = node.service.data_dir,
             other = helper.name,
             commands = commands::change_members(helper.service, etcd, dead, Some(node.service))?,
-            command = join
+            command = commands::join(node.service, &others)?
         );
         Some(found(Key::REPAIR_FIRST_LOST_DATA, None, values))
     }
@@ -234,6 +245,11 @@ pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
         }
     };
     Some(advice).filter(can_be_copied)
+}
+
+fn join(node: Node<'_>, others: &[&KnownMember]) -> Option<Diagnosis> {
+    let values = values!(subject = node.name, command = commands::join(node.service, others)?);
+    Some(found(Key::REPAIR_FIRST_JOIN, None, values))
 }
 
 fn start(service: &Service, nodes: &[&str]) -> Diagnosis {

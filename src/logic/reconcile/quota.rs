@@ -30,7 +30,7 @@ pub(super) fn leaves_room(quota: Option<&str>, db_bytes: u64) -> bool {
 }
 
 /// A negative quota means unlimited.
-fn parse_quota(quota: Option<&str>) -> u64 {
+pub(super) fn parse_quota(quota: Option<&str>) -> u64 {
     match quota.and_then(|value| value.parse::<i64>().ok()) {
         None | Some(0) => DEFAULT_QUOTA_BYTES,
         Some(bytes) => u64::try_from(bytes).unwrap_or(u64::MAX),

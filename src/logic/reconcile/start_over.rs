@@ -217,8 +217,15 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
     facts.unit.retain(|key, _| !["ActiveState", "MainPID", "Result"].contains(&key.as_str()));
     facts.queries.inspection.failures.clear();
 
+    let service = facts.queries.service.found();
+    let etcd = facts.process.as_ref().or(service.map(|service| &service.etcd));
+    let wal_dir = etcd.and_then(|etcd| etcd.wal_dir.as_ref()).filter(|_| facts.data.is_some());
     facts.obstacles.unrelated_files.retain(|name| {
-        !teardown.data_dirs.iter().any(|dir| Path::new(dir) == cluster.data_dir.join(name))
+        !teardown
+            .data_dirs
+            .iter()
+            .chain(wal_dir)
+            .any(|dir| Path::new(dir) == cluster.data_dir.join(name))
     });
     if teardown.renames_settings {
         facts.settings_lines.clear();

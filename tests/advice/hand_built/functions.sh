@@ -42,11 +42,22 @@ copy_certificates() (
   done
 )
 
+# The machines have no internet access, so each cluster file gets a folder with both releases.
+use_local_releases() {
+  mkdir -p .releases
+  ln -sf "$RELEASES"/v3.5.37/*.gz "$RELEASES"/v3.6.18/*.gz .releases
+  cat "$RELEASES/v3.5.37/SHA256SUMS" "$RELEASES/v3.6.18/SHA256SUMS" >.releases/SHA256SUMS
+  for FOLDER in */; do
+    if grep -qs '^version = "3' "$FOLDER/cluster.toml"; then set_line etcd "source = \"$PWD/.releases\""; fi
+  done
+}
+
 # ask COMMAND: runs quorate, and saves its answer. Fails if a run that Preflight has accepted does.
 ask() {
   echo "\$ $1"
   echo "$1" >question
   code=0
+  use_local_releases
   sh -c "$1" >answer 2>&1 </dev/null || code=$?
   cat answer
   case "$code $1" in

@@ -179,6 +179,7 @@ pub(crate) fn outage(world: &mut World, operator: &mut Operator) {
         (world.uses_packages, world.package, world.timeout) = (false, None, None);
     }
 
+    heal(world, operator);
     for node in 0..world.machines.len() {
         if world.machines[node].owner == Owner::Foreign {
             world.start(node);

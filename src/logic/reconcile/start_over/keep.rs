@@ -56,7 +56,7 @@ pub(super) fn offer(
     let expiry = unmanaged.expiry().map(Box::new);
     let needs_import = |member: &&Member| {
         let facts = surveys.get(&member.name).map(|node| &node.facts);
-        facts.is_some_and(|facts| has_expired(facts) || has_other_ca(facts))
+        facts.is_some_and(|facts| has_expired(facts) || would_lose_clients(facts))
     };
     if let Some(member) = inputs.cluster.members.iter().find(needs_import) {
         let command = import_command(inputs.cluster, member);
@@ -92,11 +92,12 @@ pub(super) fn offer(
     Err(separate.map_or(Hindrance::Other, |(name, _)| Hindrance::Separate(name.clone())))
 }
 
-fn has_other_ca(facts: &Facts) -> bool {
+/// Whether the certificates in the cluster file lack a CA or a name that the member has now.
+fn would_lose_clients(facts: &Facts) -> bool {
     facts.process.is_some()
         && facts.is_foreign()
         && !facts.lacks_tls()
-        && facts.tls().is_some_and(|tls| !tls.other_cas.is_empty())
+        && facts.tls().is_some_and(|tls| !tls.other_cas.is_empty() || !tls.other_names.is_empty())
 }
 
 /// Imports the cluster from `member`, with the login of the cluster file.

@@ -13,6 +13,10 @@ for dir; do
     source=$dir/member aside=$(dated "$dir")
   fi
   install -d -m 0700 "$aside"
+  # A wal-dir beside the member's folder goes with it.
+  for log in "$dir"/*/*.wal; do
+    [ "$source" = "$dir" ] || [ ! -e "$log" ] || mountpoint -q "${log%/*}" || mv -n "${log%/*}" "$aside"
+  done
   mv -nT "$source" "$aside/${source##*/}"
   echo "$source is now in $aside"
 done
