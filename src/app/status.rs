@@ -472,7 +472,8 @@ fn member_notes(
             "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.";
         notes.push(note.to_owned());
     }
-    if was_plain {
+    let needs_repair = matches!(status.health(), Health::Degraded | Health::NoWrites);
+    if was_plain && !needs_repair {
         let remedy = found(Key::NO_TLS, None, values!()).remedy_for(&loaded.argument());
         notes.push(format!(
             "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
@@ -486,6 +487,11 @@ fn member_notes(
     if depth == Depth::Causes && lacks_cause {
         notes
             .push(format!("To find out why a member is down: quorate check {}", loaded.argument()));
+    } else if depth == Depth::Causes
+        && status.members.iter().any(is_stopped)
+        && !lock_file::is_managed(loaded)
+    {
+        notes.push(found(Key::REPAIR_FIRST, None, values!()).remedy_for(&loaded.argument()));
     }
     notes
 }

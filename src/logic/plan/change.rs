@@ -375,6 +375,15 @@ impl Change {
         action == Action::Start || gets_old_address == (action == Action::AddSecondAddress)
     }
 
+    /// How many running members the change restarts.
+    pub fn restarts(&self) -> usize {
+        if self.kind == ChangeKind::RenewInPlace && self.ca_stage != CaStage::OnlyNew {
+            self.nodes.len()
+        } else {
+            usize::from(self.kind.switches())
+        }
+    }
+
     pub(super) fn for_member(kind: ChangeKind, member: &MemberEntry) -> Self {
         let nodes = member.node.into_iter().collect();
         Self::for_nodes(kind, nodes).with_member(member.id)

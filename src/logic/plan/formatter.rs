@@ -50,7 +50,7 @@ impl<'a> PlanFormatter<'a> {
                 format!("Restart {nodes}, so that it accepts the new CA")
             }
             ChangeKind::RenewCertificates => format!("Renew the certificates of {nodes}"),
-            ChangeKind::RenewInPlace if change.ca_stage == CaStage::OnlyNew => {
+            ChangeKind::RenewInPlace if change.restarts() == 0 => {
                 format!("Replace the expired certificates of {nodes}")
             }
             ChangeKind::RenewInPlace => format!("Restart {nodes} with a new CA and certificates"),

@@ -145,6 +145,7 @@ fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
 
     match (&difference.subject, action_for(&difference.subject)) {
         (Subject::EtcdVersion, _) => change.version.is_some(),
+        (_, Some(Action::WriteCaFiles)) if change.kind == ChangeKind::RenewInPlace => true,
         (Subject::DataDir, _) => change.kind.moves_data() || change.kind.joins(),
         (_, Some(Action::WriteCaFiles | Action::WriteCertificates))
             if change.ca_stage == CaStage::Keep =>

@@ -114,8 +114,8 @@ pub(super) fn values(
     }
 
     all.extend(changed_settings(&facts.before_data_move(cluster), member, facts, &inputs));
-    // A takeover keeps the certificates, and only gives them quorate's paths.
-    if !facts.is_foreign()
+    // A takeover keeps valid certificates, and only gives them quorate's paths.
+    if (!facts.is_foreign() || super::manual_repair::has_expired(facts))
         && let Some(tls) = facts.tls()
     {
         all.extend(changed_certificates(tls));

@@ -14,7 +14,7 @@ use crate::{
     cluster::{MemberName, url::host_of},
     event::{observation::KnownMember, words::list},
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, Variant, found, values},
         plan::CertificateState,
         script::quote,
         steps::SurveyedNode,
@@ -149,7 +149,14 @@ impl<'a> Unmanaged<'a> {
             node.service.unit == first.unit && node.service.has_failed == first.has_failed
         });
         let names: Vec<_> = alike.map(|node| node.name).collect();
-        Some(start(first, &names))
+        let mut advice = start(first, &names);
+        if first.has_failed && self.serving().is_some() {
+            let member = format!("{}/member", first.data_dir);
+            let dirs: Vec<_> = [&member].into_iter().chain(&first.etcd.wal_dir).collect();
+            advice =
+                advice.with_variant(Variant::REPAIR_FIRST_MAY_REJOIN, values!(paths = list(&dirs)));
+        }
+        Some(advice)
     }
 
     fn full(&self) -> Option<Diagnosis> {

@@ -483,7 +483,7 @@ impl<'a> PlanText<'a> {
             },
         );
 
-        let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
+        let restarts: usize = changes.plan.changes.iter().map(Change::restarts).sum();
         let costs = changes
             .costs
             .iter()

@@ -9,10 +9,14 @@ use crate::{
     event::Finding,
     logic::{
         connect::client_status::ClientStatus,
-        findings::{Diagnosis, FindingId, Fix, Tag},
+        findings::{Diagnosis, FindingId, Fix, Tag, placeholder},
         run_view::RunView,
     },
 };
+
+/// Two rows of a panel, at 80 columns.
+const MAX_COMMAND_BYTES: usize = 120;
+const COMMANDS_ON_EXIT: &str = "The commands that keep this cluster are too long to copy from here. Press q, and quorate prints them.";
 
 /// What `quorate status` would report now. It is checked along with the applications.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,15 +41,34 @@ impl From<Diagnosis> for DiagnosedFinding {
 
 /// A run's findings: causes first, then their consequences, then warnings.
 pub(crate) fn of_run(run: &RunView) -> Vec<DiagnosedFinding> {
-    let with_source = |finding: &Finding| DiagnosedFinding {
-        finding: finding.clone(),
-        diagnosis: run.diagnosis(finding),
-    };
-    let mut all: Vec<_> = run.findings.iter().map(with_source).collect();
+    let mut all: Vec<_> = run.findings.iter().map(|finding| for_page(run, finding)).collect();
     all.sort_by_key(|DiagnosedFinding { diagnosis, .. }| {
         (!diagnosis.is_blocker(), diagnosis.has_tag(Tag::Consequence))
     });
     all
+}
+
+/// One of the run's findings, as a page shows it.
+pub(super) fn for_page(run: &RunView, finding: &Finding) -> DiagnosedFinding {
+    let mut found =
+        DiagnosedFinding { finding: finding.clone(), diagnosis: run.diagnosis(finding) };
+    if has_long_commands(&found.diagnosis) {
+        COMMANDS_ON_EXIT.clone_into(&mut found.finding.remedy);
+    }
+    found
+}
+
+/// A panel would wrap these commands or cut them off, so that nobody could copy them.
+fn has_long_commands(found: &Diagnosis) -> bool {
+    let is_repair = found.id() == FindingId::RepairFirst || found.id() == FindingId::EarlierAttempt;
+    let commands = found.value(placeholder::steps).or(found.value(placeholder::command));
+    is_repair && commands.is_some_and(|commands| commands.len() > MAX_COMMAND_BYTES)
+}
+
+/// The current remedies that the pages leave for the terminal.
+pub(crate) fn remedies_on_exit(cx: &Context) -> Vec<String> {
+    let all = current(cx).into_iter().map(|found| found.diagnosis);
+    all.filter(has_long_commands).map(|found| found.finding().remedy).collect()
 }
 
 pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {

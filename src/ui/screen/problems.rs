@@ -84,7 +84,10 @@ fn blocking_findings(run: &RunView) -> Vec<Problem> {
     blockers.sort_by_key(|finding| {
         run.diagnosis(finding).fixes().iter().all(|fix| fix.gone().is_empty())
     });
-    blockers.into_iter().map(Problem::from).collect()
+    blockers
+        .into_iter()
+        .map(|finding| Problem::from(&super::findings::for_page(run, finding).finding))
+        .collect()
 }
 
 fn failed_task(node: &NodeState) -> Option<Problem> {

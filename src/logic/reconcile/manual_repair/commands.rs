@@ -86,7 +86,13 @@ pub(super) fn join(service: &Service, others: &[&KnownMember]) -> Option<String>
         flags.extend(own_flags(service, &CLIENT_TLS_FLAGS));
     }
     flags.push(format!("--initial-cluster={} --initial-cluster-state=existing", quote(&members)));
-    Some(format!("systemctl stop {} && {}", quote(&service.unit), run_once(service, "", &flags)))
+    Some(format!(
+        "systemctl stop {} && install -d -m 700 -o {} {} && {}",
+        quote(&service.unit),
+        quote(&service.user),
+        quote(&service.data_dir),
+        run_once(service, "", &flags)
+    ))
 }
 
 /// Drops all other members. The Raft snapshot gives later members the whole database.

@@ -12,7 +12,12 @@ use crate::{
         importing::{PendingImport, existing_file},
         user_files::parse_path,
     },
-    runtime::{engine::connector::ssh::SshConnector, import::Entry, ssh::Cancel},
+    logic::script::quote,
+    runtime::{
+        engine::connector::ssh::SshConnector,
+        import::{Entry, ImportError},
+        ssh::Cancel,
+    },
     ui::screen::{
         JobError,
         importing::{ImportJob, ImportReport},
@@ -62,8 +67,18 @@ fn try_run(
                 Err(error) => return Ok(ImportReport::BadFolder(JobError::new(error))),
             }
 
-            let import = PendingImport::discover(ssh, &Entry::parse(&machine)?, &dir, cancel)?;
-            ImportReport::Found(pending.insert(import).summary())
+            match PendingImport::discover(ssh, &Entry::parse(&machine)?, &dir, cancel) {
+                // The space under a field has no room for the commands.
+                Err(Error::Import(ImportError::NeedsRepair(fault))) => {
+                    ImportReport::Failed(JobError::new(format!(
+                        "the cluster needs a repair first. {} To see how, run `quorate import {} --into {}`",
+                        fault.says,
+                        quote(&machine),
+                        quote(&dir.to_string_lossy())
+                    )))
+                }
+                import => ImportReport::Found(pending.insert(import?).summary()),
+            }
         }
         ImportJob::Save { copy_keys } => {
             let import =
