@@ -136,7 +136,7 @@ pub(super) fn values(
 
 fn changed_version(facts: &Facts, inputs: &NodeInputs) -> Option<Difference> {
     let new = inputs.etcd.version?;
-    let old = facts.running().and_then(|etcd| etcd.version).or(facts.installed);
+    let old = facts.running_version().or(facts.installed);
 
     // If someone else's etcd already runs that release, a takeover changes only its path, which is
     // not reported as a new version.
