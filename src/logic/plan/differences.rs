@@ -388,7 +388,10 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
 /// only thing that changes in this one.
 fn changed_data_dir(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
-        let is_settled = node.settings.up_to_date && !node.needs_repair;
+        // Someone else's member moves its data only in its takeover.
+        let is_settled = node.settings.up_to_date
+            && !node.needs_repair
+            && node.install_source != InstallSource::Foreign;
         if node.moves_data && is_settled && situation.request.scope == Scope::WholeFile {
             next.offer(situation, Change::for_nodes(ChangeKind::MoveData, vec![index]));
         }

@@ -14,7 +14,7 @@ use crate::{
     cluster::{MemberName, url::host_of},
     event::{observation::KnownMember, words::list},
     logic::{
-        findings::{Diagnosis, Key, Variant, found, values},
+        findings::{Diagnosis, Key, found, journal, values},
         plan::CertificateState,
         script::quote,
         steps::SurveyedNode,
@@ -144,19 +144,15 @@ impl<'a> Unmanaged<'a> {
         };
         let stopped =
             || self.nodes().filter(|node| node.facts.process.is_none() && is_member(node.service));
-        let first = stopped().min_by_key(|node| node.service.has_failed)?.service;
-        let alike = stopped().filter(|node| {
-            node.service.unit == first.unit && node.service.has_failed == first.has_failed
-        });
-        let names: Vec<_> = alike.map(|node| node.name).collect();
-        let mut advice = start(first, &names);
-        if first.has_failed && self.serving().is_some() {
-            let member = format!("{}/member", first.data_dir);
-            let dirs: Vec<_> = [&member].into_iter().chain(&first.etcd.wal_dir).collect();
-            advice =
-                advice.with_variant(Variant::REPAIR_FIRST_MAY_REJOIN, values!(paths = list(&dirs)));
+        let first = stopped().min_by_key(|node| !is_only_stopped(node.service))?;
+        if !is_only_stopped(first.service) {
+            return Some(cannot_start(first.name, first.service, self.serving().is_some()));
         }
-        Some(advice)
+
+        let alike = stopped().filter(|node| {
+            node.service.unit == first.service.unit && is_only_stopped(node.service)
+        });
+        Some(start(first.service, &alike.map(|node| node.name).collect::<Vec<_>>()))
     }
 
     fn full(&self) -> Option<Diagnosis> {
@@ -235,8 +231,8 @@ pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
 
     let dir = &service.data_dir;
     let advice = match (service.data, peers.first()) {
+        (Some(_), _) if !is_only_stopped(service) => cannot_start(host, service, false),
         (Some(_), None) => start(service, &[host]),
-        (Some(_), Some(_)) if service.has_failed => start(service, &[host]),
         (Some(_), Some(_)) => {
             let command = commands::start(service);
             let values = values!(subject = host, nodes = list(&peers), command = command);
@@ -259,10 +255,43 @@ fn join(node: Node<'_>, others: &[&KnownMember]) -> Option<Diagnosis> {
     Some(found(Key::REPAIR_FIRST_JOIN, None, values))
 }
 
+fn is_only_stopped(service: &Service) -> bool {
+    service.failure.is_none() && !service.lacks_program && service.wrong_owner.is_none()
+}
+
 fn start(service: &Service, nodes: &[&str]) -> Diagnosis {
-    let key = if service.has_failed { Key::REPAIR_FIRST_FAILED } else { Key::REPAIR_FIRST_STOPPED };
-    let unit = quote(&service.unit);
-    found(key, None, values!(nodes = list(nodes), unit = unit, command = commands::start(service)))
+    found(
+        Key::REPAIR_FIRST_STOPPED,
+        None,
+        values!(nodes = list(nodes), command = commands::start(service)),
+    )
+}
+
+fn cannot_start(node: &str, service: &Service, has_quorum: bool) -> Diagnosis {
+    if let Some(owner) = &service.wrong_owner {
+        let command = commands::return_data(service);
+        let values = values!(nodes = node, other = owner, user = service.user, command = command);
+        return found(Key::REPAIR_FIRST_OWNER, None, values);
+    }
+
+    let member = format!("{}/member", service.data_dir);
+    let dirs: Vec<_> = [&member].into_iter().chain(&service.etcd.wal_dir).collect();
+    let key = if service.lacks_program {
+        Key::REPAIR_FIRST_NO_PROGRAM
+    } else if has_quorum {
+        Key::REPAIR_FIRST_MAY_REJOIN
+    } else {
+        Key::REPAIR_FIRST_FAILED
+    };
+    let values = values!(
+        nodes = node,
+        unit = quote(&service.unit),
+        program = service.etcd.executable,
+        reason = journal::message(service.failure.as_deref().unwrap_or_default()).replace('`', "'"),
+        paths = list(&dirs),
+        command = commands::start(service)
+    );
+    found(key, None, values)
 }
 
 /// The values come from the nodes. A backtick in one would seem to end the command inside its quotes.

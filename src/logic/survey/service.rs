@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::{
     Facts,
     facts::Data,
+    inspect,
     obstacles::LocalUnit,
     process::{self, Process},
     response::ListedMember,
@@ -29,7 +30,11 @@ pub struct Service {
     pub etcd: Process,
     /// What the program prints for `--version`.
     pub version: Option<EtcdVersion>,
-    pub has_failed: bool,
+    /// If the last start has failed: etcd's last error, or else systemd's result.
+    pub failure: Option<String>,
+    pub lacks_program: bool,
+    /// Another user, who owns some of the data.
+    pub wrong_owner: Option<String>,
     pub data_dir: String,
     /// `None`: the directory has no data.
     pub data: Option<Data>,
@@ -63,6 +68,7 @@ pub fn script_for(unit: &str, pid: u32) -> Script {
         .var("main", pid)
         .include(process::FUNCTIONS)
         .include(wal::HAS_NO_DATA)
+        .include(inspect::FATAL)
         .include(include_str!("service.sh"));
     script.build().with_timeout(Duration::from_mins(1))
 }
@@ -95,7 +101,9 @@ impl Service {
             user: value("user ")?.to_owned(),
             directory: value("directory ")?.to_owned(),
             version: value("version ").and_then(|version| version.parse().ok()),
-            has_failed: value("result failed").is_some(),
+            failure: value("failure ").map(str::to_owned),
+            lacks_program: value("missing program").is_some(),
+            wrong_owner: value("owner ").map(str::to_owned),
             data_dir: etcd.data_dir.as_deref()?.trim_end_matches('/').to_owned(),
             data: value("data").map(|hex| Data::from_wal(hex.trim())),
             stored_members: None,
@@ -143,6 +151,7 @@ mod tests {
         let systemctl = r#"systemctl() { case $3 in
             ExecStart) echo "{ path=/x ; argv[]=$COMMAND ; ignore_errors=no }" ;;
             EnvironmentFiles) echo "variables (ignore_errors=yes)" ;;
+            Result) echo success ;;
             WorkingDirectory) echo /no/home ;;
         esac; }"#;
 

@@ -49,13 +49,20 @@ describe_unit() {
   [ ! -x "${program%/*}/etcdctl" ] || echo 'process-tool etcdctl'
 }
 
+describe_failure() {
+  why_ended "$unit" "$(property InvocationID)" | sed 's/^/failure /' | grep . ||
+    echo "failure $(property Result) $(property ExecMainStatus)"
+}
+
 directory=$(property WorkingDirectory) program=/proc/$main/exe
 case $directory in /*) ;; *) directory=/ ;; esac
 if describe_process; then user=$(stat -c %U "/proc/$main"); elif describe_unit; then user=$(property User); else exit 0; fi
 echo "user ${user:-root}"
 echo "directory $directory"
 # A member that waits for a quorum runs into the unit's timeout.
-case $(property Result) in success | timeout) ;; *) echo 'result failed' ;; esac
+case $(property Result) in success | timeout) ;; *) describe_failure ;; esac
+[ -e "$program" ] || echo 'missing program'
+[ "${user:-root}" = root ] || find "$own/member" ${wal:+"$wal"} ! -user "$user" -printf 'owner %u\n' -quit
 # That user may own the program, so root does not run it.
 timeout 20 setpriv --reuid "${user:-root}" --regid "$(id -g "${user:-root}")" --init-groups env -i "$program" --version |
   sed -n 's/^etcd Version: /version /p'

@@ -44,6 +44,13 @@ pub(super) fn start(service: &Service) -> String {
     format!("systemctl start --no-block {}", quote(&service.unit))
 }
 
+/// Gives the data to etcd's user, and starts etcd.
+pub(super) fn return_data(service: &Service) -> String {
+    let dirs = [&service.data_dir].into_iter().chain(&service.etcd.wal_dir);
+    let dirs = dirs.map(|dir| quote(dir)).join(" ");
+    format!("chown -R {} {dirs} && {}", quote(&service.user), start(service))
+}
+
 pub(super) fn free_space(service: &Service, etcd: &RunningEtcd, compacts: bool) -> Option<String> {
     let mut requests = Vec::new();
     if compacts {

@@ -73,10 +73,8 @@ impl Coordinator {
             return Vec::new();
         }
 
-        // The same goes for a repair that has to come first, unless it asks for the cause.
-        let has_commands =
-            |found: &Diagnosis| found.is(Key::REPAIR_FIRST) && !found.is(Key::REPAIR_FIRST_FAILED);
-        if self.state.diagnoses().iter().any(has_commands) {
+        // The same goes for a repair that has to come first.
+        if self.state.diagnoses().iter().any(|found| found.is(Key::REPAIR_FIRST)) {
             return Vec::new();
         }
 
