@@ -243,7 +243,9 @@ fn enter(session: &mut Session, line: &str, answer: &str) {
 /// Types the command that is shown with `complaint`, which has to go away.
 #[track_caller]
 fn correct(session: &mut Session, complaint: &str) {
-    session.wait_until(complaint, STEP_TIMEOUT_FACTOR, |screen| is_shown(screen, complaint));
+    session.wait_until(complaint, STEP_TIMEOUT_FACTOR, |screen| {
+        is_shown(screen, complaint) && shown_command(screen).is_some()
+    });
     let lines = shown_command(&session.text()).expect("a correction");
     session.press(&(lines.join("\r") + "\r"));
     session.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| !is_shown(screen, complaint));
