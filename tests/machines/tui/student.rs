@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use super::{
     by_hand::{
         STEP_TIMEOUT_FACTOR, choose_in_menu, copy_certificates_with_f3, do_step, hand_over,
-        leave_shell, open_next_step, open_shell, run_step, start_guided, wait_for_step,
+        leave_shell, open_next_step, open_shell, run_step, select, start_guided, wait_for_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand},
@@ -179,15 +179,6 @@ fn assert_report_counts_all_visits(lab: &Lab) {
     lab.quorate(&["report", "--verify", &file]).assert_exit(0);
 }
 
-/// The older build lists the choices of guided mode one below the other.
-fn choose_in_baseline(session: &mut Session, label: &str) {
-    session.wait_longer(&format!(" {label}"), STEP_TIMEOUT_FACTOR);
-    let screen = session.text();
-    let is_above = screen.rfind(&format!(" {label}")) < screen.rfind('▸');
-    session.choose(if is_above { "\x1b[A" } else { "\x1b[B" }, &format!("▸ {label}"));
-    session.press("\r");
-}
-
 pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     let (older, dir) = (baseline::program().expect("a baseline"), lab.dir().display().to_string());
     let environment = [("QUORATE_STATE", lab.state())];
@@ -201,20 +192,19 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     session.wait_for("▸ Next: Certificates");
     session.press("\r");
     predict(&mut session, "read the private key?", ("2", "no"));
-    choose_in_baseline(&mut session, "Do it by hand");
-    session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
+    open_shell(&mut session);
     session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
     session.press("install -D -m 644 -t /etc/etcd *.pem; chmod 600 /etc/etcd/*key.pem\r");
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
     session.wait_longer("As you predicted", STEP_TIMEOUT_FACTOR);
     for next in ["Install", "Configure"] {
-        choose_in_baseline(&mut session, "Let quorate do it");
+        select(&mut session, "Let quorate do it");
+        session.press("\r");
         open_next_step(&mut session, next);
     }
     // This leaves the older build's starter files.
-    choose_in_baseline(&mut session, "Do it by hand");
-    session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
+    open_shell(&mut session);
     session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
     session.close();
 
