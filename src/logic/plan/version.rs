@@ -31,15 +31,18 @@ fn check_data(
     release: Option<EtcdVersion>,
 ) -> Result<(), Reason> {
     let Some(node) = situation.node(index) else { return Ok(()) };
-    let Some(data) = node.data.filter(|data| !data.unused) else { return Ok(()) };
+    let Some(data) = node.data else { return Ok(()) };
     let starts = release.or(node.installed_version).or(node.candidate_version);
     let reported = situation.reports().filter_map(|report| report.version).min();
     // A package beside someone else's etcd says nothing about the data.
-    let is_known = reported.is_some()
-        || (node.install_source != InstallSource::Foreign && situation.version().is_some());
+    let is_foreign = node.install_source == InstallSource::Foreign;
+    // A member with quorate's settings, and no release in its file, has run the package.
+    let ran_package = !is_foreign && node.settings.initial != InitialState::Unwritten;
+    let is_known =
+        ran_package || reported.is_some() || (!is_foreign && situation.version().is_some());
 
     match data.version {
-        Some(cluster) if starts.is_none_or(|version| version.minor < cluster.minor) => {
+        Some(cluster) if starts.map_or(!ran_package, |version| version.minor < cluster.minor) => {
             Err(Reason::NeedsVersion { node: index, cluster })
         }
         None if release.is_none() && !is_known => Err(Reason::UnknownVersion(index)),

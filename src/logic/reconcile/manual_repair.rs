@@ -76,6 +76,7 @@ impl<'a> Unmanaged<'a> {
             .lone_survivor()
             .or_else(|| self.stopped())
             .or_else(|| self.full())
+            .or_else(|| self.removed())
             .or_else(|| self.never_started())
             .or_else(|| self.lost_data());
         repair.filter(can_be_copied)
@@ -112,7 +113,10 @@ impl<'a> Unmanaged<'a> {
         let voters = node.service.stored_members.iter().flatten().filter(|entry| !entry.learner);
         let (own, others): (Vec<_>, Vec<_>) = voters.partition(|entry| entry.id == id);
         // A member without client URLs has never been part of a quorum.
-        if own.first()?.client_urls.is_empty() || others.is_empty() {
+        if own.first()?.client_urls.is_empty()
+            || others.is_empty()
+            || node.service.downgrade().is_some()
+        {
             return None;
         }
 
@@ -164,6 +168,20 @@ impl<'a> Unmanaged<'a> {
         Some(found(Key::REPAIR_FIRST_FULL, None, values!(subject = node.name, command = command)))
     }
 
+    /// A node whose data belongs to a member that has left the cluster.
+    fn removed(&self) -> Option<Diagnosis> {
+        let (_, etcd) = self.serving()?;
+        self.nodes().filter(|node| node.serving().is_none()).find_map(|node| {
+            let (id, cluster) = node.service.owner()?;
+            if cluster != etcd.cluster || etcd.members.iter().any(|entry| entry.id == id) {
+                return None;
+            }
+            let values =
+                values!(nodes = node.name, command = commands::move_aside(node.service, id));
+            Some(found(Key::REPAIR_FIRST_REMOVED, None, values))
+        })
+    }
+
     fn never_started(&self) -> Option<Diagnosis> {
         let (node, etcd) = self.serving()?;
         let added = etcd
@@ -201,6 +219,7 @@ impl<'a> Unmanaged<'a> {
         let values = values!(
             subject = node.name,
             dir = node.service.data_dir,
+            unit = quote(&node.service.unit),
             other = helper.name,
             commands = commands::change_members(helper.service, etcd, dead, Some(node.service))?,
             command = commands::join(node.service, &others)?
@@ -256,7 +275,10 @@ fn join(node: Node<'_>, others: &[&KnownMember]) -> Option<Diagnosis> {
 }
 
 fn is_only_stopped(service: &Service) -> bool {
-    service.failure.is_none() && !service.lacks_program && service.wrong_owner.is_none()
+    service.failure.is_none()
+        && !service.lacks_program
+        && service.wrong_owner.is_none()
+        && service.downgrade().is_none()
 }
 
 fn start(service: &Service, nodes: &[&str]) -> Diagnosis {
@@ -268,6 +290,16 @@ fn start(service: &Service, nodes: &[&str]) -> Diagnosis {
 }
 
 fn cannot_start(node: &str, service: &Service, has_quorum: bool) -> Diagnosis {
+    if let Some((version, data)) = service.downgrade() {
+        let series = format!("{}.{}", data.major, data.minor);
+        let values = values!(
+            nodes = node,
+            program = service.etcd.executable,
+            version = version,
+            series = series
+        );
+        return found(Key::REPAIR_FIRST_TOO_OLD, None, values);
+    }
     if let Some(owner) = &service.wrong_owner {
         let command = commands::return_data(service);
         let values = values!(nodes = node, other = owner, user = service.user, command = command);

@@ -526,6 +526,7 @@ fn promise_11_an_existing_cluster_is_never_mistaken_for_a_new_one() {
                 node.data = None;
             }
             node.settings_lines.clear();
+            node.queries.inspection.data_version = "3.4.0".parse().ok();
             node.never_written = unused && !gone;
         }
         world

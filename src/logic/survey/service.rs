@@ -38,6 +38,8 @@ pub struct Service {
     pub data_dir: String,
     /// `None`: the directory has no data.
     pub data: Option<Data>,
+    /// The cluster version in the database. Read only if etcd is stopped.
+    pub data_version: Option<EtcdVersion>,
     /// The member list in the database. Read only if etcd does not serve.
     pub stored_members: Option<Vec<KnownMember>>,
 }
@@ -106,9 +108,15 @@ impl Service {
             wrong_owner: value("owner ").map(str::to_owned),
             data_dir: etcd.data_dir.as_deref()?.trim_end_matches('/').to_owned(),
             data: value("data").map(|hex| Data::from_wal(hex.trim())),
+            data_version: None,
             stored_members: None,
             etcd,
         })
+    }
+
+    /// The versions of the program and of the data, if the program is too old for that data.
+    pub fn downgrade(&self) -> Option<(EtcdVersion, EtcdVersion)> {
+        self.version.zip(self.data_version).filter(|(program, data)| program.minor < data.minor)
     }
 
     pub fn owner(&self) -> Option<(MemberId, ClusterId)> {

@@ -64,6 +64,7 @@ pub(crate) fn disguise(world: &World, node: MachineIndex, facts: &mut Facts) {
             wrong_owner: None,
             data_dir: "/data".to_owned(),
             data: facts.data,
+            data_version: None,
             stored_members: None,
         });
     }

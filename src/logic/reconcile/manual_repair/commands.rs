@@ -51,6 +51,15 @@ pub(super) fn return_data(service: &Service) -> String {
     format!("chown -R {} {dirs} && {}", quote(&service.user), start(service))
 }
 
+/// Renames the data of the former member `id`.
+pub(super) fn move_aside(service: &Service, id: MemberId) -> String {
+    let dir = quote(&service.data_dir);
+    let logs = service.etcd.wal_dir.iter().map(|wal_dir| format!("{}/*.wal", quote(wal_dir)));
+    let paths = logs.chain([format!("{dir}/member")]).join(" ");
+    let unit = quote(&service.unit);
+    format!("systemctl stop {unit} && mkdir -p {dir}/aside.{id} && mv -b {paths} {dir}/aside.{id}")
+}
+
 pub(super) fn free_space(service: &Service, etcd: &RunningEtcd, compacts: bool) -> Option<String> {
     let mut requests = Vec::new();
     if compacts {

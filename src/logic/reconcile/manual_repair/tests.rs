@@ -58,3 +58,11 @@ fn a_path_from_a_node_cannot_add_a_command() {
     assert_eq!(remedy.matches("'/d; reboot'").count(), 3, "{remedy}");
     assert_eq!(advice("/d`, then run `reboot"), None);
 }
+
+#[test]
+fn no_advice_starts_an_etcd_that_is_older_than_its_data() {
+    let mut nodes = [1, 2, 3].map(|n| member(n, "/d", n == 1));
+    let service = nodes[0].queries.service.found_mut().unwrap();
+    (service.version, service.data_version) = ("3.5.36".parse().ok(), "3.6.0".parse().ok());
+    assert_eq!(repair(&nodes).unwrap().key, "repair-first/too-old");
+}

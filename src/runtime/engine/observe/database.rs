@@ -5,6 +5,7 @@ use std::{cell::RefCell, path::Path};
 
 use crate::{
     base::bolt::{Database, Source},
+    cluster::EtcdVersion,
     event::observation::KnownMember,
     logic::survey::{
         authentication::Authentication,
@@ -33,6 +34,13 @@ pub(crate) fn authentication(host: &mut dyn Host, data_dir: &Path) -> Option<Aut
 /// `None`: the database cannot be read.
 pub(super) fn members(host: &mut dyn Host, data_dir: &Path) -> Option<Vec<KnownMember>> {
     read(host, data_dir, service::stored_members)
+}
+
+/// `None`: the database cannot be read, or its cluster has never agreed on a version.
+pub(super) fn version(host: &mut dyn Host, data_dir: &Path) -> Option<EtcdVersion> {
+    read(host, data_dir, |database| {
+        String::from_utf8(database.get("cluster", "clusterVersion")?).ok()?.parse().ok()
+    })
 }
 
 fn read<T>(

@@ -27,5 +27,8 @@ pub(crate) fn read(host: &mut dyn Host, facts: &Facts) -> Result<Answer<Service>
     if service.data.is_some() && !facts.running().is_some_and(|etcd| etcd.quorum) {
         service.stored_members = database::members(host, Path::new(&service.data_dir));
     }
+    if service.data.is_some() && facts.process.is_none() {
+        service.data_version = database::version(host, Path::new(&service.data_dir));
+    }
     Ok(Answer::Found(service))
 }
