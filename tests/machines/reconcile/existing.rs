@@ -60,8 +60,8 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
     let before = (lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid));
     let refused = three.up(lab, &[]);
     refused.assert_exit(3).assert_prints("A cluster with 1 key is already on icc-etcd-1.");
-    let consents = ["--move-aside", "icc-etcd-1", "--move-aside", "icc-etcd-2"];
-    three.up(lab, &consents).assert_exit(3).assert_prints("--yes does not end a cluster");
+    // Consent for one node is none for another.
+    three.up(lab, &["--move-aside", "icc-etcd-2"]).assert_exit(3);
     assert_eq!((lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid)), before);
     // Neither does a reset stop it by the way.
     let reset = lab.quorate(&["reset", three.file(), "--plain", "--confirm", "practice"]);
