@@ -247,6 +247,8 @@ pub(crate) fn lost_data_is_repaired_by_hand_from_the_faults_shell(lab: &Lab) {
         session.wait_longer(" done on icc-etcd-", STEP_TIMEOUT_FACTOR);
         while !session.text().contains("All done.") {
             type_next_command(&mut session);
+            // The other members are up, so this wait ends by itself.
+            session.wait_until_gone("Not stuck");
         }
         leave_shell(&mut session);
         session.wait_until_gone("╭ root@");
