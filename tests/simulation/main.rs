@@ -215,7 +215,7 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::MatchByMemberId => (&["swap"], 4),
         Rule::HighestRevisionFirst => (&["are stopped", "backup", "backup"], 1236),
         Rule::AskKnownMembers => (&["shrinks", "shrinks"], 0),
-        Rule::AskThroughOthers => (&["quorate does not reach", "to be replaced"], 0),
+        Rule::AskThroughOthers => (&["quorate does not reach", "to be replaced"], 4181),
         Rule::ConsistentLists => (&["members do not reach", "removes"], 111),
         Rule::AskAgain => (&["grows"], 100),
         Rule::PromoteWithQuorum => (&["grows"], 501),
@@ -237,7 +237,8 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::AcceptNewCaFirst => (&["new CA"], 0),
         Rule::DeadLeaveFirst => (&["is emptied", "grows"], 1),
         Rule::OpenFirewallsForMove => (&[], 99),
-        Rule::LiftRestrictionFirst | Rule::ReadStoppedAttempt => (&[], 0),
+        Rule::LiftRestrictionFirst => (&[], 0),
+        Rule::ReadStoppedAttempt => (&[], 7),
         Rule::AdmitSourceAddresses | Rule::MoveNewestData | Rule::KeepWrittenCluster => (&[], 1),
     }
 }
