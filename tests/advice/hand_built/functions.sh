@@ -77,6 +77,7 @@ advice() {
 
 # Prints each command of the advice, after the numbers of the machines that the text before it names.
 advised_commands() {
+  # shellcheck disable=SC2016 # the backticks are part of the advice.
   sed 's/: \(quorate [^`]*[^.`]\)$/ `\1`/' | awk -F '`' -v net="$NET" '{
     for (i = 1; i < NF; i += 2) {
       named = ""

@@ -4,6 +4,7 @@ number=$(hostname | tail -c 2)
 own=$NET.$((31 + number))
 ssl=/etc/etcd/ssl
 if [ "$TLS" = plain ]; then scheme=http; else scheme=https; fi
+# shellcheck disable=SC2153 # the case sets DATA.
 case $DATA-$SOURCE in
   usual-package) data=/var/lib/etcd/default ;;
   usual-release) data=/var/lib/etcd ;;

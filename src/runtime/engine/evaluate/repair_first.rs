@@ -2,17 +2,22 @@
 
 use super::{Overview, local_faults};
 use crate::{
+    event::words::list,
     logic::{
-        findings::{Diagnosis, FindingId},
+        findings::{Diagnosis, FindingId, Key, found, values},
         plan::{ChangeKind, Scope},
         reconcile::manual_repair::Unmanaged,
-        script::layout::{CA, CERT, KEY},
+        script::layout::{CA, CERT, KEY, STATE_DIR},
         steps::SurveyedNode,
     },
     runtime::engine::config::RunConfig,
 };
 
 pub(super) fn finding(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
+    if let Some(finding) = old_records(config, overview) {
+        return Some(finding);
+    }
+
     let Overview { surveys, assessment, plan, known } = overview;
     let consents = &config.request.consents;
     let is_managed = |node: &SurveyedNode| node.facts.was_set_up() && !node.facts.is_foreign();
@@ -42,6 +47,27 @@ pub(super) fn finding(config: &RunConfig, overview: &Overview) -> Option<Diagnos
     // A user whose own unit no longer works can still hand the members over as they are.
     let has_chosen = !consents.move_aside.is_empty() || plan.has(ChangeKind::Restore);
     if has_chosen && plan.blocker.is_none() { None } else { unmanaged.repair() }
+}
+
+/// Finds nodes on which a cluster without TLS was built by hand, after one of quorate's.
+fn old_records(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
+    let surveys = &overview.surveys;
+    let processes = surveys.values().filter_map(|node| node.facts.process.as_ref());
+    let urls: Vec<_> = processes.flat_map(|etcd| etcd.urls("ETCD_LISTEN_CLIENT_URLS")).collect();
+    let is_plain = !urls.is_empty() && urls.iter().all(|url| url.starts_with("http:"));
+
+    let recorded = surveys.iter().filter(|(_, node)| node.facts.applied.is_some());
+    let nodes: Vec<_> = recorded.map(|(name, _)| name.to_string()).collect();
+    if !is_plain || nodes.is_empty() || !config.vault.lacks_certificates() {
+        return None;
+    }
+
+    let command = format!("mv -T --backup=numbered {STATE_DIR} {STATE_DIR}.old");
+    Some(found(
+        Key::REPAIR_FIRST_OLD_RECORDS,
+        None,
+        values!(nodes = list(&nodes), command = command),
+    ))
 }
 
 /// Whether the node has what quorate's scripts for the database use.
