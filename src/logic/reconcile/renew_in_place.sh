@@ -1,3 +1,4 @@
+# shellcheck disable=SC2154 # the caller sets $unit and $has_new_ca
 set -e
 trap '' HUP PIPE
 now=$(date -u +%Y%m%dT%H%M%SZ)

@@ -1,3 +1,4 @@
+# shellcheck disable=SC2154 # the caller sets $unit and $main
 # Describes the unit that starts someone else's etcd, even if it is stopped. Read-only.
 property() { systemctl show -p "$1" --value "$unit"; }
 
