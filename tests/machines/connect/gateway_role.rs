@@ -113,7 +113,7 @@ pub(crate) fn a_gateway_that_keeps_its_former_name_is_found(lab: &Lab) {
     folder.edit("\"kubernetes", "\"{member}");
     folder.issue();
     let (pids, up) = (cluster.pids(), folder.run(&["up"]));
-    up.assert_exit(3).assert_prints("They have that role as the user kubernetes");
+    up.assert_exit(3).assert_prints("The nodes have that role as the user kubernetes");
     folder.follow(&advised_commands(&up, "--root-user"));
     folder.follow(&advised_commands(&assert_open(&folder), "etcdctl user delete kubernetes"));
     assert_closed(&folder);

@@ -91,7 +91,7 @@ pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
     status.assert_exit(4).assert_prints("icc-etcd-3 is a learner");
     assert!(!status.output().contains("no quorum"), "{}", status.output());
     assert_agreement(lab, cluster.save());
-    cluster.run(&["check"]).assert_exit(4).assert_prints("To promote it: quorate up");
+    cluster.run(&["check"]).assert_exit(4).assert_prints("To promote the learner: quorate up");
     cluster.run(&["up"]).assert_exit(0);
     cluster.run(&["status"]).assert_exit(0);
 }

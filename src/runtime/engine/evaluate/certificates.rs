@@ -297,7 +297,7 @@ mod tests {
                     "n1",
                     "Members identify themselves with this certificate, both as server and as client.",
                 ),
-                (Usage::Client, "the operator", "The nodes connect to etcd with it."),
+                (Usage::Client, "the operator", "The nodes connect to etcd with this certificate."),
             ] {
                 let finding = problem.finding(usage, None, "n1");
                 assert_eq!(
@@ -321,7 +321,7 @@ mod tests {
         let [finding] = &check(&config, &bundles(&config), &BTreeMap::new())[..] else {
             panic!("one")
         };
-        let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew CLUSTER";
+        let remedy = "IP:192.0.2.4. If you have the CA's key, run: quorate certs renew CLUSTER";
         assert!(finding.finding().remedy.ends_with(remedy), "{}", finding.finding().remedy);
     }
 
