@@ -232,7 +232,7 @@ mod tests {
         assert_eq!(finding.says, "Too few members still have their data for a quorum.");
         assert_eq!(
             finding.remedy,
-            "Bring back their disks, or run `quorate restore FILE CLUSTER`."
+            "Bring back the disks with the missing data, or run `quorate restore FILE CLUSTER`."
         );
     }
 }

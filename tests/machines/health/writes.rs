@@ -84,7 +84,7 @@ pub(crate) fn one_member_without_its_log_is_not_said_to_have_lost_its_data(lab: 
     });
     cluster.run(&["status"]).assert_exit(4).assert_prints("etcd has its database, but no Raft log");
     let check = cluster.run(&["check"]);
-    check.assert_exit(1).assert_prints("its Raft log is missing").assert_prints("If wal-dir was");
+    check.assert_exit(1).assert_prints("its Raft log is missing").assert_prints("wal-dir was");
     assert!(!check.output().contains("data is gone"), "{}", check.output());
     assert_agreement(lab, cluster.save());
     lab.run_on(N3, put_back);

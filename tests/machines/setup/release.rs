@@ -29,7 +29,7 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
 
     let bare = lab.fingerprints();
     write("3.6.0");
-    up().assert_exit(3).assert_prints("The source has no such release");
+    up().assert_exit(3).assert_prints("The download source has no such release");
     write_from(&format!("http://{mirror}/{CUT}v{{version}}"), VERSION);
     up().assert_exit(3).assert_prints("damaged, or is not the original");
     assert_eq!(lab.fingerprints(), bare, "nothing was changed");
@@ -65,7 +65,7 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
         .assert_prints(&format!("The cluster has etcd {VERSION}, but the cluster file says 3.8.0"));
     check().assert_exit(4);
     write("3.7.0");
-    up().assert_exit(3).assert_prints("The source has no such release");
+    up().assert_exit(3).assert_prints("The download source has no such release");
 
     write(VERSION);
     let reset = || lab.quorate(&["reset", &file, "--plain", "--confirm", "practice"]);
@@ -174,7 +174,7 @@ pub(crate) fn nodes_without_a_ca_bundle_are_upgraded_from_the_default_source(lab
 
     let before = lab.fingerprints();
     let refusal = upgrade_from(bin.path().join("offline"));
-    refusal.assert_exit(3).assert_prints("Let the node or this computer reach the address");
+    refusal.assert_exit(3).assert_prints("the node or this computer can reach that URL");
     assert_eq!(lab.fingerprints(), before, "nothing was changed");
 
     upgrade_from(releases::folder()).assert_exit(0).assert_prints("this computer uploads it");

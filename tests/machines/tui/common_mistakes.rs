@@ -304,7 +304,7 @@ fn list_members(lab: &Lab, session: &mut Session) {
     enter(session, "etcdctl member list", "without its certificates");
     enter(session, &command, "does not know --ca-file");
     command = command.replace("--ca-file", "--cacert").replace("-file", "");
-    enter(session, &command, "cannot find etcd.pem. Here it is kubernetes.pem.");
+    enter(session, &command, "cannot find etcd.pem. The file is kubernetes.pem.");
     command = command.replace("etcd/etcd", "etcd/kubernetes");
     enter(session, &command.replace("sudo ", ""), "etcdctl cannot read the private key");
     enter(session, &command, "is not a member");

@@ -40,7 +40,7 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     let settings = settings_command(lab).replace("<%= $internal_ip %>", &lab.address("icc-etcd-1"));
     student.run(&settings.replace("etcd-cluster-0", "etcd-cluster-1"));
     student.run("sudo mv etcd.default /etc/default/etcd; sudo systemctl start etcd");
-    student.read("It needs everything on this checklist");
+    student.read("etcd needs everything on this checklist");
 
     student.run("sudo chown etcd /etc/etcd/*; sudo systemctl restart --no-block etcd");
     student.correct("first started with a wrong token");
@@ -53,7 +53,7 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     student.run(&format!("{list} {}", lab.address("icc-etcd-2")));
     student.read("That endpoint has no port");
     student.run(&format!("{list} localhost:2379"));
-    student.correct("only if the certificate has it");
+    student.correct("only if the certificate lists it");
     student.read("All done.");
     student.session.press(ENTER);
     student.read_table(lab);
@@ -140,7 +140,7 @@ fn verify(student: &mut Student, lab: &Lab) {
     student.read("The flags are now --cacert, --cert and --key");
     command = command.replace("--ca-file", "--cacert").replace("-file", "");
     student.run(&command);
-    student.read("cannot find etcd.pem. Here it is kubernetes.pem.");
+    student.read("cannot find etcd.pem. The file is kubernetes.pem.");
     student.run(&command.replace("etcd/etcd", "etcd/kubernetes"));
 
     student.read("All done.");
