@@ -118,19 +118,29 @@ fn a_key_that_used_to_work_is_tried_again_every_20_minutes() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn giving_up_at_a_prompt_counts_on_one_machine() {
-    for (config, prompt, progress) in
-        [("", "sudo password", LOGIN), ("PubkeyAuthentication no", "Password for", CONNECTION)]
-    {
+    // Ctrl-D cancels nothing, so the other machines always get their turn. After Ctrl-C, that is a race.
+    let (ctrl_c, ctrl_d) = ("\x03", "\x04");
+    for (config, prompt, progress, key) in [
+        ("", "sudo password", LOGIN, ctrl_c),
+        ("", "sudo password", LOGIN, ctrl_d),
+        ("PubkeyAuthentication no", "Password for", CONNECTION, ctrl_c),
+        ("PubkeyAuthentication no", "Password for", CONNECTION, ctrl_d),
+    ] {
         let site = Site::new(&[config; 3], 3, "IdentityFile ~/key");
         site.shell("truncate -s 0 server*/sudoers");
         let mut check = start_in(site.home.path(), &["check", ".site/", "--plain"]);
         check.wait_for(prompt);
         wait_until("every machine is reached", || !site.count(progress).contains(&0));
-        check.press("\x03");
+        wait_until("the prompt reads single keys", || !check.echoes());
+        check.press(key);
         check.wait_for_exit();
 
         site.servers.iter().for_each(Server::wait_until_idle);
-        assert_eq!(site.servers.iter().map(Server::pam_attempts).sum::<usize>(), 1, "{prompt}");
+        assert_eq!(
+            site.servers.iter().map(Server::pam_attempts).sum::<usize>(),
+            1,
+            "{prompt}, {key:?}"
+        );
     }
 }
 

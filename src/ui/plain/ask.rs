@@ -4,7 +4,10 @@ use std::{
     fs::{File, OpenOptions},
     io::{BufRead, BufReader, Write},
     path::Path,
-    sync::{Mutex, PoisonError},
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
@@ -23,9 +26,14 @@ use crate::{
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TerminalPrompter;
 
+/// Set when Ctrl-C or Ctrl-D ends a prompt of a node. The next node gets its turn before Ctrl-C has
+/// canceled the run, and PAM would count that node's unanswered prompt as another failure.
+static HAS_GIVEN_UP: AtomicBool = AtomicBool::new(false);
+
 impl Prompter for TerminalPrompter {
     fn attendance(&self) -> Attendance {
-        if terminal().is_some() { Attendance::Present } else { Attendance::Absent }
+        let is_present = terminal().is_some() && !HAS_GIVEN_UP.load(Ordering::SeqCst);
+        if is_present { Attendance::Present } else { Attendance::Absent }
     }
 
     fn ask(&self, request: &Prompt) -> Option<Reply> {
@@ -33,38 +41,50 @@ impl Prompter for TerminalPrompter {
         static PROMPT_LOCK: Mutex<()> = Mutex::new(());
         let _guard = PROMPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
 
-        match request {
-            Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
-                confirm_host_key(host, key_type, fingerprint, replaces.as_deref())
-            }
-            Prompt::Passphrase { file, is_retry } => {
-                let keychain_command = platform::CURRENT.keychain_command().filter(|_| !is_retry);
-                read_secret(*is_retry, &passphrase_question(file, keychain_command))
-            }
-            Prompt::Password { user, host, is_retry, .. } => {
-                read_secret(*is_retry, &format!("Password for {user} on {host}: "))
-            }
-            Prompt::SudoPassword { owner, host, is_retry, .. } => {
-                // The refused password can be that of the login, which was not wrong.
-                let refusal = if *is_retry { "sudo refused that password.\n" } else { "" };
-                let text = format!("{refusal}sudo password for {owner} (tried on {host} first): ");
-                read_secret(false, &text)
-            }
-            Prompt::EtcdLogin { user: None, is_retry } => {
-                let text = "etcd's authentication is on. User (Enter for root): ";
-                line(&format!("{}{text}", retry_prefix(*is_retry)))
-                    .map(|user| Reply::Secret(user.into()))
-            }
-            Prompt::EtcdLogin { user: Some(user), is_retry } => {
-                read_secret(*is_retry, &format!("Password for {user} in etcd: "))
-            }
-            Prompt::Interactive { host, prompt, echo: true, is_retry, .. } => {
-                let text = format!("{}{host} asks: {prompt} ", retry_prefix(*is_retry));
-                line(&text).map(|text| Reply::Secret(text.into()))
-            }
-            Prompt::Interactive { host, prompt, echo: false, is_retry, .. } => {
-                read_secret(*is_retry, &format!("{host} asks: {prompt} "))
-            }
+        let reply = read_reply(request);
+        let is_from_node = matches!(
+            request,
+            Prompt::Password { .. } | Prompt::SudoPassword { .. } | Prompt::Interactive { .. }
+        );
+        if is_from_node && reply.is_none() {
+            HAS_GIVEN_UP.store(true, Ordering::SeqCst);
+        }
+        reply
+    }
+}
+
+fn read_reply(request: &Prompt) -> Option<Reply> {
+    match request {
+        Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
+            confirm_host_key(host, key_type, fingerprint, replaces.as_deref())
+        }
+        Prompt::Passphrase { file, is_retry } => {
+            let keychain_command = platform::CURRENT.keychain_command().filter(|_| !is_retry);
+            read_secret(*is_retry, &passphrase_question(file, keychain_command))
+        }
+        Prompt::Password { user, host, is_retry, .. } => {
+            read_secret(*is_retry, &format!("Password for {user} on {host}: "))
+        }
+        Prompt::SudoPassword { owner, host, is_retry, .. } => {
+            // The refused password can be that of the login, which was not wrong.
+            let refusal = if *is_retry { "sudo refused that password.\n" } else { "" };
+            let text = format!("{refusal}sudo password for {owner} (tried on {host} first): ");
+            read_secret(false, &text)
+        }
+        Prompt::EtcdLogin { user: None, is_retry } => {
+            let text = "etcd's authentication is on. User (Enter for root): ";
+            line(&format!("{}{text}", retry_prefix(*is_retry)))
+                .map(|user| Reply::Secret(user.into()))
+        }
+        Prompt::EtcdLogin { user: Some(user), is_retry } => {
+            read_secret(*is_retry, &format!("Password for {user} in etcd: "))
+        }
+        Prompt::Interactive { host, prompt, echo: true, is_retry, .. } => {
+            let text = format!("{}{host} asks: {prompt} ", retry_prefix(*is_retry));
+            line(&text).map(|text| Reply::Secret(text.into()))
+        }
+        Prompt::Interactive { host, prompt, echo: false, is_retry, .. } => {
+            read_secret(*is_retry, &format!("{host} asks: {prompt} "))
         }
     }
 }
