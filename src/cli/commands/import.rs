@@ -68,7 +68,8 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     entry.login.known_hosts = args.known_hosts.as_ref().map(path::absolute).transpose()?;
 
     // The same import can be repeated to add the keys, so a cluster file is no error yet.
-    if importing::existing_file(&args.into)?.is_some() {
+    let has_file = importing::existing_file(&args.into)?.is_some();
+    if has_file {
         let folder = args.into.join("").display().to_string();
         let note = format!(
             "{folder} already has a cluster file, which the import does not replace. To open that \
@@ -105,7 +106,8 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     } else if global.quiet {
         writeln!(out, "{file}")?;
     } else {
-        writeln!(out, "{} Saved {file}. No machine was changed.", paint.green("✓"))?;
+        let verb = if has_file { "Kept" } else { "Saved" };
+        writeln!(out, "{} {verb} {file}. No machine was changed.", paint.green("✓"))?;
         writeln!(out, "{}", saved.verdict)?;
     }
     Ok(if saved.status_works { Exit::Success } else { Exit::NeedsAttention })

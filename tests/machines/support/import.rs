@@ -79,7 +79,10 @@ pub(crate) fn assert_imports(cluster: &Scenario<'_>, keys: &[&str]) {
     };
     import(lab, &dir, &["--yes"]).assert_exit(4).assert_prints("--copy-keys");
     assert!(private_keys().is_empty());
-    import(lab, &dir, &["--copy-keys"]).assert_exit(0).assert_prints("Changes need a takeover");
+    import(lab, &dir, &["--copy-keys"])
+        .assert_exit(0)
+        .assert_prints("✓ Kept ")
+        .assert_prints("Changes need a takeover");
     assert_eq!(private_keys(), keys);
     let mode = fs::metadata(dir.join(keys[0])).expect("a key").permissions().mode();
     assert_eq!(mode & 0o077, 0);
