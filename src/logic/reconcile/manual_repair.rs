@@ -34,12 +34,8 @@ impl<'a> Node<'a> {
         self.facts.running().filter(|etcd| etcd.quorum)
     }
 
-    fn peer_url(self) -> Option<&'a str> {
-        self.service.etcd.urls("ETCD_INITIAL_ADVERTISE_PEER_URLS").next()
-    }
-
     fn is(self, entry: &KnownMember) -> bool {
-        entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.peer_url())
+        entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.service.peer_url())
     }
 
     /// Only the next write raises the alarm, also after someone has cleared it too early.
@@ -55,9 +51,9 @@ impl<'a> Node<'a> {
 }
 
 /// The nodes on which someone else's unit starts etcd.
-pub struct Unmanaged<'a>(Vec<Node<'a>>);
+pub struct UnmanagedNodes<'a>(Vec<Node<'a>>);
 
-impl<'a> Unmanaged<'a> {
+impl<'a> UnmanagedNodes<'a> {
     /// Takes each node with the name by which the advice calls it.
     pub fn new(nodes: impl IntoIterator<Item = (&'a str, &'a Facts)>) -> Self {
         let nodes = nodes.into_iter().filter_map(|(name, facts)| {
@@ -201,7 +197,7 @@ impl<'a> Unmanaged<'a> {
         let (helper, etcd) = self.serving()?;
         let entry_of = |node: Node<'_>| etcd.members.iter().find(|entry| node.is(entry));
         let knows_helper = |node: Node<'_>| {
-            node.service.initial_members().any(|(_, url)| Some(url) == helper.peer_url())
+            node.service.initial_members().any(|(_, url)| Some(url) == helper.service.peer_url())
         };
         let lost = || self.nodes().filter(|node| node.has_lost_data());
         let node = lost()
@@ -244,7 +240,7 @@ pub(super) fn has_expired(facts: &Facts) -> bool {
 
 /// Advice for the only machine that is known so far, if its etcd is stopped or has no data.
 pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
-    let own_url = service.etcd.urls("ETCD_INITIAL_ADVERTISE_PEER_URLS").next();
+    let own_url = service.peer_url();
     let peers = service.initial_members().filter(|(_, url)| Some(*url) != own_url);
     let peers: Vec<_> = peers.filter_map(|(_, url)| host_of(url)).collect();
 

@@ -132,6 +132,10 @@ impl Service {
         Some(path.display().to_string())
     }
 
+    pub fn peer_url(&self) -> Option<&str> {
+        self.etcd.urls("ETCD_INITIAL_ADVERTISE_PEER_URLS").next()
+    }
+
     /// The name and the peer URL of each member that etcd was first started with.
     pub fn initial_members(&self) -> impl Iterator<Item = (&str, &str)> {
         self.etcd.urls("ETCD_INITIAL_CLUSTER").filter_map(|entry| entry.split_once('='))

@@ -16,7 +16,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         machine_list::{Machine, parse_machine},
-        reconcile::manual_repair::{self, Unmanaged},
+        reconcile::manual_repair::{self, UnmanagedNodes},
         script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
             self, Answer, Facts,
@@ -131,7 +131,8 @@ pub fn discover(
     let surveyed = nodes
         .iter()
         .filter_map(|node| Some((node.member.name.as_str(), node.survey.as_ref().ok()?)));
-    let repair = Unmanaged::new(surveyed.clone().map(|(name, node)| (name, &node.facts))).repair();
+    let repair =
+        UnmanagedNodes::new(surveyed.clone().map(|(name, node)| (name, &node.facts))).repair();
     let expired: Vec<_> =
         surveyed.filter(|(_, node)| node.has_expired).map(|(name, _)| name).collect();
     let expiry = manual_repair::expiry(&expired);

@@ -33,7 +33,7 @@ fn member(n: u64, dir: &str, has_data: bool) -> Facts {
 }
 
 fn repair(nodes: &[Facts]) -> Option<Diagnosis> {
-    Unmanaged::new(["n1", "n2", "n3"].into_iter().zip(nodes)).repair()
+    UnmanagedNodes::new(["n1", "n2", "n3"].into_iter().zip(nodes)).repair()
 }
 
 #[test]

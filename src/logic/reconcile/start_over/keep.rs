@@ -14,7 +14,7 @@ use crate::{
         reconcile::{
             self, Assessment, Inputs,
             existing::serving_member,
-            manual_repair::{Unmanaged, has_expired},
+            manual_repair::{UnmanagedNodes, has_expired},
             obstacle,
         },
         script::quote,
@@ -49,7 +49,7 @@ pub(super) fn offer(
     surveys: &Surveys,
     cluster: Option<ClusterId>,
 ) -> Result<Keep, Hindrance> {
-    let unmanaged = Unmanaged::of(surveys);
+    let unmanaged = UnmanagedNodes::of(surveys);
     if let Some(fault) = unmanaged.repair() {
         return Err(Hindrance::Fault(fault.into()));
     }

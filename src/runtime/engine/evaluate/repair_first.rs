@@ -6,7 +6,7 @@ use crate::{
     logic::{
         findings::{Diagnosis, FindingId, Key, found, values},
         plan::{ChangeKind, Scope},
-        reconcile::manual_repair::Unmanaged,
+        reconcile::manual_repair::UnmanagedNodes,
         script::layout::{CA, CERT, KEY, STATE_DIR},
         steps::SurveyedNode,
     },
@@ -25,7 +25,7 @@ pub(super) fn finding(config: &RunConfig, overview: &Overview) -> Option<Diagnos
         return None;
     }
 
-    let unmanaged = Unmanaged::of(surveys);
+    let unmanaged = UnmanagedNodes::of(surveys);
     if let Some(expiry) = unmanaged.expiry() {
         let is_about_dates = |fault: &Diagnosis| {
             fault.id() == FindingId::CertificateDates || fault.id() == FindingId::CaExpired
