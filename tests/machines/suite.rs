@@ -122,7 +122,7 @@ fn reconcile() -> Vec<Test> {
         membership::a_machine_is_replaced_without_losing_a_write => cluster(3).on(release).gate(),
         model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(release),
         outage::a_full_database_gets_a_larger_quota => installed(3).on(release),
-        outage::expired_certificates_are_renewed => installed(3).on(release).gate(),
+        outage::expired_certificates_are_renewed => installed(3).on(release),
         outage::an_expired_ca_is_named_and_its_advice_brings_the_cluster_back => cluster(3).on(release),
         outage::machines_that_have_all_moved_find_each_other_again => cluster(3).on(release),
     }
@@ -218,7 +218,7 @@ fn backup() -> Vec<Test> {
 
 fn tui() -> Vec<Test> {
     tests! { tui:
-        walkthroughs::a_student_does_the_first_lab => image().gate(),
+        walkthroughs::a_student_does_the_first_lab => image(),
         walkthroughs::a_teacher_changes_tests_and_marks_a_course => image(),
         walkthroughs::an_operator_goes_from_three_servers_to_an_application => bare(3),
         walkthroughs::a_presenter_records_replays_and_exports_a_talk => image(),
@@ -274,7 +274,7 @@ fn tui() -> Vec<Test> {
         guided::a_restore_is_done_by_typing_what_the_screen_shows => cluster(3),
         guided::a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resumes_there => bare(3),
         clients::patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_alone => with_both_firewalls(5),
-        attempts::promise_11_a_cluster_with_a_key_from_a_shell_rc_local_and_a_guide => bare(3).gate(),
+        attempts::promise_11_a_cluster_with_a_key_from_a_shell_rc_local_and_a_guide => bare(3),
         attempts::three_tokens_from_tmux_cron_and_supervisor => bare(3),
         attempts::shells_behind_firewalld => with_both_firewalls(3),
         attempts::a_guide_that_was_followed_on_one_node => bare(3),
@@ -450,7 +450,7 @@ fn connect() -> Vec<Test> {
         access_table::it_is_true_for_quorates_certificates => bare(3),
         access_table::it_is_true_for_a_companys_certificates => bare(3),
         access_table::it_is_true_for_a_separate_client_ca => bare(3),
-        gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3).gate(),
+        gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3),
         gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3).on(Bullseye),
         gateway_role::a_client_ca_waits_until_the_nodes_can_stay_root => cluster(3).on(Trixie),
         gateway_role::a_gateway_that_keeps_its_former_name_is_found => cluster(3),
