@@ -234,7 +234,8 @@ mod tests {
         ];
         let found = find(&cluster, &cluster.members[0], &[], &start_log.map(str::to_owned));
         assert_eq!(found.len(), 1);
-        assert!(found[0].finding().says.ends_with("for 14 s. Not stuck: waiting for the others."));
+        let says = found[0].finding().says;
+        assert!(says.ends_with("for 14 s. Not stuck: waiting for the other members."));
     }
 
     #[test]

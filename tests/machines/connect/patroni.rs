@@ -170,7 +170,7 @@ pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement
     let _all_new = cluster.renew_certificates();
     let plan = cluster.run(&["plan", "--live", "--accept-new-host-keys"]);
     let advice = plan.output().split_whitespace().collect::<Vec<_>>().join(" ");
-    for part in ["This plan locks out Patroni", "move one member later", "wait five minutes"] {
+    for part in ["This plan locks out Patroni", "keep one member's old", "wait five minutes"] {
         assert!(advice.contains(part), "{part}: {advice}");
     }
     cluster.moved = vec![N3];

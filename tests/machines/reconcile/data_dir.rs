@@ -37,7 +37,7 @@ pub(crate) fn the_data_moves_one_member_at_a_time_and_back_if_that_fails(lab: &L
     lab.run_on(N3, &format!("{fail}; systemctl daemon-reload\n"));
     let up = cluster.run(&["up"]);
     up.assert_exit(1)
-        .assert_prints("icc-etcd-3 did not serve after its restart, and was rolled back");
+        .assert_prints("icc-etcd-3 did not serve clients after its restart, and was rolled back");
     up.assert_prints(&format!("data_dir {OLD} → {NEW}"));
     assert_eq!(databases(&cluster)[2], OLD);
 
