@@ -160,7 +160,7 @@ pub(crate) fn what_surrounds_etcd_is_inspected_too(lab: &Lab) {
 
     let first = lab.address(N1);
     lab.run_on(N3, &format!("ip address add {first}/32 dev lo\n"));
-    only_problem(&cluster, "icc-etcd-3 has the address of icc-etcd-1");
+    only_problem(&cluster, "icc-etcd-3 has the same IP address as icc-etcd-1");
     lab.run_on(N3, &format!("ip address delete {first}/32 dev lo\n"));
     await_healthy(&cluster);
 
@@ -250,7 +250,7 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     let text = fs::read_to_string(file.file()).expect("the file");
     let behind_nat = format!("\"{public}\"\nssh_host = \"{private}\"");
     fs::write(file.file(), text.replace(&format!("\"{private}\""), &behind_nat)).expect("a file");
-    file.up(lab, &[]).assert_exit(3).assert_prints("A public address behind NAT goes in ssh_host");
+    file.up(lab, &[]).assert_exit(3).assert_prints("set ssh_host to its public address");
 
     lab.run_on(N1, &format!("{ADD_BRIDGE}ip route add {} dev docker0\n", lab.address(N2)));
     let misrouted = format!("{N1} sends traffic for {} to docker0", lab.address(N2));

@@ -71,10 +71,10 @@ pub(crate) fn after_a_failure_the_old_cluster_serves_and_then_it_gets_tls(lab: &
 
     let (pids, folder) = (cluster.pids(), colleague.display().to_string());
     for command in [&["enable-tls", &folder, "--confirm", "prod"][..], &["up", &folder, "--yes"]] {
-        cluster.quorate(command).assert_exit(3).assert_prints("this folder is older");
+        cluster.quorate(command).assert_exit(3).assert_prints("this folder is out of date");
     }
     let status = cluster.quorate(&["status", &folder]);
-    status.assert_prints("this folder is older");
+    status.assert_prints("this folder is out of date");
     assert!(status.code != 0 && !status.output().contains("enable-tls"), "{}", status.output());
     assert!(!colleague.join("ca.pem").exists() && cluster.pids() == pids);
 }

@@ -331,7 +331,7 @@ mod tests {
         );
         assert_eq!(
             with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
-            one("icc-etcd-3 has the address of icc-etcd-5.", Severity::Stop)
+            one("icc-etcd-3 has the same IP address as icc-etcd-5.", Severity::Stop)
         );
 
         let become_fifth = |f: &mut Facts| {

@@ -175,7 +175,7 @@ fn a_public_address_behind_nat_is_sent_to_ssh_host() {
     let inputs = &NodeInputs::default();
     let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
     let remedy = check_address(&node).unwrap().finding().remedy;
-    assert!(remedy.contains("behind NAT goes in ssh_host"), "{remedy}");
+    assert!(remedy.contains("set ssh_host to its public address"), "{remedy}");
 }
 
 /// Returns the env file lines of a member that has joined the cluster.

@@ -297,11 +297,11 @@ mod tests {
                     "n1",
                     "Members identify themselves with this certificate, both as server and as client.",
                 ),
-            (
-                Usage::Client,
-                "the operator",
-                "Commands on the nodes use this certificate to connect to etcd.",
-            ),
+                (
+                    Usage::Client,
+                    "the operator",
+                    "Commands on the nodes use this certificate to connect to etcd.",
+                ),
             ] {
                 let finding = problem.finding(usage, None, "n1");
                 assert_eq!(
