@@ -10,7 +10,7 @@ use crate::support::{
     scenario::{N1, N2, N3, Scenario},
 };
 
-const FOUND: &str = "Applications can use keys without their passwords";
+const FOUND: &str = "Applications can access data without a password";
 const REPAIR: &str = "Take the role from the gateway";
 const KEY: &str = "/other/key";
 
@@ -93,7 +93,7 @@ pub(crate) fn a_client_ca_waits_until_the_nodes_can_stay_root(lab: &Lab) {
     folder.issue();
     let before = cluster.fingerprints(&cluster.nodes);
     let up = folder.run(&["up"]);
-    up.assert_exit(3).assert_prints("The nodes would lose etcd's role root");
+    up.assert_exit(3).assert_prints("The nodes would lose their root access to etcd");
     assert_eq!(cluster.fingerprints(&cluster.nodes), before);
     folder.follow(&advised_commands(&up, "--root-user"));
     fs::remove_dir_all(folder.parent().join("patroni")).expect("the old files");
@@ -113,7 +113,7 @@ pub(crate) fn a_gateway_that_keeps_its_former_name_is_found(lab: &Lab) {
     folder.edit("\"kubernetes", "\"{member}");
     folder.issue();
     let (pids, up) = (cluster.pids(), folder.run(&["up"]));
-    up.assert_exit(3).assert_prints("The nodes have that role as the user kubernetes");
+    up.assert_exit(3).assert_prints("The nodes log in as the user kubernetes");
     folder.follow(&advised_commands(&up, "--root-user"));
     folder.follow(&advised_commands(&assert_open(&folder), "etcdctl user delete kubernetes"));
     assert_closed(&folder);

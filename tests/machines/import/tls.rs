@@ -59,7 +59,7 @@ pub(crate) fn after_a_failure_the_old_cluster_serves_and_then_it_gets_tls(lab: &
         .quorate(&ENABLE)
         .assert_exit(1)
         .assert_prints(N3)
-        .assert_prints("The old cluster serves again");
+        .assert_prints("The old cluster is up again");
     cluster.await_health(&plain);
     cluster.await_writes();
     cluster.quorate(&["status", "prod"]).assert_exit(0);
@@ -111,7 +111,7 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
         run.assert_prints("The move to TLS is unfinished").assert_prints("quorate enable-tls prod");
         assert!(run.code != 0 && !run.output().contains("quorate up"), "{}", run.output());
     }
-    cluster.quorate(&ENABLE).assert_exit(1).assert_prints("The old cluster serves again");
+    cluster.quorate(&ENABLE).assert_exit(1).assert_prints("The old cluster is up again");
     cluster.await_health(&format!("{plain} {login}"));
 
     cluster.quorate(&ENABLE).assert_exit(0);
@@ -136,7 +136,7 @@ pub(crate) fn a_colleague_who_rolls_the_move_back_gets_no_ca(lab: &Lab) {
 
     let folder = colleague.display().to_string();
     let settled = cluster.quorate(&["enable-tls", &folder, "--plain", "--confirm", "prod"]);
-    settled.assert_exit(1).assert_prints("The old cluster serves again");
+    settled.assert_exit(1).assert_prints("The old cluster is up again");
     cluster.await_health(&plain);
     assert!(!colleague.join("ca.pem").exists());
 }

@@ -164,7 +164,7 @@ pub(crate) fn a_member_that_leaves_is_disabled_if_its_machine_answers(lab: &Lab)
     let up = cluster.run(&["up", "--remove", on, "--remove", off]);
     for node in [on, off] {
         up.assert_exit(0)
-            .assert_prints(&format!("{node} has left the cluster, but still has a key"));
+            .assert_prints(&format!("{node} has left the cluster, but still has a TLS key"));
     }
     assert_eq!(up.stdout.matches("could not disable").count(), 1, "{}", up.stdout);
     let units = "etcd quorate-backup.timer";
