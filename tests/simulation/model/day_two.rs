@@ -179,7 +179,15 @@ pub(crate) fn follow_advice(world: &mut World, operator: &mut Operator) {
 
 /// Does what the words say: the first command in them, after any edit that they name before it.
 fn obey(operator: &mut Operator, advice: &str) -> bool {
-    let Some((edits, command)) = advice.split_once("quorate ") else { return false };
+    // Elsewhere in a sentence, the word names the program.
+    let starts_command =
+        |before: &str| before.is_empty() || before.ends_with('`') || before.ends_with(": ");
+    let mut splits = advice
+        .match_indices("quorate ")
+        .map(|(at, word)| (&advice[..at], &advice[at + word.len()..]));
+    let Some((edits, command)) = splits.find(|(before, _)| starts_command(before)) else {
+        return false;
+    };
     let command = command.split('`').next().unwrap_or(command);
     if edits.contains("Raise quota-backend-bytes") {
         raise_quota(operator);
