@@ -1,4 +1,4 @@
-//! Sweeps try every size, moment or pair. The gate runs them in full, and other runs take a sample.
+//! Sweeps try every size, moment or pair. `scripts/test --all` runs them in full, and other runs take a sample.
 
 /// A prime, so that the sample does not keep hitting the same column of a grid.
 const SAMPLE_STEP: usize = 7;
