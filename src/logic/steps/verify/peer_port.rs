@@ -69,12 +69,14 @@ mod tests {
             assert!(finding.has_tag(Tag::Informational));
             let remedy = finding.finding().remedy;
             assert!(remedy.ends_with(": peer-cert-allowed-hostname = \"localhost\""), "{remedy}");
-            remedy.split(' ').next().map(str::to_owned)
+            Some(remedy)
         };
         let standard = Etcd::default();
-        assert_eq!(advice(&standard, member(4, &[]), true).unwrap(), "Add");
-        assert_eq!(advice(&standard, member(3, &[]), true).unwrap(), "Upgrade");
-        assert_eq!(advice(&standard, member(6, &[]), false).unwrap(), "Give");
+        assert!(advice(&standard, member(4, &[]), true).unwrap().starts_with("Add "));
+        assert!(advice(&standard, member(3, &[]), true).unwrap().starts_with("Upgrade "));
+        assert!(
+            advice(&standard, member(6, &[]), false).unwrap().starts_with("To tell members from")
+        );
         for flag in [PEER_NAME_FLAG, PEER_CN_FLAG] {
             assert_eq!(advice(&standard, member(6, &[flag]), true), None);
         }

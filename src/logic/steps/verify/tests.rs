@@ -233,7 +233,7 @@ fn a_simultaneous_restart_and_a_missing_hash_are_reported() {
         ["All five members started within 1 s of each other, 5 min ago."]
     );
     let last = &state.nodes[4].plan.name;
-    let unknown = format!("The data of {last} could not be compared with the other members'.");
+    let unknown = format!("The data of {last} could not be compared with the other members' data.");
     assert_eq!(headlines(1000, 4), [unknown]);
 }
 
