@@ -29,7 +29,7 @@ fn without_a_terminal_no_empty_password_is_sent_and_no_login_is_repeated() {
     assert_eq!(site.count(CONNECTION), [1, 1, 1]);
 
     let check = site.unattended("check");
-    assert!(check.contains("quorate cannot ask for it here"), "{check}");
+    assert!(check.contains("none was typed at a terminal"), "{check}");
     assert_eq!(pam_attempts(), 0);
 }
 

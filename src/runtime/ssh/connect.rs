@@ -253,7 +253,7 @@ pub enum ConnectError {
     NeedsUser { host: String },
     /// The keys were not enough, and there is no way to prompt.
     #[error(
-        "{host} wants a password or a code for {user}, and quorate cannot ask for it here; tried {tried}"
+        "{host} wants a password or a code for {user}, and none was typed at a terminal; tried {tried}"
     )]
     CannotAsk { user: String, host: String, tried: String },
     /// ssh may be able to log in, in a way that libssh2 lacks.

@@ -42,7 +42,7 @@ pub enum SudoError {
     },
     /// A password is needed, but prompting is unavailable.
     #[error(
-        "sudo needs {owner}'s password, and quorate cannot ask for it here; log in as root, or \
+        "sudo needs {owner}'s password, and none was typed at a terminal; log in as root, or \
          give {user} NOPASSWD"
     )]
     PasswordRequired { user: String, owner: String },
