@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::guidance::Guidance;
 use crate::{
     cluster::MemberName,
-    event::{By, Observation, RunEvent, Step, TaskId, TaskOutcome},
+    event::{By, Looked, Observation, RunEvent, Step, TaskId, TaskOutcome},
     logic::{record::guidance::Pause, script::task_name},
 };
 
@@ -45,7 +45,9 @@ pub struct Credits {
     latest_open: BTreeMap<MemberName, BTreeSet<Step>>,
     /// The tasks that [earn credit](task_name::earns_credit), and that quorate has run.
     pub(super) run_by_quorate: BTreeSet<(MemberName, TaskId)>,
-    /// The first node on which the checklist of Verify has passed.
+    /// The node whose shell is on the screen.
+    open_shell: Option<MemberName>,
+    /// Where the user has verified the cluster.
     pub(super) verified_on: Option<MemberName>,
 }
 
@@ -93,8 +95,13 @@ impl Credits {
             {
                 self.credit(node, Step::Verify, guidance);
             }
+            RunEvent::Looked(Looked { node, by_hand, .. }) => {
+                self.open_shell = by_hand.then(|| node.clone());
+            }
             RunEvent::Probed { node, task, holds: true, .. } if task.step == Step::Verify => {
-                self.verified_on.get_or_insert_with(|| node.clone());
+                // The probe passes on every node, and any of them can answer first.
+                let users_node = self.open_shell.as_ref().unwrap_or(node);
+                self.verified_on.get_or_insert_with(|| users_node.clone());
             }
             RunEvent::TaskStarted { node, task } if task_name::earns_credit(task) => {
                 self.run_by_quorate.insert((node.clone(), task.clone()));
@@ -114,5 +121,24 @@ impl Credits {
             }
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn verify_belongs_to_the_open_shell_whichever_node_answers_first() {
+        let [shell, other]: [MemberName; 2] = ["a", "b"].map(|name| name.parse().unwrap());
+        let view = Looked { node: shell.clone(), step: Step::Verify, guided: true, by_hand: true };
+        let task = TaskId::new(Step::Verify, task_name::WRITTEN);
+        let probed = RunEvent::Probed { node: other, task, holds: true, says: Vec::new() };
+
+        let mut credits = Credits::default();
+        for event in [RunEvent::Looked(view), probed] {
+            credits.apply(&event, &Guidance::default());
+        }
+        assert_eq!(credits.verified_on, Some(shell));
     }
 }
