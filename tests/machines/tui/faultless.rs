@@ -67,8 +67,11 @@ fn watch_and_assert_calm(mut session: Session, installation: [&str; 2]) {
     assert!(report.is_empty(), "{}", report.concat());
 
     assert!(session.text().contains(" HEALTHY "), "{}", session.text());
+    let screens = || frames.iter().map(|(_, screen)| screen.as_str());
+    let installing: Vec<_> = screens().filter(|screen| screen.contains("▸ Install")).collect();
+    let halfway = installing.get(installing.len() / 2).unwrap_or(&"");
     for text in installation {
-        assert!(frames.iter().any(|(_, screen)| screen.contains(text)), "no frame has {text}");
+        assert!(screens().any(|screen| screen.contains(text)), "no frame has {text}\n{halfway}");
     }
 
     // The search has to notice a color alone, written as the screen writes it.
