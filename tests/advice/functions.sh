@@ -106,3 +106,6 @@ write_ssh_config() {
   chmod +x bin/ssh
   printf '%s\n' 'User root' "IdentityFile $LAB/id_ed25519" 'IdentitiesOnly yes' "UserKnownHostsFile $LAB/known_hosts" >.ssh/config
 }
+
+# The fixture's CA was created for the cluster "practice", which adds a warning to every first setup.
+create_own_ca() { quorate certs renew icc-etcd/ --new-ca; }
