@@ -299,6 +299,7 @@ impl RunView {
             }
             Detail::Tasks { commands, settings } => {
                 self.activities.set_tasks(event, commands, *settings);
+                self.end_watch(event);
             }
             Detail::Paused { pause } => {
                 if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {

@@ -3,7 +3,7 @@
 use super::RunView;
 use crate::{
     cluster::MemberName,
-    event::{Step, StepOutcome, state::NodeState},
+    event::{RunEvent, Step, StepOutcome, state::NodeState},
     logic::script::task_name,
 };
 
@@ -77,6 +77,15 @@ impl RunView {
         self.has_started(node) && !is_ready && lacks_leader
     }
 
+    /// Once quorate has planned its own tasks for a step, that step is no longer left to the user.
+    pub(super) fn end_watch(&mut self, planned: &RunEvent) {
+        if let RunEvent::Planned { node: name, step, .. } = planned
+            && let Some(node) = self.state.nodes.iter_mut().find(|node| node.plan.name == *name)
+        {
+            node.watch.take_if(|watch| watch.step == *step);
+        }
+    }
+
     /// A finished step that starts again was broken by the user, and later ones are checked again.
     pub(super) fn reopen(&mut self, name: &MemberName, step: Step) {
         if let Some(node) = self.state.nodes.iter_mut().find(|node| node.plan.name == *name) {
@@ -90,4 +99,31 @@ impl RunView {
 fn has_passed(node: &NodeState, name: &str) -> bool {
     let mut passed = node.tasks.iter().filter(|task| task.holds).map(|task| &task.plan.id);
     passed.any(|id| id.step == Step::Start && id.name == name)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+    use crate::logic::record::{Detail, Entry, Record};
+
+    const SETUP: &str = include_str!("../../../tests/fixtures/screens/by-hand.ndjson");
+
+    #[test]
+    fn a_step_that_is_handed_over_before_it_has_a_checklist_is_shown_as_running() {
+        let node = || "icc-etcd-1".parse().unwrap();
+        let step = Step::Install;
+        let mut view = RunView::default();
+        view.apply(&serde_json::from_str(SETUP.lines().next().unwrap()).unwrap());
+
+        view.apply(&Record::new(0, RunEvent::Watching { node: node(), step, look: None }));
+        view.apply(&Record::new(0, RunEvent::StepStarted { node: node(), step }));
+        assert_eq!(view.step_state(&node(), step), StepState::Open);
+
+        let planned = RunEvent::Planned { node: node(), step, tasks: Vec::new() };
+        let tasks = Detail::Tasks { commands: BTreeMap::new(), settings: None };
+        view.apply(&Record::new(0, Entry::new(planned, tasks)));
+        assert_eq!(view.step_state(&node(), step), StepState::Running);
+    }
 }
