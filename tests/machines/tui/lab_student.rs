@@ -157,7 +157,11 @@ impl Student {
     pub(super) fn read_table(mut self, lab: &Lab) {
         self.session.wait_longer("✓ Your cluster is up.", STEP_TIMEOUT_FACTOR);
         for node in lab.nodes() {
-            self.read(&format!("started {node} https://{}:2380", lab.address(node)));
+            let row = format!("started {node} {}:2380", lab.address(node));
+            // With longer addresses, the table has no room for the scheme.
+            self.session.wait_until(&row, STEP_TIMEOUT_FACTOR, |screen| {
+                prose(screen).replace("https://", "").contains(&row)
+            });
         }
         self.session.press("q");
         let (code, farewell) = self.session.wait_for_exit();
