@@ -82,7 +82,11 @@ pub(crate) fn it_is_added_changed_and_removed_with_rolling_restarts(lab: &Lab) {
         (None, primary.clone()),
     ] {
         cluster.client_address = address;
-        cluster.run(&["status"]).assert_exit(0).assert_prints("All three members are up");
+        cluster
+            .run(&["status"])
+            .assert_exit(4)
+            .assert_prints("All three members are up")
+            .assert_prints(": the client address");
         let difference =
             format!("advertise-client-urls {} → {}", url(old.clone()), url(new.clone()));
         cluster.run(&["up"]).assert_exit(0).assert_prints(&difference);
