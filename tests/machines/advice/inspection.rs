@@ -97,5 +97,6 @@ fn fill(template: &str, address: &str) -> String {
         .replace("{cluster_name}", "icc-etcd/")
         .replace("{dir}", "/var/lib/etcd")
         .replace("{path}", "/var/lib/etcd")
+        .replace("{unit}", "etcd.service")
         .replace("{address}", address)
 }
