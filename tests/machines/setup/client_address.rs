@@ -82,11 +82,16 @@ pub(crate) fn it_is_added_changed_and_removed_with_rolling_restarts(lab: &Lab) {
         (None, primary.clone()),
     ] {
         cluster.client_address = address;
+        let (code, remark) = match address {
+            Some(_) => (4, ": the client address"),
+            None => (0, "This folder has changed since its last run"),
+        };
         cluster
             .run(&["status"])
-            .assert_exit(4)
+            .assert_exit(code)
             .assert_prints("All three members are up")
-            .assert_prints(": the client address");
+            .assert_prints(remark);
+
         let difference =
             format!("advertise-client-urls {} → {}", url(old.clone()), url(new.clone()));
         cluster.run(&["up"]).assert_exit(0).assert_prints(&difference);
