@@ -77,10 +77,11 @@ impl RunView {
         self.has_started(node) && !is_ready && lacks_leader
     }
 
-    /// Once quorate has planned its own tasks for a step, that step is no longer left to the user.
+    /// Stops watching a step when quorate plans its own tasks for it. `StepStarted` ends the watch
+    /// only if the step had started before, and a quick handover can come earlier than that.
     pub(super) fn end_watch(&mut self, planned: &RunEvent) {
         if let RunEvent::Planned { node: name, step, .. } = planned
-            && let Some(node) = self.state.nodes.iter_mut().find(|node| node.plan.name == *name)
+            && let Some(node) = self.node_mut(name)
         {
             node.watch.take_if(|watch| watch.step == *step);
         }
@@ -88,10 +89,14 @@ impl RunView {
 
     /// A finished step that starts again was broken by the user, and later ones are checked again.
     pub(super) fn reopen(&mut self, name: &MemberName, step: Step) {
-        if let Some(node) = self.state.nodes.iter_mut().find(|node| node.plan.name == *name) {
+        if let Some(node) = self.node_mut(name) {
             node.ended.retain(|(ended, ..)| *ended < step);
             node.tasks.retain(|task| task.plan.id.step <= step);
         }
+    }
+
+    fn node_mut(&mut self, name: &MemberName) -> Option<&mut NodeState> {
+        self.state.nodes.iter_mut().find(|node| node.plan.name == *name)
     }
 }
 
