@@ -221,6 +221,9 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     for (n, proof) in proof_lines(state).iter().enumerate() {
         let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
     }
+    if state.started.as_ref().is_some_and(|started| started.intent == Intent::Check) {
+        write_silent_members(state, out);
+    }
     write_kubeadm(state, out);
 
     // Skip connections to members that are down, which are reported separately.
@@ -257,6 +260,15 @@ fn cluster_facts(state: &RunView) -> Vec<String> {
         facts.push(format!("99% of disk writes within {} ms", us.div_ceil(1000)));
     }
     facts
+}
+
+/// etcd lists a stopped member as `started`, and the proofs do not count it.
+fn write_silent_members(state: &RunView, out: &mut String) {
+    let silent = state.nodes.iter().filter(|node| node.member.is_none());
+    let names: Vec<_> = silent.map(|node| node.plan.name.as_str()).collect();
+    if !names.is_empty() {
+        let _ = writeln!(out, "{:9}no answer from {}", "", names.join(", "));
+    }
 }
 
 fn write_kubeadm(state: &RunView, out: &mut String) {
