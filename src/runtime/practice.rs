@@ -33,7 +33,7 @@ pub use self::{
     },
     error::Error,
     lab::add_mirror_login,
-    mode::{Mode, default_dir, ensure_manageable, existing_dir, other_owner},
+    mode::{Mode, default_dir, ensure_manageable, existing_dir, is_custom_dir, other_owner},
     namespace::in_namespace,
     sample::{SampleAction, is_sample},
     tools::{Package, install, missing_tools, required_tools},

@@ -74,3 +74,11 @@ fn an_answer_the_flag_and_a_script_all_delete() {
     assert_eq!(output.expect("quorate starts").stderr, b"deleted; nothing is left\n");
     assert!(!Path::new(&dir).exists());
 }
+
+#[test]
+fn the_welcome_page_advises_delete_with_the_given_dir() {
+    let parent = TempDir::new().expect("a folder");
+    let dir = parent.path().join("second").display().to_string();
+    let mut session = Session::start(Path::new(QUORATE), &["practice", "--dir", &dir], (120, 60));
+    session.wait_for("quorate practice delete --dir");
+}

@@ -313,8 +313,8 @@ fn emit(event: &BuildEvent) -> Result<()> {
 
 /// The machines' folder, quoted for a shell, unless commands find it without being told.
 fn custom_dir(options: &Options) -> Option<String> {
-    let is_custom = options.dir != practice::existing_dir();
-    is_custom.then(|| quote(&options.dir.to_string_lossy()).into_owned())
+    practice::is_custom_dir(&options.dir)
+        .then(|| quote(&options.dir.to_string_lossy()).into_owned())
 }
 
 /// Names the machines' cluster in an advised command.

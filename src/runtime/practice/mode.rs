@@ -82,6 +82,11 @@ pub fn existing_dir() -> PathBuf {
     user_dir().filter(|dir| is_practice_dir(dir)).unwrap_or_else(|| DEFAULT_DIR.into())
 }
 
+/// Whether commands need `--dir` to find the machines in `dir`, which may not be built yet.
+pub fn is_custom_dir(dir: &Path) -> bool {
+    dir != existing_dir() && user_dir().as_deref() != Some(dir)
+}
+
 /// The folder in which to start machines: where the caller has some, or else where they can be
 /// created.
 pub fn default_dir(without_root: bool) -> PathBuf {

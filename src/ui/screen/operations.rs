@@ -78,12 +78,16 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
     (title.to_owned(), description)
 }
 
-/// `quorate practice` and `verb`, if the run is on practice machines.
-pub(crate) fn lab_command(cx: &Context, verb: &str) -> Option<String> {
+/// `quorate practice` and `verb`, with `--dir` if the machines need it.
+pub(crate) fn practice_command(cx: &Context, verb: &str) -> String {
     let dir =
         cx.practice_dir.as_ref().map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
-    (cx.mode == super::RunMode::Practice)
-        .then(|| format!("quorate practice{verb}{}", dir.unwrap_or_default()))
+    format!("quorate practice{verb}{}", dir.unwrap_or_default())
+}
+
+/// The [`practice_command`], if the run is on practice machines.
+pub(crate) fn lab_command(cx: &Context, verb: &str) -> Option<String> {
+    (cx.mode == super::RunMode::Practice).then(|| practice_command(cx, verb))
 }
 
 /// The command line that repeats this run's operation. A lab has one command for all else.

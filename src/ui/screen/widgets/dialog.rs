@@ -105,7 +105,7 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
         DialogKind::SkipWork(work) => work.question(model),
         DialogKind::Stop => stop_text(model),
         DialogKind::Install { packages, replaces_sample } => {
-            install_text(packages, *replaces_sample)
+            install_text(model, packages, *replaces_sample)
         }
         DialogKind::HostKey(presented) => host_key_text(model, presented),
         DialogKind::MoveAside { file } => move_aside_text(file),
@@ -197,10 +197,16 @@ fn reset_paragraphs(model: &Model, effect: &str, name: &str) -> Vec<String> {
     paragraphs
 }
 
-fn install_text(packages: &str, replaces_sample: bool) -> (&'static str, Vec<String>) {
-    let machines = "The machines run on this computer, in a network of their own. \
-                    `quorate practice delete` removes everything.";
-    let mut paragraphs = vec![machines.to_owned()];
+fn install_text(
+    model: &Model,
+    packages: &str,
+    replaces_sample: bool,
+) -> (&'static str, Vec<String>) {
+    let delete = operations::practice_command(model, " delete");
+    let mut paragraphs = vec![format!(
+        "The machines run on this computer, in a network of their own. \
+         `{delete}` removes everything."
+    )];
 
     if replaces_sample {
         let sample = "They replace the sample cluster of `scripts/try`, with its data and backups.";
