@@ -5,6 +5,7 @@ use std::{fs, net::TcpStream, thread, time::Duration};
 use quorate::{
     cluster::PEER_PORT,
     pki::{Authority, Subject},
+    runtime::history::cluster_lock,
 };
 
 use crate::support::{
@@ -138,7 +139,10 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
     let check = cluster.run(&["check"]).output();
     without_names.path().clone_into(&mut cluster.certificates);
     let before = cluster.fingerprints(&cluster.nodes);
-    let refusal = up_as_advised(&cluster);
+    cluster.run(&["up"]).assert_exit(3).assert_prints("To keep the cluster, run `quorate import");
+    let lock = cluster_lock::read(&dir.path().join("cluster.toml")).expect("a readable lock");
+    let id = lock.expect("the import's lock").cluster.to_string();
+    let refusal = cluster.run(&["up", "--adopt", &id]);
     assert_eq!(cluster.fingerprints(&cluster.nodes), before, "{}", refusal.output());
     refusal.assert_exit(3).assert_prints(&host(N1));
 
