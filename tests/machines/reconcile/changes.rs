@@ -171,7 +171,7 @@ pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
     five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 4294967296\n");
     resolves(lab, "a setting", &five, &[], || ());
     five.rename();
-    five.up(lab, &[]).assert_exit(0).assert_prints("| etcd-1 ");
+    five.up(lab, &["-v"]).assert_exit(0).assert_prints("| etcd-1 ");
     five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     five.set_etcd_options("");
     resolves(lab, "the old setting", &five, &[], || ());
