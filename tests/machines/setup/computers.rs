@@ -244,12 +244,22 @@ fn the_computer_goes_off(computer: &mut Computer) {
     });
 }
 
+/// Delays sshd by 75 s at each boot, and writes to the console meanwhile.
+pub(super) const SLOW_BOOT: &str = "cat >/etc/systemd/system/slow.service <<'UNIT'
+[Unit]
+Before=ssh.service
+[Service]
+Type=oneshot
+StandardOutput=journal+console
+ExecStart=sh -c 'for step in 1 2 3; do sleep 25; echo progress; done'
+[Install]
+WantedBy=multi-user.target
+UNIT
+systemctl enable slow.service
+";
+
 pub(crate) fn a_machine_that_boots_slowly_is_awaited(lab: &Lab) {
-    let unit = "[Unit]\nBefore=ssh.service\n[Service]\nType=oneshot\nStandardOutput=journal+console\n\
-                ExecStart=sh -c 'for step in 1 2 3; do sleep 25; echo progress; done'\n\
-                [Install]\nWantedBy=multi-user.target";
-    let install = format!("cat >/etc/systemd/system/slow.service <<'END'\n{unit}\nEND\n");
-    lab.run_on("icc-etcd-1", &format!("{install}systemctl enable slow.service\n"));
+    lab.run_on("icc-etcd-1", SLOW_BOOT);
     lab.practice(&["stop"]).assert_exit(0);
     assert!(lab.practice(&["up", "--yes"]).assert_exit(0).elapsed > Duration::from_secs(75));
 }

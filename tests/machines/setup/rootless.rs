@@ -1,9 +1,10 @@
 //! Practice machines for a user without sudo, and computers on which no machine can run.
 
-use std::{fs, path::Path, process::Command};
+use std::{fs, path::Path, process::Command, time::Duration};
 
 use quorate::logic::training::course::Course;
 
+use super::computers::SLOW_BOOT;
 use crate::{
     shared::session::Session,
     support::{
@@ -100,6 +101,19 @@ pub(crate) fn a_rejoin_and_a_restore_are_done_by_hand_without_root(lab: &Lab) {
     on_first(&user, "etcdctl put note lost-value");
     let restore = format!("quorate restore {snapshot} practice");
     guided::restore_by_hand(&mut user.terminal(&restore), &inspect);
+    user.sh("quorate practice delete").assert_exit(0);
+}
+
+pub(crate) fn a_slow_boot_is_awaited_without_root(lab: &Lab) {
+    let user = User::create(lab);
+    let up = format!("quorate practice up --yes --machines 3 --subnet {}", lab.subnet());
+    user.sh(&up).assert_exit(0);
+    user.sh(&format!("quorate shell icc-etcd-1 practice <<'END'\n{SLOW_BOOT}END")).assert_exit(0);
+    user.sh("quorate practice stop").assert_exit(0);
+
+    assert!(user.sh(&up).assert_exit(0).elapsed > Duration::from_secs(75));
+    let console = user.sh(&format!("cat {OWN_DIR}/machines/icc-etcd-2/console.log"));
+    console.assert_prints("Reached target");
     user.sh("quorate practice delete").assert_exit(0);
 }
 

@@ -44,6 +44,11 @@ hash -r
 cd /
 umount --lazy /run/.old-root
 rmdir /run/.old-root
+
+# systemd reports its progress only to a terminal. `script` provides one, and copies it to the console's log.
+# shellcheck disable=SC2016 # the inner shell expands it
+env -i script --quiet --command 'ln -s "$(tty)" /dev/console; exec sleep infinity' /dev/null &
+
 # Without these capabilities, systemd skips the units that manage the kernel and the clock.
 exec setpriv --bounding-set=-audit_read,-sys_module,-sys_rawio,-sys_time \
   env -i container=quorate /sbin/init
