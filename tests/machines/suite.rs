@@ -343,6 +343,8 @@ fn setup() -> Vec<Test> {
         rootless::every_exercise_that_is_offered_works_without_root => nothing(),
         rootless::a_rejoin_and_a_restore_are_done_by_hand_without_root => nothing(),
         rootless::a_slow_boot_is_awaited_without_root => nothing(),
+        rootless::a_slow_boot_is_awaited_without_root => nothing().on(Bullseye),
+        rootless::a_slow_boot_is_awaited_without_root => nothing().on(Trixie),
         rootless::a_mirrors_login_reaches_the_cluster_file_but_not_sudo => nothing(),
         rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
         rootless::what_is_missing_is_named_before_any_download => nothing(),

@@ -106,7 +106,9 @@ pub(crate) fn a_rejoin_and_a_restore_are_done_by_hand_without_root(lab: &Lab) {
 
 pub(crate) fn a_slow_boot_is_awaited_without_root(lab: &Lab) {
     let user = User::create(lab);
-    let up = format!("quorate practice up --yes --machines 3 --subnet {}", lab.subnet());
+    let (subnet, release) = (lab.subnet(), lab.release().code_name());
+    let up =
+        format!("quorate practice up --yes --machines 3 --subnet {subnet} --release {release}");
     user.sh(&up).assert_exit(0);
     user.sh(&format!("quorate shell icc-etcd-1 practice <<'END'\n{SLOW_BOOT}END")).assert_exit(0);
     user.sh("quorate practice stop").assert_exit(0);
