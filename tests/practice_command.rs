@@ -152,6 +152,7 @@ fn machines_survive_restarts_and_are_deleted_without_a_trace() {
     }
     wait_until("the kill", || pids_with(&machine).is_empty());
     assert_eq!(lab.state(FIRST), State::Broken, "its init outlives its nspawn");
+    assert_repair_names_the_dir(&options);
     assert_eq!(lab.up(), 1);
     assert_eq!(lab.run(32, "cat /root/disk"), "kept");
 
@@ -244,9 +245,19 @@ fn assert_conflicts_refused(options: &Options) {
     let other = Options { release: Some(Release::Trixie), ..options.clone() };
     let error = practice::up(&other, &mut |_| ()).expect_err("another release");
     assert!(matches!(error, Error::SettingConflict { .. }), "{error}");
+    let advice = format!("`quorate practice delete --dir {}`", options.dir.display());
+    assert!(error.to_string().contains(&advice), "{error}");
     // Hold the lock, as a concurrent command would.
     let dir = fs::File::open(&options.dir).expect("the folder");
     rustix::fs::flock(&dir, rustix::fs::FlockOperation::LockExclusive).expect("a lock");
     let error = practice::delete(options).expect_err("two at once");
     assert!(error.to_string().contains(&std::process::id().to_string()), "{error}");
+}
+
+fn assert_repair_names_the_dir(options: &Options) {
+    let mut status = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    status.args(["practice", "status", "--dir"]).arg(&options.dir);
+    let output = status.output().expect("quorate starts");
+    let advice = format!("`quorate practice up --dir {}` repairs it", options.dir.display());
+    assert!(String::from_utf8_lossy(&output.stdout).contains(&advice), "{output:?}");
 }

@@ -145,9 +145,7 @@ impl LoadedCluster {
         if !self.practice {
             return None;
         }
-        let dir = self.file.parent()?;
-        let default_dir = fs::canonicalize(practice::existing_dir());
-        (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
+        practice::custom_dir(self.file.parent()?).map(Path::to_owned)
     }
 
     /// Names this cluster in an advised command, quoted for a shell. Its name can lead to another

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::{FailedTo, Result, cluster_file::LoadedCluster};
 use crate::{
     cluster::{MemberName, etcd::Source, url_login::SplitUrl},
-    logic::{script::quote, student::Student},
+    logic::student::Student,
     pki::Verdict,
     runtime::practice::{self, Check, Mode, Options, SampleAction},
 };
@@ -87,9 +87,7 @@ pub(crate) fn options_if_all_off(loaded: &LoadedCluster) -> Option<Options> {
 
 /// Returns the command that restarts the machines, in backticks for use in a message.
 pub(crate) fn restart_command(loaded: &LoadedCluster) -> String {
-    let dir =
-        loaded.custom_practice_dir().map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
-    format!("`quorate practice up{}`", dir.unwrap_or_default())
+    format!("`{}`", practice::command_line(Some("up"), loaded.custom_practice_dir().as_deref()))
 }
 
 /// Refuses if the machines cannot start, before sudo prompts or a user namespace is created.

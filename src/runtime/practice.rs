@@ -6,6 +6,7 @@
 //! call, so a killed machine is never reported as running. The module knows nothing about etcd
 //! except its package names.
 
+mod advice;
 mod check;
 mod command;
 mod error;
@@ -28,12 +29,13 @@ mod umask;
 use std::{fs, net::Ipv4Addr, panic::resume_unwind, path::PathBuf};
 
 pub use self::{
+    advice::{advised_command, command_line},
     check::{
         Check, MACHINES_LABEL, SAMPLE_LABEL, Verdict, check, check_platform, privileged_commands,
     },
     error::Error,
     lab::add_mirror_login,
-    mode::{Mode, default_dir, ensure_manageable, existing_dir, is_custom_dir, other_owner},
+    mode::{Mode, custom_dir, default_dir, ensure_manageable, existing_dir, other_owner},
     namespace::in_namespace,
     sample::{SampleAction, is_sample},
     tools::{Package, install, missing_tools, required_tools},
@@ -336,14 +338,15 @@ fn lock_or_create(options: &Options) -> Result<LabDir, Error> {
         return Err(Error::NeedsRoot);
     }
     validate(options)?;
-    LabDir::acquire(&options.dir, true)?.ok_or_else(|| Error::NoMachines(options.dir.clone()))
+    LabDir::acquire(&options.dir, true)?
+        .ok_or_else(|| Error::NoMachines { dir: options.dir.clone() })
 }
 
 fn lock_existing(options: &Options) -> Result<(LabDir, Settings), Error> {
     if needs_root() && options.dir.exists() {
         return Err(Error::NeedsRoot);
     }
-    let no_machines = || Error::NoMachines(options.dir.clone());
+    let no_machines = || Error::NoMachines { dir: options.dir.clone() };
     let lab_dir = LabDir::acquire(&options.dir, false)?.ok_or_else(no_machines)?;
     let settings = lab_dir.settings().ok_or_else(no_machines)?;
     Ok((lab_dir, settings))

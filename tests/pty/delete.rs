@@ -76,6 +76,18 @@ fn an_answer_the_flag_and_a_script_all_delete() {
 }
 
 #[test]
+#[ignore = "needs root: run scripts/test"]
+fn deleted_machines_are_to_be_created_again_in_the_same_dir() {
+    let (_parent, dir) = machines();
+    assert_eq!(delete(&dir, &["--plain", "--yes"]).wait_for_exit().0, 0);
+
+    let args = ["practice", "new", "icc-etcd-1", "--dir", &dir];
+    let output = Command::new(QUORATE).args(args).output().expect("quorate starts");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.contains(&format!("`quorate practice up --dir {dir}`")), "{error}");
+}
+
+#[test]
 fn the_welcome_page_advises_delete_with_the_given_dir() {
     let parent = TempDir::new().expect("a folder");
     let dir = parent.path().join("second").display().to_string();

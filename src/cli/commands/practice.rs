@@ -200,8 +200,8 @@ fn start_as_root(command: &mut Command, options: &Options) -> Result<Exit> {
 fn stop(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     practice::stop(options).wrap_err("failed to stop the machines")?;
 
-    let dir = custom_dir(options).map(|dir| format!(" --dir {dir}")).unwrap_or_default();
-    let note = format!("stopped; the disks are kept. To continue: quorate practice{dir}");
+    let command = practice::advised_command(None, &options.dir);
+    let note = format!("stopped; the disks are kept. To continue: {command}");
     print_note(global, &note)?;
     Ok(Exit::Success)
 }
@@ -311,12 +311,6 @@ fn emit(event: &BuildEvent) -> Result<()> {
     Ok(out.flush()?)
 }
 
-/// The machines' folder, quoted for a shell, unless commands find it without being told.
-fn custom_dir(options: &Options) -> Option<String> {
-    practice::is_custom_dir(&options.dir)
-        .then(|| quote(&options.dir.to_string_lossy()).into_owned())
-}
-
 /// Names the machines' cluster in an advised command.
 fn cluster_argument(options: &Options) -> String {
     let file = options.dir.join(CLUSTER_FILE);
@@ -378,11 +372,12 @@ fn status(options: &Options) -> Result<Exit> {
     if machines.is_empty() {
         writeln!(out, "no practice machines in {}", options.dir.display())?;
     }
+    let repair = practice::advised_command(Some("up"), &options.dir);
     for machine in &machines {
         let state = match machine.state {
             State::Running => "running",
             State::Stopped => "stopped",
-            State::Broken => "broken; `quorate practice up` repairs it",
+            State::Broken => &format!("broken; `{repair}` repairs it"),
         };
         writeln!(out, "{}  {}  {state}", machine.name, machine.address)?;
     }

@@ -176,7 +176,7 @@ pub fn privileged_commands(options: &Options) -> Vec<(String, &'static str)> {
             "their network: no route out, no firewall rules",
         ),
         ("systemd-nspawn -D … -b".to_owned(), "boots each machine"),
-        (format!("rm -r {dir}"), "on `quorate practice delete`; nothing is left"),
+        (format!("rm -r {dir}"), "when you delete the machines; nothing is left"),
     ]);
     list
 }

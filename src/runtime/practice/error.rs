@@ -2,6 +2,7 @@
 
 use std::{io, net::Ipv4Addr, path::PathBuf};
 
+use super::advised_command;
 use crate::cluster::{EtcdVersion, MemberName, address::AddressError, name::NameError};
 
 /// An operation on practice machines failed. Messages are worded to follow "failed to …: ".
@@ -44,10 +45,11 @@ pub enum Error {
     },
     /// An option conflicts with the existing machines.
     #[error(
-        "{setting} of the existing machines is {existing}, not {requested}; run `quorate practice delete` \
-         first, or choose another --dir and --subnet"
+        "{setting} of the existing machines is {existing}, not {requested}; run `{}` \
+         first, or choose another --dir and --subnet",
+        advised_command(Some("delete"), dir)
     )]
-    SettingConflict { setting: &'static str, existing: String, requested: String },
+    SettingConflict { dir: PathBuf, setting: &'static str, existing: String, requested: String },
     #[error("cannot create {0} machines; choose 3, 5 or 7")]
     InvalidCount(usize),
     #[error(
@@ -71,8 +73,11 @@ pub enum Error {
         /// The existing names, separated by commas.
         existing: String,
     },
-    #[error("no practice machines in {0}; create them with `quorate practice up`")]
-    NoMachines(PathBuf),
+    #[error(
+        "no practice machines in {dir}; create them with `{}`",
+        advised_command(Some("up"), dir)
+    )]
+    NoMachines { dir: PathBuf },
     /// A machine exited while booting, or its sshd never answered.
     #[error("{machine} {problem}; the last lines of its console:\n{tail}")]
     Boot {

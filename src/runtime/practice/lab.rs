@@ -107,6 +107,7 @@ fn ensure_same_version(lab_dir: &LabDir, requested: &Etcd) -> Result<(), Error> 
         return Ok(());
     }
     Err(Error::SettingConflict {
+        dir: lab_dir.dir().to_owned(),
         setting: "the etcd",
         existing: describe(&existing),
         requested: describe(requested),

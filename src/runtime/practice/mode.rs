@@ -82,9 +82,11 @@ pub fn existing_dir() -> PathBuf {
     user_dir().filter(|dir| is_practice_dir(dir)).unwrap_or_else(|| DEFAULT_DIR.into())
 }
 
-/// Whether commands need `--dir` to find the machines in `dir`, which may not be built yet.
-pub fn is_custom_dir(dir: &Path) -> bool {
-    dir != existing_dir() && user_dir().as_deref() != Some(dir)
+/// Returns `dir` if commands need `--dir` to find its machines, which may not be built yet.
+pub fn custom_dir(dir: &Path) -> Option<&Path> {
+    let resolve = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let mut defaults = user_dir().into_iter().chain([existing_dir()]);
+    defaults.all(|default| resolve(&default) != resolve(dir)).then_some(dir)
 }
 
 /// The folder in which to start machines: where the caller has some, or else where they can be

@@ -83,16 +83,22 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
     };
 
     if let Some(existing) = existing {
-        ensure_compatible(&existing, &requested)?;
+        ensure_compatible(lab_dir, &existing, &requested)?;
     }
     Ok(requested)
 }
 
 /// Fails if a setting differs that existing machines cannot change.
-fn ensure_compatible(existing: &Settings, requested: &Settings) -> Result<(), Error> {
+fn ensure_compatible(
+    lab_dir: &LabDir,
+    existing: &Settings,
+    requested: &Settings,
+) -> Result<(), Error> {
     let ensure_same = |setting, existing: String, requested: String| {
-        let same = existing == requested;
-        if same { Ok(()) } else { Err(Error::SettingConflict { setting, existing, requested }) }
+        if existing == requested {
+            return Ok(());
+        }
+        Err(Error::SettingConflict { dir: lab_dir.dir().to_owned(), setting, existing, requested })
     };
     ensure_same("the release", existing.release.to_string(), requested.release.to_string())?;
     ensure_same("the number", existing.machines.to_string(), requested.machines.to_string())?;

@@ -164,7 +164,7 @@ fn initial_model(options: &Options, start: &Start) -> Model {
         capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
         appearance: terminal::detect_appearance(|name| env::var(name).ok()),
         home: Some(ssh_config::home()),
-        practice_dir: practice::is_custom_dir(&options.dir).then(|| options.dir.clone()),
+        practice_dir: practice::custom_dir(&options.dir).map(ToOwned::to_owned),
         ..Context::default()
     });
 

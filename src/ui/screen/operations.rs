@@ -1,11 +1,14 @@
 //! The operations that menus offer, and their labels.
 
 use super::{Context, Destination, Effect, edits::EditKind, fixes, live};
-use crate::logic::{
-    findings::Key,
-    script::quote,
-    status::{MemberStatus, NoAnswerKind},
-    steps::{Operation, OperationKind, request::Defragment},
+use crate::{
+    logic::{
+        findings::Key,
+        script::quote,
+        status::{MemberStatus, NoAnswerKind},
+        steps::{Operation, OperationKind, request::Defragment},
+    },
+    runtime::practice,
 };
 
 pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
@@ -78,16 +81,14 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
     (title.to_owned(), description)
 }
 
-/// `quorate practice` and `verb`, with `--dir` if the machines need it.
-pub(crate) fn practice_command(cx: &Context, verb: &str) -> String {
-    let dir =
-        cx.practice_dir.as_ref().map(|dir| format!(" --dir {}", quote(&dir.to_string_lossy())));
-    format!("quorate practice{verb}{}", dir.unwrap_or_default())
+/// `quorate practice` and `subcommand`, with `--dir` if the machines need it.
+pub(crate) fn practice_command(cx: &Context, subcommand: Option<&str>) -> String {
+    practice::command_line(subcommand, cx.practice_dir.as_deref())
 }
 
 /// The [`practice_command`], if the run is on practice machines.
-pub(crate) fn lab_command(cx: &Context, verb: &str) -> Option<String> {
-    (cx.mode == super::RunMode::Practice).then(|| practice_command(cx, verb))
+pub(crate) fn lab_command(cx: &Context, subcommand: Option<&str>) -> Option<String> {
+    (cx.mode == super::RunMode::Practice).then(|| practice_command(cx, subcommand))
 }
 
 /// The command line that repeats this run's operation. A lab has one command for all else.
@@ -95,7 +96,7 @@ pub fn command(cx: &Context) -> String {
     let operation = &cx.request.operation;
     let kind = cx.run.operation_kind();
     if kind == OperationKind::Apply
-        && let Some(command) = lab_command(cx, "")
+        && let Some(command) = lab_command(cx, None)
     {
         return command;
     }

@@ -202,7 +202,7 @@ fn install_text(
     packages: &str,
     replaces_sample: bool,
 ) -> (&'static str, Vec<String>) {
-    let delete = operations::practice_command(model, " delete");
+    let delete = operations::practice_command(model, Some("delete"));
     let mut paragraphs = vec![format!(
         "The machines run on this computer, in a network of their own. \
          `{delete}` removes everything."

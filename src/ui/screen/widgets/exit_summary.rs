@@ -117,8 +117,8 @@ fn next_commands(model: &Model) -> Vec<String> {
         lines.push("  Your report   quorate report last -o report.md".to_owned());
     }
 
-    if let Some(stop) = lab_command(model, " stop")
-        && let Some(delete) = lab_command(model, " delete")
+    if let Some(stop) = lab_command(model, Some("stop"))
+        && let Some(delete) = lab_command(model, Some("delete"))
     {
         lines.extend([
             format!("The {} practice machines are still running.", number(model.run.nodes.len())),
@@ -138,7 +138,7 @@ fn change_line(model: &Model) -> Option<String> {
 }
 
 fn continue_line(model: &Model) -> String {
-    format!("  To continue   {}", lab_command(model, "").unwrap_or_else(|| check_command(model)))
+    format!("  To continue   {}", lab_command(model, None).unwrap_or_else(|| check_command(model)))
 }
 
 fn check_command(model: &Model) -> String {

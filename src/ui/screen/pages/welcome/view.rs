@@ -274,7 +274,7 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
         }
     }
     if writer.rows_left() > 0 {
-        draw_check(theme.ok(), "to undo", &practice_command(cx, " delete"), theme, writer);
+        draw_check(theme.ok(), "to undo", &practice_command(cx, Some("delete")), theme, writer);
     }
 }
 
