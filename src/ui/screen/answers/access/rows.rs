@@ -58,8 +58,9 @@ impl Row<'_> {
 /// Jump hosts first, then the members.
 pub(crate) fn rows(cx: &Context) -> Vec<Row<'_>> {
     let nodes = &cx.answers.nodes;
+    let addresses = addresses(cx);
     let keys = cx.answers.access.keys.values();
-    let keys: Vec<_> = keys.map(|key| (member_of(cx, &key.presented), key)).collect();
+    let keys: Vec<_> = keys.map(|key| (member_of(cx, &addresses, &key.presented), key)).collect();
 
     let jump_hosts = keys.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
         name: key.presented.host.clone(),
@@ -68,7 +69,7 @@ pub(crate) fn rows(cx: &Context) -> Vec<Row<'_>> {
         login: None,
         is_behind_jump_host: false,
     });
-    let members = addresses(cx).map(|address| Row {
+    let members = addresses.iter().map(|&address| Row {
         name: nodes.label(address),
         address: Some(address),
         key: keys.iter().find(|(member, _)| *member == Some(address)).map(|(_, key)| *key),
@@ -80,26 +81,33 @@ pub(crate) fn rows(cx: &Context) -> Vec<Row<'_>> {
 
 /// The [`Row::name`] of the machine that ssh knows as `host`.
 pub(crate) fn host_label(cx: &Context, host: &str) -> String {
-    let member = find_member(cx, host, None);
+    let member = find_member(cx, &addresses(cx), host, None);
     member.map_or_else(|| host.to_owned(), |address| cx.answers.nodes.label(address))
 }
 
-fn addresses(cx: &Context) -> impl Iterator<Item = Address> {
-    cx.answers.nodes.valid_members().into_iter().map(|(_, address)| address)
+fn addresses(cx: &Context) -> Vec<Address> {
+    cx.answers.nodes.valid_members().into_iter().map(|(_, address)| address).collect()
 }
 
 /// The member that showed the key; `None` for a jump host.
-fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<Address> {
+fn member_of(cx: &Context, members: &[Address], presented: &PresentedHostKey) -> Option<Address> {
     let key_name = |address: &Address| cx.answers.nodes.route(*address)?.key_name.as_ref();
     // Machines can share a host, and differ only in the port.
-    addresses(cx).find(|address| key_name(address) == Some(&presented.host)).or_else(|| {
-        let member = find_member(cx, strip_port(&presented.host), presented.address);
-        member.filter(|address| key_name(address).is_none())
-    })
+    members.iter().copied().find(|address| key_name(address) == Some(&presented.host)).or_else(
+        || {
+            let member = find_member(cx, members, strip_port(&presented.host), presented.address);
+            member.filter(|address| key_name(address).is_none())
+        },
+    )
 }
 
 /// The only member that ssh knows by this name or address.
-fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<Address> {
+fn find_member(
+    cx: &Context,
+    members: &[Address],
+    host: &str,
+    address_seen: Option<IpAddr>,
+) -> Option<Address> {
     let is_match = |address: &Address| {
         let route = cx.answers.nodes.route(*address);
         let target = route.and_then(|route| route.target.as_deref().or(route.host.as_deref()));
@@ -107,7 +115,7 @@ fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option
             || host.parse() == Ok(address.ip())
             || target.is_some_and(|target| target.eq_ignore_ascii_case(host))
     };
-    addresses(cx).filter(is_match).exactly_one().ok()
+    members.iter().copied().filter(is_match).exactly_one().ok()
 }
 
 /// The host without port and brackets.

@@ -1,5 +1,7 @@
 //! The rows of the course's list, and how far the student is with each.
 
+use itertools::Itertools;
+
 use crate::{
     event::Step,
     logic::training::{course::Course, exercise::Exercise},
@@ -68,7 +70,8 @@ pub(super) fn next(cx: &Context) -> Entry {
             && !entry.needs_disposable(cx)
     };
     let rank = |entry: &Entry| (!entry.is_required(cx), *entry == Entry::Predictions);
-    entries(cx).into_iter().filter(is_open).min_by_key(rank).unwrap_or(Entry::Report)
+    // Sorting first saves calls of `is_done`, which may add up the whole lab.
+    entries(cx).into_iter().sorted_by_key(rank).find(is_open).unwrap_or(Entry::Report)
 }
 
 impl Entry {
