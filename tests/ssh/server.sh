@@ -11,6 +11,8 @@ done
 mkdir /run/upper /run/work
 mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc
 rm -f /etc/hosts.deny /etc/nologin /etc/ssh/sshrc
+# Where apt keeps no cache, as in containers, each survey would spend a second on this computer's package lists.
+if [ -d /var/lib/apt/lists ]; then mount -t tmpfs -o mode=755 tmpfs /var/lib/apt/lists; fi
 
 # sshd starts its programs by absolute paths, and the mounts above may hide the package.
 mkdir /run/openssh
