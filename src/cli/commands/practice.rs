@@ -212,8 +212,7 @@ fn recreate(global: &GlobalArgs, options: &Options, nodes: &[MemberName]) -> Res
         .wrap_err_with(|| format!("failed to give {names} a fresh disk"))?;
 
     let cluster = cluster_argument(options);
-    let note =
-        format!("fresh disk: {names}\nTo bring them back into a cluster: quorate up {cluster}");
+    let note = format!("fresh disk: {names}\nTo set up etcd there again: quorate up {cluster}");
     print_note(global, &note)?;
     Ok(Exit::Success)
 }
