@@ -184,6 +184,10 @@ impl Evidence {
         self.property("LoadState") == Some("masked")
     }
 
+    pub fn lacks_unit(&self) -> bool {
+        self.property("LoadState") == Some("not-found")
+    }
+
     /// Whether systemd refuses to load the unit.
     pub fn has_bad_unit(&self) -> bool {
         matches!(self.property("LoadState"), Some("bad-setting" | "error"))

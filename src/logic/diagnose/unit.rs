@@ -165,6 +165,10 @@ pub fn down_cause(name: &MemberName, evidence: &Evidence) -> Option<DownCause> {
         (_, UnitState::Stopped) if evidence.runs_outside_unit => {
             (no_answer(Key::NO_ANSWER_OUTSIDE_UNIT), false)
         }
+        // A new machine has lost nothing, but it looks the same as one with a new disk.
+        (_, UnitState::Stopped) if evidence.lacks_data && evidence.lacks_unit() => {
+            (no_answer(Key::NO_ANSWER_NOT_SET_UP), false)
+        }
         (_, UnitState::Stopped | UnitState::Failed) if evidence.lacks_data => {
             (no_answer(Key::NO_ANSWER_NO_DATA), false)
         }
@@ -228,6 +232,11 @@ mod tests {
                 false,
             ),
             (&format!("{failed}\ndata none"), "etcd's data is gone", false),
+            (
+                "unit LoadState=not-found\nunit ActiveState=inactive\ndata none",
+                "etcd is not set up",
+                false,
+            ),
             (
                 &format!("{failed}\ndata no-log\nfatal member 58a4 has already been bootstrapped"),
                 "etcd has its database, but no Raft log",
