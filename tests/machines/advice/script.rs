@@ -92,7 +92,10 @@ impl Script {
     pub(crate) fn has_programs(&self) -> bool {
         let path = env::var_os("PATH").unwrap_or_default();
         let mut programs = self.text.lines().filter_map(|line| line.strip_prefix("needs "));
-        programs.all(|program| env::split_paths(&path).any(|dir| dir.join(program).is_file()))
+        programs.all(|program| match program.strip_prefix('$') {
+            Some(variable) => env::var_os(variable).is_some(),
+            None => env::split_paths(&path).any(|dir| dir.join(program).is_file()),
+        })
     }
 
     fn read(path: PathBuf) -> Self {
