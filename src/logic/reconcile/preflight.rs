@@ -17,6 +17,9 @@ use crate::{
     },
 };
 
+/// How Go reports a malformed number, duration or boolean, which no version of etcd accepts.
+const PARSE_ERRORS: [&str; 3] = ["parse error", "error parsing", "invalid syntax"];
+
 /// Checks all members, and reports shared problems once.
 pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
@@ -63,20 +66,24 @@ pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> 
 }
 
 /// Reports the settings that the installed etcd rejects or ignores. `is_in_use` returns whether the
-/// members already have a variable with that value. Nodes that await an upgrade are skipped: the
-/// rehearsal checks the settings with the new version.
+/// members already have a variable with that value. Before an upgrade, only a value that
+/// cannot be parsed counts: the rehearsal checks the rest with the new version.
 fn rejected_settings<'a>(
-    mut nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
+    nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
     is_in_use: impl Fn(&str, &str) -> bool,
 ) -> Vec<Diagnosis> {
-    let with_target_version = nodes.find(|(facts, inputs)| {
-        facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
-    });
-    let Some((facts, inputs)) = with_target_version else { return Vec::new() };
+    let awaits_upgrade = |(facts, inputs): &(&Facts, &NodeInputs)| {
+        inputs.etcd.version.is_some_and(|wanted| Some(wanted) != facts.installed)
+    };
+    let node = nodes.filter(|(facts, _)| facts.installed.is_some()).min_by_key(awaits_upgrade);
+    let Some(node @ (facts, inputs)) = node else { return Vec::new() };
 
     let finding = |(flag, message): (&String, &String)| {
         let value = inputs.etcd.settings.get(flag)?;
         let version = facts.installed?;
+        if awaits_upgrade(&node) && !PARSE_ERRORS.iter().any(|error| message.contains(error)) {
+            return None;
+        }
         let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
         let key = if is_ignored { Key::IGNORED_SETTING } else { Key::REJECTED_SETTING };
         let values = values!(flag = flag, value = value, version = version);
