@@ -24,6 +24,7 @@ pub mod enable_tls;
 mod error;
 pub mod exercises;
 mod exit;
+pub(crate) mod folder_watch;
 pub mod importing;
 mod kept_cluster;
 pub mod keys;

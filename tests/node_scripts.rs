@@ -371,7 +371,8 @@ fn render_all() -> Scripts {
         let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
         let is_uploaded = matches!(etcd.source, Source::Folder(_));
         if is_uploaded {
-            files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
+            files.archives =
+                Some(Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into()));
         }
         if etcd.client_ca.is_some() {
             let (cert, key) = ("(root-user.pem)\n".to_owned(), local_file("root-user-key.pem"));

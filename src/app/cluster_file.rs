@@ -167,6 +167,16 @@ impl LoadedCluster {
         quote(&self.cluster.tls.ca.parent().unwrap_or(self.dir()).to_string_lossy()).into_owned()
     }
 
+    /// This cluster after its file was read again, as `newer`.
+    pub(crate) fn with_files_of(&self, newer: Self) -> Self {
+        Self {
+            practice: self.practice,
+            typed: self.typed.clone(),
+            stand_ins: self.stand_ins.clone(),
+            ..newer
+        }
+    }
+
     /// Drops the members that `--gone` names.
     pub(crate) fn leave_out(&mut self, gone: &[String]) -> Result<()> {
         let members = &mut Arc::make_mut(&mut self.spec.cluster).members;

@@ -11,7 +11,7 @@ use super::{
     Result,
     cluster_file::{self, CLUSTER_FILE, LoadedCluster},
     keys,
-    launch::open_vault,
+    launch::open_certificates,
 };
 use crate::{
     cluster::{Cluster, Member, url_login},
@@ -186,7 +186,7 @@ fn status_problem(
     let network = ssh.network().clone();
     let reader = StatusReader::new(
         Arc::new(Cluster { members: members.to_vec(), ..Cluster::clone(&loaded.cluster) }),
-        open_vault(loaded)?,
+        open_certificates(loaded)?,
         network,
         Some(Arc::new(ssh)),
     );

@@ -15,7 +15,7 @@ use super::{
     cluster_list::{self, Folder, ListedCluster},
     connector::status_reader,
     course, disposable, keys,
-    launch::open_vault,
+    launch::open_certificates,
     lock_file,
     machines::options_if_all_off,
 };
@@ -195,7 +195,7 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
         return Some((Verdict::Look, "this computer lacks a key".to_owned()));
     }
 
-    let vault = open_vault(loaded).ok()?;
+    let vault = open_certificates(loaded).ok()?;
     let reader = status_reader(loaded, Arc::clone(&vault), None);
     let status = reader.poll();
     if !was_up && status.members.iter().all(|member| member.response.is_err()) {

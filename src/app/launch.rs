@@ -66,11 +66,21 @@ pub(crate) fn open_vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
     open_renewed_vault(loaded, &[])
 }
 
+/// Like [`open_vault`], for a caller that installs nothing, and so needs no release archive.
+pub(crate) fn open_certificates(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+    read_certificates(loaded, &[]).map(Arc::new)
+}
+
 /// Opens the vault as it will be once the `renewals` are written, in their order.
 pub(crate) fn open_renewed_vault(
     loaded: &LoadedCluster,
     renewals: &[Renewal],
 ) -> Result<Arc<Vault>> {
+    let vault = read_certificates(loaded, renewals)?;
+    Ok(Arc::new(vault.with_archives().map_err(LaunchError::Release)?))
+}
+
+fn read_certificates(loaded: &LoadedCluster, renewals: &[Renewal]) -> Result<Vault> {
     ensure_readable(loaded)?;
     let mut listing = lock_file::listing(loaded);
     let ca = &loaded.cluster.tls.ca;
@@ -91,7 +101,7 @@ pub(crate) fn open_renewed_vault(
 
     let vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read)
         .map_err(|error| explain_vault_error(loaded, error, &missing_keys))?;
-    Ok(Arc::new(vault.with_applications(applications)))
+    Ok(vault.with_applications(applications))
 }
 
 /// Adds how to get the file that the vault lacks.
@@ -100,10 +110,8 @@ fn explain_vault_error(
     error: VaultError,
     missing_keys: &[MissingKey],
 ) -> LaunchError {
-    let path = match &error {
-        VaultError::Archive(_) => return LaunchError::Release(error),
-        VaultError::Unreadable { path, .. } => path,
-        VaultError::NoPem { .. } => return LaunchError::Certificates(error),
+    let VaultError::Unreadable { path, .. } = &error else {
+        return LaunchError::Certificates(error);
     };
     let tls = &loaded.cluster.tls;
     let ca = &tls.ca;
@@ -142,6 +150,11 @@ fn explain_vault_error(
 
 pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {
     config_with_vault(loaded, intent, open_vault(loaded)?)
+}
+
+/// The check behind the Cluster page. Unlike `quorate check`, it does not verify the release archives.
+pub(crate) fn watch_config(loaded: &LoadedCluster) -> Result<RunConfig> {
+    config_with_vault(loaded, Intent::Check, open_certificates(loaded)?)
 }
 
 fn config_with_vault(

@@ -14,7 +14,10 @@ use super::{
 use crate::{
     cluster::{ClusterId, ClusterName, Digest, MemberId},
     event::observation::KnownMember,
-    logic::{reconcile::KnownCluster, survey::records::FileVersion},
+    logic::{
+        reconcile::{KnownCluster, folder_age::LastRun},
+        survey::records::FileVersion,
+    },
     runtime::{
         engine::{config::LockFile, status::StatusReader, vault::Listing},
         history::cluster_lock::{self, ClusterLock, LockOwner, LockedMember},
@@ -45,7 +48,12 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
 /// How the members are reached. Commands that need the lock itself report one that is unreadable.
 pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
     let Some(lock) = cluster_lock::read(&loaded.file).ok().flatten() else {
-        return Listing::default();
+        let last_run = if loaded.practice { LastRun::OnlyCopy } else { LastRun::Unknown };
+        return Listing { last_run, ..Listing::default() };
+    };
+    let last_run = match file_version(&lock) {
+        Some(file) => LastRun::Recorded { file, is_finished: !lock.has_pending_changes },
+        None => LastRun::Unknown,
     };
     let members: Vec<_> = lock.members.into_iter().map(KnownMember::from).collect();
     // Older locks lack the flag.
@@ -58,7 +66,12 @@ pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
         client_listeners: lock.client_listeners,
         lacks_certificates,
         former_cas: lock.former_cas,
+        last_run,
     }
+}
+
+fn file_version(lock: &ClusterLock) -> Option<FileVersion> {
+    Some(FileVersion { serial: lock.serial?, digest: Digest::read(lock.digest.as_deref()?)? })
 }
 
 /// `false` for an imported cluster that no run has changed yet.
@@ -78,6 +91,7 @@ fn updated_lock(known: KnownCluster, old: Option<&ClusterLock>) -> ClusterLock {
     let mut lock = ClusterLock::new(known.cluster, members);
     lock.serial = known.file.as_ref().map(|file| file.serial);
     lock.digest = known.file.map(|file| file.digest.to_string());
+    lock.has_pending_changes = known.has_pending_changes;
     lock.accepts_old_ca = known.accepts_old_ca;
     lock.client_listeners = known.client_listeners;
 
@@ -97,14 +111,15 @@ impl LockFile for StoredLock {
 
     fn read(&self) -> Option<KnownCluster> {
         let lock = self.content.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        let file = lock.serial.zip(lock.digest.as_deref().and_then(Digest::read));
+        let file = file_version(&lock);
         Some(KnownCluster {
             cluster: lock.cluster,
             members: lock.members.into_iter().map(KnownMember::from).collect(),
             index: lock.index,
+            has_pending_changes: lock.has_pending_changes,
             accepts_old_ca: lock.accepts_old_ca,
             client_listeners: lock.client_listeners,
-            file: file.map(|(serial, digest)| FileVersion { serial, digest }),
+            file,
         })
     }
 

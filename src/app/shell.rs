@@ -6,7 +6,7 @@ use super::{
     Error, Result,
     cluster_file::LoadedCluster,
     connector::network,
-    launch::open_vault,
+    launch::open_certificates,
     machines::{lab_dir, program},
 };
 use crate::{
@@ -70,7 +70,7 @@ pub(crate) fn next_step(
     member: &Member,
     connector: &SshConnector,
 ) -> Result<Option<ObservedStep>> {
-    let vault = open_vault(loaded)?;
+    let vault = open_certificates(loaded)?;
     let files = vault.files_for(&member.name).ok_or(ShellError::NoCertificate)?;
     let step = observe::first_incomplete_step(&loaded.cluster, member, files, connector);
     Ok(step.map_err(|problem| ShellError::Survey(Box::new(problem.finding())))?)

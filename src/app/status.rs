@@ -1,6 +1,7 @@
 //! Asks a cluster for its current health, and collects what else needs attention. `status`, the
 //! metrics, the end of a run and the screen all get their findings here.
 
+mod drift;
 mod findings;
 pub(crate) mod for_run;
 
@@ -12,16 +13,16 @@ use super::{
     certificates::{expiry_warning, served::ServedCertificates},
     cluster_file::LoadedCluster,
     connector::status_reader,
-    launch::{open_vault, run_config},
+    launch::{open_certificates, watch_config},
     lock_file,
     machines::{options_if_all_off, switched_off},
 };
 use crate::{
     cluster::{Identity, Member, MemberName},
-    event::{Intent, words::list},
+    event::words::list,
     logic::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
-        findings::{Diagnosis, FindingId, Key, Tag, found, values},
+        findings::{Diagnosis, FindingId, Key, Tag, found, merge, values},
         reconcile::{KnownCluster, tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{
             Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status,
@@ -32,8 +33,10 @@ use crate::{
     },
     pki::{Verdict, inspect::SOON},
     runtime::engine::{
-        Connector, Vault, connector::ssh::SshConnector, evaluate,
-        status::without_root::PendingReports,
+        Connector, Vault,
+        connector::ssh::SshConnector,
+        evaluate,
+        status::{StatusReader, without_root::PendingReports},
     },
 };
 
@@ -98,6 +101,8 @@ impl StatusReport {
 
 /// What the members and their nodes have answered.
 struct MemberAnswers {
+    /// Has other members than the cluster file if a newer folder has changed them.
+    polled: LoadedCluster,
     served: ServedCertificates,
     status: Status,
     notes: Vec<String>,
@@ -114,11 +119,11 @@ struct Trust {
 }
 
 impl Trust {
-    fn check(loaded: &LoadedCluster, status: &Status, ssh: &Arc<SshConnector>) -> Result<Self> {
+    fn check(loaded: &LoadedCluster, status: &Status, reader: &StatusReader) -> Result<Self> {
         // Members also refuse a faulty local certificate. Do not mistake that for a move to a new CA.
         let local_faults = local_faults(loaded, status)?;
         let members_ca =
-            if local_faults.is_empty() { members_ca(loaded, status, ssh)? } else { None };
+            if local_faults.is_empty() { members_ca(loaded, status, reader) } else { None };
         let is_refused = status.health() == Health::Unknown
             && status.obstacle() == Some(Obstacle::OtherCertificates);
         Ok(Self { local_faults, members_ca, is_refused })
@@ -159,25 +164,22 @@ fn query_with_warning_days(
     depth: Depth,
     warning_days: i32,
 ) -> Result<StatusReport> {
-    let vault = open_vault(loaded)?;
+    let vault = open_certificates(loaded)?;
     let is_switched_off = options_if_all_off(loaded).is_some();
     // Monitoring runs this every minute, so a login that fails must not be repeated.
     let ssh = Arc::new(if ssh.can_prompt() { ssh } else { ssh.non_interactive() });
 
-    let script = NodeReport::script(&loaded.cluster, !vault.applications().is_empty());
-    let start_reports = || {
+    let start_reports = |loaded: &LoadedCluster| {
+        let script = NodeReport::script(&loaded.cluster, !vault.applications().is_empty());
         (!is_switched_off)
             .then(|| PendingReports::start(&loaded.cluster, &script, &(Arc::clone(&ssh) as _)))
     };
-    let reports = start_reports();
+    let list_backups = |loaded: &LoadedCluster| {
+        if depth == Depth::Screen { BackupStatus::default() } else { backups::status(loaded, &ssh) }
+    };
+    let reports = start_reports(loaded);
     let (answers, backups) = thread::scope(|scope| {
-        let backups = scope.spawn(|| {
-            if depth == Depth::Screen {
-                BackupStatus::default()
-            } else {
-                backups::status(loaded, &ssh)
-            }
-        });
+        let backups = scope.spawn(|| list_backups(loaded));
         let answers = if is_switched_off {
             switched_off_answers(loaded)
         } else {
@@ -185,22 +187,29 @@ fn query_with_warning_days(
         };
         (answers, backups.join())
     });
-    let MemberAnswers { mut served, status, mut notes, warnings: member_warnings } = answers;
+    let MemberAnswers { polled, mut served, status, mut notes, warnings: member_warnings } =
+        answers;
+    let reader = status_reader(&polled, Arc::clone(&vault), Some(Arc::new(ssh.non_interactive())));
+    let trust = Trust::check(loaded, &status, &reader)?;
+    let has_other_members = polled.cluster != loaded.cluster;
+    let loaded = &polled;
 
     // The user may have opened logins that the first attempt left out.
-    let reports = if ssh.has_prompted() { start_reports() } else { reports };
+    let reports =
+        if ssh.has_prompted() || has_other_members { start_reports(loaded) } else { reports };
     let mut reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
 
-    let trust = Trust::check(loaded, &status, &ssh)?;
-
+    let backups = if has_other_members { Ok(list_backups(loaded)) } else { backups };
     let backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
     // During a fault, no question should delay the answer.
     let can_prompt = depth == Depth::Causes && status.health() == Health::Healthy;
-    let backups = complete_backups(loaded, backups, &reports, &ssh, can_prompt);
+    let mut backups = complete_backups(loaded, backups, &reports, &ssh, can_prompt);
     // So may the questions for the backups.
     if can_prompt && ssh.has_prompted() {
-        reports.extend(start_reports().map(|pending| pending.finish(&status)).unwrap_or_default());
+        reports.extend(
+            start_reports(loaded).map(|pending| pending.finish(&status)).unwrap_or_default(),
+        );
     }
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());
@@ -209,17 +218,19 @@ fn query_with_warning_days(
     if !status.members.iter().any(MemberStatus::is_up) {
         served.add_expired_files(&reports, &vault, &status, now_unix);
     }
-    let evidence = Evidence {
+    let mut evidence = Evidence {
         loaded,
         vault: &vault,
         status: &status,
-        served: &served,
+        reader: Arc::new(reader),
+        served: &mut served,
         reports: &reports,
         trust: &trust,
         now_unix,
         warning_days,
     };
-    let mut warnings = evidence.findings(member_warnings, &ssh);
+    let mut warnings = merge(evidence.findings(member_warnings, &mut backups));
+    backups.warnings = merge(backups.warnings);
     if depth >= Depth::Verdict {
         warnings.extend(evidence.blind_spots(&backups));
     }
@@ -243,7 +254,7 @@ fn query_with_warning_days(
 /// Asks the members as [`query`] does, but nothing else, and without a prompt.
 pub(crate) fn poll(loaded: &LoadedCluster, ssh: &Arc<SshConnector>) -> Result<Status> {
     let ssh = Arc::new(ssh.non_interactive());
-    Ok(status_reader(loaded, open_vault(loaded)?, Some(ssh)).poll())
+    Ok(status_reader(loaded, open_certificates(loaded)?, Some(ssh)).poll())
 }
 
 /// What `check` finds wrong with the certificates on this computer, if a request has failed on one.
@@ -257,7 +268,7 @@ fn local_faults(loaded: &LoadedCluster, status: &Status) -> Result<Vec<Diagnosis
     if !has_expired && !status.members.iter().any(has_failed) && status.with_other_ca().is_empty() {
         return Ok(Vec::new());
     }
-    Ok(evaluate::local_faults(&run_config(loaded, Intent::Check)?))
+    Ok(evaluate::local_faults(&watch_config(loaded)?))
 }
 
 /// A sentence about the members that are up, but whose free disk space is unknown.
@@ -316,24 +327,19 @@ fn with_summaries(
 }
 
 /// `None` if no member has answered.
-fn members_ca(
-    loaded: &LoadedCluster,
-    status: &Status,
-    ssh: &Arc<SshConnector>,
-) -> Result<Option<MembersCa>> {
+fn members_ca(loaded: &LoadedCluster, status: &Status, reader: &StatusReader) -> Option<MembersCa> {
     if status.members.iter().all(|member| member.response.is_err()) {
-        return Ok(None);
+        return None;
     }
 
     let with_other_ca = status.with_other_ca();
     if with_other_ca.is_empty() {
         let accepts_old_ca = locked_cluster(loaded).is_some_and(|lock| lock.accepts_old_ca);
-        return Ok(Some(if accepts_old_ca { MembersCa::Both } else { MembersCa::Current }));
+        return Some(if accepts_old_ca { MembersCa::Both } else { MembersCa::Current });
     }
 
-    let reader = status_reader(loaded, open_vault(loaded)?, Some(Arc::clone(ssh) as _));
-    let is_behind = lock_file::is_behind(loaded, &reader, &with_other_ca);
-    Ok(Some(if is_behind { MembersCa::Unseen } else { MembersCa::Old }))
+    let is_behind = lock_file::is_behind(loaded, reader, &with_other_ca);
+    Some(if is_behind { MembersCa::Unseen } else { MembersCa::Old })
 }
 
 /// What `cluster.lock` records, if it can be read.
@@ -355,6 +361,7 @@ fn switched_off_answers(loaded: &LoadedCluster) -> MemberAnswers {
     };
     let status = Status { members: loaded.cluster.members.iter().map(member).collect() };
     MemberAnswers {
+        polled: loaded.clone(),
         served: ServedCertificates::default(),
         status,
         notes: Vec::new(),
@@ -370,14 +377,16 @@ fn query_members(
 ) -> MemberAnswers {
     let with_causes = depth == Depth::Causes;
     let can_log_in = switched_off(loaded).is_empty();
-    let reader_with = |ssh: Arc<dyn Connector>| {
+    let reader_with = |loaded: &LoadedCluster, ssh: Arc<dyn Connector>| {
         Arc::new(status_reader(loaded, Arc::clone(vault), can_log_in.then_some(ssh)))
     };
-    // A cause is not worth a prompt, or the wait for a machine that is off.
-    let diagnoser = reader_with(Arc::new(ssh.non_interactive()));
-    let reader = reader_with(Arc::clone(ssh) as _);
-
+    let reader = reader_with(loaded, Arc::clone(ssh) as _);
     let mut status = reader.poll();
+    let mut polled = loaded.clone();
+    polled.spec.cluster = reader.cluster();
+
+    // A cause is not worth a prompt, or the wait for a machine that is off.
+    let diagnoser = reader_with(&polled, Arc::new(ssh.non_interactive()));
     let served = ServedCertificates::new(
         reader.served_chains(),
         vault,
@@ -399,6 +408,7 @@ fn query_members(
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);
         return MemberAnswers {
+            polled,
             served: ServedCertificates::default(),
             status,
             notes: Vec::new(),
@@ -414,7 +424,7 @@ fn query_members(
     }
 
     let notes = member_notes(loaded, &status, depth, was_plain);
-    MemberAnswers { served, status, notes, warnings }
+    MemberAnswers { polled, served, status, notes, warnings }
 }
 
 /// Whether the member's machine answers, but its etcd does not listen.

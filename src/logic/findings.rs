@@ -18,6 +18,8 @@
 //! - `remedy_of = "ID"` or `"ID/NAME"` takes the place of a `remedy`, and borrows that entry's, with
 //!   its `fixes`. Findings that share a remedy are one problem, which a run reports once for a node.
 //! - Each `quorate` command in a remedy has `{cluster_name}`: see [`Diagnosis::for_cluster`].
+//! - `plural` is the headline for several nodes or applications, which [`merge()`] puts into one
+//!   finding. It belongs to the `says` beside it.
 //! - `short` is the headline for a row that already names the node.
 //!
 //! Code names an entry by its [`Key`] or [`FindingId`], which the compiler checks.
@@ -29,6 +31,7 @@ pub mod journal;
 mod keep;
 mod key;
 mod match_order;
+mod merge;
 mod pattern;
 pub mod shell;
 
@@ -42,5 +45,6 @@ pub use self::{
     journal::{journal, scan_terminal},
     keep::{Keep, KeptSettings, KeptVersion},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},
+    merge::merge,
 };
 pub use crate::finding_values as values;

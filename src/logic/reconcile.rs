@@ -13,6 +13,7 @@ mod file_version;
 mod findings;
 mod firewall;
 mod first_start;
+pub mod folder_age;
 pub mod manual_repair;
 mod observe;
 mod obstacle;
@@ -74,6 +75,8 @@ pub struct KnownCluster {
     pub index: Option<u64>,
     /// The version of the local cluster file at its last run.
     pub file: Option<FileVersion>,
+    /// Whether that run has left differences between the file and the nodes.
+    pub has_pending_changes: bool,
     /// Whether a move to a new CA was unfinished at that run.
     pub accepts_old_ca: bool,
     /// The imported members that have to be asked at another address than their own.
@@ -142,6 +145,7 @@ impl Inputs<'_> {
         self,
         existing: &ExistingCluster,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
+        differences: &[Difference],
         is_older_file: bool,
     ) -> Option<KnownCluster> {
         let etcd = existing::serving_member(surveys, existing.id)?;
@@ -164,6 +168,7 @@ impl Inputs<'_> {
             members: etcd.members.clone(),
             index: Some(etcd.index),
             file,
+            has_pending_changes: !differences.is_empty() && !is_older_file,
             accepts_old_ca,
             client_listeners,
         })
@@ -242,9 +247,9 @@ impl Assessment {
 
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let observation = observer.observe(!undone.is_empty());
-        let known = existing
-            .as_deref()
-            .and_then(|existing| inputs.next_lock(existing, all, observation.older_file));
+        let known = existing.as_deref().and_then(|existing| {
+            inputs.next_lock(existing, all, &differences, observation.older_file)
+        });
 
         Self {
             applications: inputs.applications.to_vec(),

@@ -2,6 +2,7 @@
 
 pub mod client_port;
 pub mod installed;
+pub mod mismatch;
 pub mod monitoring;
 mod no_answer;
 pub mod node_report;

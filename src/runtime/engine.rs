@@ -16,6 +16,7 @@ pub mod evaluate;
 pub(crate) mod exec;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod job;
+pub mod kept_nodes;
 pub mod message;
 pub mod node;
 pub mod observe;

@@ -82,6 +82,8 @@ struct Session<'a> {
     edits: &'a PendingEdits,
     opens_drill: bool,
     is_unattended: bool,
+    /// The user has not asked for this run, so it must not prompt.
+    is_automatic: bool,
     last_seen: Option<&'a ClusterState>,
     history: &'a History,
     plan_origin: Option<Box<PlanOrigin>>,
@@ -131,6 +133,7 @@ pub(crate) fn run_loop(
             edits: &edits,
             opens_drill: next.opens_drill,
             is_unattended: false,
+            is_automatic: next.is_automatic,
             last_seen: last_seen.as_ref(),
             history: &history,
             plan_origin,
@@ -180,6 +183,7 @@ pub(crate) fn run_unattended(loaded: &LoadedCluster) -> Result<Exit> {
         edits: &PendingEdits::new(&loaded.file),
         opens_drill: false,
         is_unattended: true,
+        is_automatic: false,
         last_seen: None,
         history: &History::default(),
         plan_origin: None,
@@ -247,6 +251,12 @@ fn run_once(
     let mut services =
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
     config.status = Some(RunStatus::new(loaded, &connector));
+    if intent == Intent::Check {
+        // Any other run writes to the folder itself, so the watch begins after it.
+        drop(services.watch_folder());
+    }
+    let connector =
+        if session.is_automatic { Arc::new(connector.non_interactive()) } else { connector };
     let (run, events) = Run::start(config, connector, edits.clone(), claim)?;
     if continues_lab {
         services.enable_exercises(run.commands());

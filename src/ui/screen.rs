@@ -13,6 +13,7 @@ pub mod edits;
 pub mod findings;
 pub mod firewalls;
 pub mod fixes;
+pub mod folder;
 mod hand_over;
 pub mod health;
 pub mod importing;

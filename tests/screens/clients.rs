@@ -194,6 +194,10 @@ fn edited(model: &mut Model) -> Spec {
 #[test]
 fn connect_offers_to_admit_the_application_only_behind_a_firewall() {
     snapshot("connect-firewall", connect_page(""));
+    assert_shows(
+        &connect_page("firewall filter ufw 1 allow any 2379"),
+        "Your own rules in ufw open",
+    );
     let mut model = connect_page("");
     let client = connect::submit(&mut model);
     connect::succeed(&mut model, &client);

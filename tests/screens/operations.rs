@@ -10,11 +10,12 @@ use quorate::{
         record::{Detail, Entry, Record},
         steps::{Consents, Operation, OperationKind, Request},
     },
-    ui::screen::{Effect, Exit, Model, Msg, RunCommand, update},
+    ui::screen::{Effect, Exit, Model, Msg, OpenedFrom, RunCommand, RunMode, update},
 };
 
 use super::{
-    FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, edits::enter, key, model_at, ui_text, words,
+    AGREES, FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, edits::enter, key, model_at, ui_text,
+    words,
 };
 
 const RESTORE: &str = include_str!("../fixtures/0.3-dev/restore.ndjson");
@@ -44,6 +45,22 @@ fn review_of(log: &str) -> Model {
 
 fn large_text(model: &Model) -> String {
     words(&draw(model, 120, 40).backend().to_string())
+}
+
+#[test]
+fn an_empty_plan_does_not_hide_a_full_database_from_someone_who_opens_the_cluster() {
+    for (alarms, opens_cluster_page) in [(vec![], false), (vec!["NOSPACE".to_owned()], true)] {
+        let mut model = empty_plan();
+        (model.mode, model.capabilities.back) = (RunMode::Live, Some(OpenedFrom::Welcome));
+        for record in AGREES.lines().flat_map(serde_json::from_str::<Record>) {
+            if let RunEvent::Seen { what: Observation::Member(mut seen) } = record.event {
+                seen.errors.clone_from(&alarms);
+                emit(&mut model, RunEvent::Seen { what: Observation::Member(seen) });
+            }
+        }
+        let effects = update(&mut model, Msg::Run(Box::new(Record::new(0, RunEvent::Ready))));
+        assert_eq!(effects.contains(&Effect::Exit(Exit::Check)), opens_cluster_page);
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::{
         FailedTo, Result,
         cluster_file::LoadedCluster,
         connector::status_reader,
-        launch::open_vault,
+        launch::open_certificates,
         lock_file,
         machines::{restart_command, switched_off},
     },
@@ -63,7 +63,7 @@ impl<'a> Tester<'a> {
     pub(super) fn is_behind(&self, failures: &[(MemberName, RequestError)]) -> bool {
         let strangers = failures.iter().filter(|(_, error)| error.is_ca_mismatch());
         let strangers: Vec<_> = strangers.map(|(member, _)| member.as_str()).collect();
-        let (Some(ssh), Ok(vault)) = (self.ssh.clone(), open_vault(self.loaded)) else {
+        let (Some(ssh), Ok(vault)) = (self.ssh.clone(), open_certificates(self.loaded)) else {
             return false;
         };
         lock_file::is_behind(self.loaded, &status_reader(self.loaded, vault, Some(ssh)), &strangers)
@@ -72,7 +72,7 @@ impl<'a> Tester<'a> {
     /// See [`old_ca::on_nodes`].
     pub(super) fn old_access(&self) -> Option<ClientAccess> {
         let ssh = self.ssh.clone()?;
-        let vault = open_vault(self.loaded).ok()?;
+        let vault = open_certificates(self.loaded).ok()?;
         old_ca::on_nodes(self.loaded, &status_reader(self.loaded, vault, Some(ssh)))
     }
 
@@ -85,7 +85,7 @@ impl<'a> Tester<'a> {
         }
 
         let test = ClientTest { entry, api: self.client.api(), server_name: self.server_name };
-        let reader = status_reader(loaded, open_vault(loaded)?, Some(ssh));
+        let reader = status_reader(loaded, open_certificates(loaded)?, Some(ssh));
         reader.test_client(&test).map(Some).map_err(|failures| {
             let client = self.client.clone();
             let cluster = loaded.argument();

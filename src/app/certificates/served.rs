@@ -27,6 +27,8 @@ struct ServedCertificate {
     end_unix: i64,
     ca_end_unix: Option<i64>,
     folder: FolderCopy,
+    /// The expiry of the folder's certificate, with which this computer connects.
+    local_end_unix: Option<i64>,
 }
 
 /// How the folder's certificate for a member relates to the one that it serves.
@@ -55,23 +57,27 @@ impl ServedCertificates {
             .filter(|member| member.fails_with(NoAnswerKind::CertificateMismatch));
         with_other_ca.extend(mismatched.map(|member| member.name.as_str()));
 
+        let is_applied = vault.folder_version().is_applied();
         let compare = |(member, chain): (MemberName, Vec<X509>)| {
-            let files = vault.files_for(&member)?;
+            let own = vault.files_for(&member);
+            let files = own.or_else(|| vault.node_files().values().next())?;
             let (leaf, intermediates) = chain.split_first()?;
-            let local = pem::certificates(files.cert.as_bytes()).ok()?;
-            let folder = match FolderCopy::compare(local.first()?, leaf, is_managed) {
+            let local = pem::certificates(files.cert.as_bytes()).ok()?.into_iter().next()?;
+            let folder = match FolderCopy::compare(&local, leaf, is_managed, is_applied) {
+                _ if own.is_none() => FolderCopy::Same,
                 FolderCopy::Same => FolderCopy::Same,
                 _ if with_other_ca.contains(&member.as_str()) => FolderCopy::OtherCa,
                 folder => folder,
             };
 
             let cas = pem::certificates(files.ca.as_bytes()).ok()?;
-            let bundle = Bundle::of(cas, leaf.clone(), intermediates.to_vec(), None);
+            let bundle = Bundle::of(cas.clone(), leaf.clone(), intermediates.to_vec(), None);
             Some(ServedCertificate {
                 member,
                 end_unix: bundle.ends()?,
                 ca_end_unix: bundle.ca_ends(),
                 folder,
+                local_end_unix: Bundle::of(cas, local, Vec::new(), None).ends(),
             })
         };
         Self(chains.into_iter().filter_map(compare).collect())
@@ -104,12 +110,26 @@ impl ServedCertificates {
         self.0.iter().any(|served| served.folder == FolderCopy::Renewed)
     }
 
+    /// The members whose certificate was renewed after the folder's.
+    pub(crate) fn newer_than_folder(&self) -> Vec<&MemberName> {
+        let newer = self.0.iter().filter(|served| served.folder == FolderCopy::Older);
+        newer.map(|served| &served.member).collect()
+    }
+
+    /// For a folder that is known to be older and unedited, whatever the certificates' dates suggest.
+    pub(crate) fn rule_out_local_renewal(&mut self) {
+        for served in self.0.iter_mut().filter(|served| served.folder == FolderCopy::Renewed) {
+            served.folder = FolderCopy::Older;
+        }
+    }
+
     pub(crate) fn findings(&self, now_unix: i64, warning_days: i32) -> Vec<Diagnosis> {
         let is_due = |end_unix| Expiry { end_unix, now_unix }.is_within(warning_days);
         let mut groups: BTreeMap<FolderCopy, Vec<&ServedCertificate>> = BTreeMap::new();
         for served in &self.0 {
             if is_due(served.end_unix)
-                || matches!(served.folder, FolderCopy::Renewed | FolderCopy::Older)
+                || served.folder == FolderCopy::Renewed
+                || (served.folder == FolderCopy::Older && served.local_end_unix.is_some_and(is_due))
             {
                 groups.entry(served.folder).or_default().push(served);
             }
@@ -130,7 +150,14 @@ impl ServedCertificates {
                 (FolderCopy::Renewed | FolderCopy::OtherCa, _) => {
                     report(Key::CERTIFICATE_NOT_INSTALLED)
                 }
-                (FolderCopy::Older, _) => report(Key::CERTIFICATE_NOT_INSTALLED_OLDER),
+                (FolderCopy::Older, _) if is_due(expiry.end_unix) => {
+                    report(Key::CERTIFICATE_NOT_INSTALLED_OLDER)
+                }
+                (FolderCopy::Older, _) => {
+                    let end_unix = group.iter().filter_map(|served| served.local_end_unix).min()?;
+                    let values = values!(expiry = Expiry { end_unix, now_unix });
+                    found(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE, None, values)
+                }
             })
         });
         findings.map(Diagnosis::look).collect()
@@ -138,13 +165,15 @@ impl ServedCertificates {
 }
 
 impl FolderCopy {
-    fn compare(local: &X509, served: &X509, is_managed: bool) -> Self {
+    /// If the folder `is_applied`, a later certificate is a renewal even if it expires sooner.
+    fn compare(local: &X509, served: &X509, is_managed: bool, is_applied: bool) -> Self {
         // Installers issue a member's certificates for peers and for clients on the same day.
         let lasts_longer = served.not_after().diff(local.not_after()).is_ok_and(|gap| gap.days > 0);
         let is_newer = local.not_before() > served.not_before();
         if local == served || !(is_managed || (lasts_longer && is_newer)) {
             Self::Same
-        } else if local.not_before() < served.not_before() && local.not_after() < served.not_after()
+        } else if local.not_before() < served.not_before()
+            && (is_applied || local.not_after() < served.not_after())
         {
             Self::Older
         } else {

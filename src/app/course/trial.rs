@@ -26,7 +26,7 @@ use crate::{
         Error, Result,
         cluster_file::LoadedCluster,
         connector::{ssh_connector, status_reader},
-        launch::open_vault,
+        launch::open_certificates,
     },
     logic::{
         status::Health,
@@ -135,7 +135,8 @@ fn in_background(
 ) -> Result<bool> {
     let (outcomes, received) = mpsc::channel();
     let connector = Arc::new(ssh_connector(&loaded, Arc::new(NoPrompter), false));
-    let status = status_reader(&loaded, open_vault(&loaded)?, Some(Arc::clone(&connector) as _));
+    let status =
+        status_reader(&loaded, open_certificates(&loaded)?, Some(Arc::clone(&connector) as _));
     let trial = Trial { course, loaded, connector, status: Arc::new(status), outcomes };
     let worker = thread::Builder::new().name("trial".to_owned()).spawn(move || work(&trial))?;
 

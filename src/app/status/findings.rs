@@ -7,12 +7,14 @@ use std::{
 
 use itertools::Itertools;
 
-use super::{DIAGNOSIS_WAIT, Trust, locked_cluster};
+use super::{
+    DIAGNOSIS_WAIT, Trust,
+    drift::{self, Drift},
+};
 use crate::{
     app::{
         certificates::{client_expiry, served::ServedCertificates},
         cluster_file::LoadedCluster,
-        connector::status_reader,
         keys, lock_file,
     },
     cluster::{Member, MemberName, extra_name::ExtraName},
@@ -20,7 +22,7 @@ use crate::{
     logic::{
         connect::{client_network, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, found, values},
-        reconcile::unlisted_member,
+        reconcile::{folder_age::FolderAge, unlisted_member},
         status::{
             Health, MemberStatus, NoAnswerKind, Status,
             client_port::{ClientPort, ClientPorts},
@@ -28,17 +30,19 @@ use crate::{
             node_report::NodeReport,
         },
         steps::backup::status::BackupStatus,
-        survey::{endpoint::is_all_plain, records::FileVersion},
+        survey::endpoint::is_all_plain,
     },
     pki::extra_names,
-    runtime::engine::{Vault, connector::ssh::SshConnector},
+    runtime::engine::{Vault, status::StatusReader},
 };
 
 pub(super) struct Evidence<'a> {
     pub loaded: &'a LoadedCluster,
     pub vault: &'a Arc<Vault>,
     pub status: &'a Status,
-    pub served: &'a ServedCertificates,
+    /// Never prompts.
+    pub reader: Arc<StatusReader>,
+    pub served: &'a mut ServedCertificates,
     pub reports: &'a BTreeMap<MemberName, NodeReport>,
     pub trust: &'a Trust,
     pub now_unix: i64,
@@ -48,9 +52,9 @@ pub(super) struct Evidence<'a> {
 impl Evidence<'_> {
     /// `of_members` has the unfinished operations and the slow machines.
     pub(super) fn findings(
-        &self,
+        &mut self,
         of_members: Vec<Diagnosis>,
-        ssh: &SshConnector,
+        backups: &mut BackupStatus,
     ) -> Vec<Diagnosis> {
         let Self { loaded, status, trust, now_unix, warning_days, .. } = *self;
         let mut all = status.findings();
@@ -58,26 +62,50 @@ impl Evidence<'_> {
             all = all.into_iter().map(before_takeover).collect();
         }
         all.extend_from_slice(&trust.local_faults);
-        // A faulty certificate in the folder has to be replaced before anything is installed.
-        if trust.local_faults.is_empty() {
-            all.extend(self.served.findings(now_unix, warning_days));
-        }
-        all.extend(of_members);
-        all.extend(
+
+        let mut of_nodes = of_members;
+        of_nodes.extend(
             self.reports
                 .iter()
                 .filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node)),
         );
-        all.extend(self.unapplied_changes());
+        let mut mismatches = Vec::new();
+        if self.can_compare_with_folder() {
+            let files = self.vault.node_files();
+            mismatches =
+                installed::mismatches(files, &loaded.cluster.data_dir, status, self.reports);
+            of_nodes.extend(self.unapplied_changes());
+        }
+        of_nodes.extend(trust.application_warnings(self.vault.applications()));
+        of_nodes.extend(client_network::finding(loaded));
+        of_nodes.extend(self.lockouts());
 
+        let mut drift = Drift {
+            folder: self.vault.folder_version(),
+            mismatches,
+            member_changes: drift::member_changes(&self.vault.spec().cluster, &loaded.cluster),
+            served: self.served,
+        };
+        let so_far = [of_nodes.as_slice(), &backups.warnings].concat();
+        let age = drift.folder_age(&self.reader, status, &so_far);
+
+        // A faulty certificate in the folder has to be replaced before anything is installed.
+        if trust.local_faults.is_empty() {
+            all.extend(drift.served.findings(now_unix, warning_days));
+        }
         let renewals = [FindingId::CertificateDates, FindingId::CaExpires, FindingId::CaExpired];
-        let members_are_due =
-            all.iter().any(|finding| renewals.iter().any(|id| finding.id() == *id));
-        all.extend(trust.application_warnings(self.vault.applications()));
-        all.extend(client_network::finding(loaded));
+        let members_are_due = all.iter().any(|finding| {
+            renewals.iter().any(|id| finding.id() == *id)
+                || finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE)
+        });
+        all.extend(of_nodes);
         all.extend(client_expiry::warnings(loaded, now_unix, warning_days, members_are_due));
-        all.extend(self.lockouts(ssh));
         all.extend(client_expiry::reminders(loaded, now_unix, warning_days));
+
+        drift.report(age, &mut all);
+        if age != FolderAge::Current {
+            backups.warnings.iter_mut().for_each(drift::advise_newer_folder);
+        }
         all
     }
 
@@ -87,7 +115,9 @@ impl Evidence<'_> {
         let is_down = |node: &MemberName| {
             status.members.iter().any(|member| member.name == node.as_str() && !member.is_up())
         };
-        let mut all = backups.unreachable_warnings(is_down);
+        // This computer may get a login for a new member only with the newer folder.
+        let is_new = |node: &MemberName| self.vault.files_for(node).is_none();
+        let mut all = backups.unreachable_warnings(|node| is_down(node) || is_new(node));
 
         if trust.is_refused && trust.local_faults.is_empty() {
             all.push(found(Key::OTHER_CERTIFICATES, None, values!()));
@@ -102,7 +132,7 @@ impl Evidence<'_> {
 
     /// A sentence about an edit that only a full comparison can find on the nodes.
     pub(super) fn edit_note(&self) -> Option<String> {
-        (self.status.health() == Health::Healthy && self.is_folder_edited()).then(|| {
+        (self.status.health() == Health::Healthy && self.vault.folder_version().is_edited()).then(|| {
             format!(
                 "This folder has changed since its last run. To compare it with the nodes: quorate check {}",
                 self.loaded.argument()
@@ -110,27 +140,17 @@ impl Evidence<'_> {
         })
     }
 
-    fn is_folder_edited(&self) -> bool {
-        let loaded = self.loaded;
-        let digest =
-            FileVersion::digest(&loaded.cluster, loaded.firewall.as_ref(), self.vault.node_files());
-        locked_cluster(loaded).and_then(|lock| lock.file).is_some_and(|file| file.digest != digest)
+    /// Not during an outage or a move to a new CA, where that advice would compete with the remedy.
+    fn can_compare_with_folder(&self) -> bool {
+        matches!(self.status.health(), Health::Healthy | Health::Degraded)
+            && self.trust.members_ca.is_some_and(MembersCa::is_applied)
+            && lock_file::is_managed(self.loaded)
     }
 
-    /// Empty during an outage or a move to a new CA, where this advice would compete with the remedy.
+    /// The members, addresses and names that only the cluster or only its file has.
     fn unapplied_changes(&self) -> Vec<Diagnosis> {
-        let takes_writes = matches!(self.status.health(), Health::Healthy | Health::Degraded);
-        if !takes_writes
-            || !self.trust.members_ca.is_some_and(MembersCa::is_applied)
-            || !lock_file::is_managed(self.loaded)
-        {
-            return Vec::new();
-        }
-
         let files = self.vault.node_files();
-        let mut all =
-            installed::findings(files, &self.loaded.cluster.data_dir, self.status, self.reports);
-        all.extend(self.membership_changes());
+        let mut all = self.membership_changes();
         all.extend(self.planned_moves());
 
         let names: BTreeSet<_> = files
@@ -225,7 +245,7 @@ impl Evidence<'_> {
     }
 
     /// What keeps the connected applications out, as the nodes see it.
-    fn lockouts(&self, ssh: &SshConnector) -> Vec<Diagnosis> {
+    fn lockouts(&self) -> Vec<Diagnosis> {
         let applications = self.vault.applications().iter();
         let clients: Vec<_> = applications
             .filter(|status| status.expires_unix.is_some())
@@ -241,11 +261,10 @@ impl Evidence<'_> {
         }
 
         let ports = ClientPorts {
-            nodes: self.read_client_ports(ssh),
+            nodes: self.read_client_ports(),
             cluster: &self.loaded.cluster,
             status: self.status,
             policy: self.loaded.firewall.as_ref(),
-            is_folder_edited: self.is_folder_edited(),
         };
         let mut all = ports.closed(&list(&clients));
         // If a member's own certificate has expired, its clients are not to blame.
@@ -256,7 +275,7 @@ impl Evidence<'_> {
     }
 
     /// Reads them again as root, where sudo works without a prompt.
-    fn read_client_ports(&self, ssh: &SshConnector) -> BTreeMap<MemberName, ClientPort> {
+    fn read_client_ports(&self) -> BTreeMap<MemberName, ClientPort> {
         let mut ports: BTreeMap<_, _> = self
             .reports
             .iter()
@@ -266,13 +285,8 @@ impl Evidence<'_> {
             ports.iter().any(|(node, port)| node.as_str() == member.name && !port.is_read_as_root)
         };
 
-        let reader = status_reader(
-            self.loaded,
-            Arc::clone(self.vault),
-            Some(Arc::new(ssh.non_interactive())),
-        );
         let script = ClientPort::script(&self.loaded.cluster).build();
-        let outputs = Arc::new(reader).read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root);
+        let outputs = self.reader.read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root);
         ports.extend(outputs.into_iter().map(|(node, output)| (node, ClientPort::parse(&output))));
         ports
     }

@@ -1,7 +1,7 @@
 //! Where the members are in a move to a new CA, and what the user has to do next.
 
 use super::client_status::ClientStatus;
-use crate::logic::findings::{Diagnosis, Key, found, values};
+use crate::logic::findings::{Diagnosis, Key, found, merge, values};
 
 /// The members' CAs, compared with those in the cluster's folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +35,6 @@ impl MembersCa {
 
         let applications =
             applications.iter().filter_map(|status| status.finding(self.is_applied()));
-        applications.chain(key.map(|key| found(key, None, values!()))).collect()
+        merge(applications.chain(key.map(|key| found(key, None, values!()))))
     }
 }

@@ -34,6 +34,8 @@ pub struct Explanation {
     pub only_as_last_line: bool,
     /// The headline, without the final period.
     pub says: String,
+    /// The headline for several nodes or applications.
+    plural: Option<String>,
     pub cause: String,
     /// The effect on the cluster.
     pub means: String,
@@ -59,6 +61,7 @@ pub struct Explanation {
 #[serde(deny_unknown_fields)]
 struct Overrides {
     says: Option<String>,
+    plural: Option<String>,
     cause: Option<String>,
     remedy: Option<String>,
     remedy_of: Option<String>,
@@ -108,6 +111,7 @@ pub enum Tag {
 pub(super) struct Templates {
     pub(super) entry: &'static Explanation,
     pub(super) says: &'static str,
+    pub(super) plural: Option<&'static str>,
     pub(super) cause: &'static str,
     pub(super) remedy: &'static str,
     /// The ID and the variant that define the remedy.
@@ -134,7 +138,10 @@ impl Templates {
             templates.conditional_fixes = &layer.conditional_fixes;
         }
 
-        templates.says = layer.says.as_deref().unwrap_or(templates.says);
+        if let Some(says) = &layer.says {
+            templates.says = says;
+            templates.plural = layer.plural.as_deref();
+        }
         templates.cause = layer.cause.as_deref().unwrap_or(templates.cause);
         templates.short = layer.short.as_deref().or(templates.short);
         templates.fixes = layer.fixes.as_deref().unwrap_or(templates.fixes);
@@ -226,6 +233,7 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let mut templates = Templates {
         entry,
         says,
+        plural: entry.plural.as_deref(),
         cause,
         remedy,
         remedy_owner: (id.as_str(), None),

@@ -23,6 +23,8 @@ pub const AGAIN_VALUE: &str = "again";
 pub const CONSENTING_VALUE: &str = "consenting";
 /// The value with the ID that the run was given with `--adopt`.
 pub const ADOPTED_VALUE: &str = "adopted";
+/// The value that marks a finding about several nodes or applications, with their number.
+pub(super) const MERGED_VALUE: &str = "merged";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diagnosis {
@@ -125,7 +127,7 @@ impl Diagnosis {
         self.value_by_name(P::NAME)
     }
 
-    fn value_by_name(&self, name: &str) -> Option<&str> {
+    pub(super) fn value_by_name(&self, name: &str) -> Option<&str> {
         self.values.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
@@ -153,8 +155,9 @@ impl Diagnosis {
 
     /// The remedy's other commands, which help once the user has done or decided something.
     pub fn conditional_fixes(&self) -> Vec<Fix> {
-        let borrowed = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true));
-        let Some(templates) = borrowed.or_else(|| self.templates()) else { return Vec::new() };
+        let Some(templates) = self.borrowed().or_else(|| self.templates()) else {
+            return Vec::new();
+        };
         let mut fixes = resolve(templates.conditional_fixes, self.node.as_ref(), &self.values);
 
         let repeats_run = pattern::names(templates.remedy).any(|name| name == AGAIN_VALUE);
@@ -227,7 +230,10 @@ impl Diagnosis {
         if let Some(templates) = self.templates() {
             says = fill(templates.says, &values);
             cause = fill(templates.cause, &values);
-            remedy = fill(templates.remedy, &values);
+            // A borrowed remedy brings its own fixes, so this one may lack its `{fix}`.
+            if self.borrowed().is_none() {
+                remedy = fill(templates.remedy, &values);
+            }
             if self.wording == Wording::LogLine {
                 cause = format!("{cause} {}", fill(&templates.entry.means, &values));
             }
@@ -240,7 +246,7 @@ impl Diagnosis {
             values.insert(0, ("node".to_owned(), node.to_string()));
             values.insert(0, ("source".to_owned(), source.clone()));
         }
-        if let Some(other) = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true)) {
+        if let Some(other) = self.borrowed() {
             remedy = fill(other.remedy, &values);
         }
 
@@ -291,8 +297,17 @@ impl Diagnosis {
         pattern::fill(template, &self.placeholders())
     }
 
-    fn templates(&self) -> Option<Templates> {
-        catalog::lookup(&self.key, self.wording != Wording::LogLine)
+    pub(super) fn templates(&self) -> Option<Templates> {
+        let mut templates = catalog::lookup(&self.key, self.wording != Wording::LogLine)?;
+        if self.value_by_name(MERGED_VALUE).is_some() {
+            templates.says = templates.plural.unwrap_or(templates.says);
+        }
+        Some(templates)
+    }
+
+    /// The entry whose remedy replaces this one's.
+    fn borrowed(&self) -> Option<Templates> {
+        catalog::lookup(self.remedy_key.as_ref()?, true)
     }
 
     fn placeholders(&self) -> Captures {

@@ -140,6 +140,11 @@ impl FixKind {
 }
 
 impl Fix {
+    /// Whether the fix leads to a change of the cluster, which an outdated folder must not make.
+    pub fn needs_current_folder(&self) -> bool {
+        !matches!(self, Self::Connect | Self::Backup | Self::AcceptHostKeys | Self::CopyRootUser)
+    }
+
     pub fn kind(&self) -> FixKind {
         match self {
             Self::Up => FixKind::Up,

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::{
     Assessment,
-    differences::{self, action_for, corrective_action, failed_probe, flag, merge},
+    differences::{self, action_for, corrective_action, failed_probe, merge},
     firewall, restore, round, takeover, tls_move,
 };
 use crate::{
-    cluster::{Cluster, EtcdVersion, Member, MemberName},
+    cluster::{Cluster, EtcdVersion, Member, MemberName, etcd::flag},
     event::observation::KnownMember,
     logic::{
         findings::{Diagnosis, Key, found, values},

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use crate::{
-    cluster::{Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy},
+    cluster::{
+        Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy, etcd::flag,
+    },
     event::{Step, TaskId, observation::KnownMember},
     logic::{
         plan::Action,
@@ -163,10 +165,6 @@ fn changed_certificates(tls: &Tls) -> Vec<Difference> {
         all.push(Difference::new(Subject::CertificateNames, None, Some(names)));
     }
     all
-}
-
-pub(super) fn flag(variable: &str) -> String {
-    variable.trim_start_matches("ETCD_").to_ascii_lowercase().replace('_', "-")
 }
 
 fn changed_settings(

@@ -89,7 +89,7 @@ pub(super) fn next_record(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     differences: &[Difference],
 ) -> (FileVersion, Vec<ReplacedValue>) {
-    let mut values = replaced_values(surveys);
+    let mut values = ChangeHistory::of(surveys).replaced;
     let fingerprints = |side| -> BTreeSet<_> {
         differences.iter().map(|difference| fingerprint(difference, side)).collect()
     };
@@ -144,14 +144,56 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
     u32::from_be_bytes([a, b, c, d])
 }
 
-/// The serial with which each value was last replaced, from the nodes that were changed last.
-fn replaced_values(surveys: &BTreeMap<MemberName, SurveyedNode>) -> BTreeMap<u32, u64> {
-    let serial = newest(surveys).map(|newest| newest.serial);
-    let nodes = surveys.values().map(|node| &node.facts);
-    let latest =
-        nodes.filter(|facts| facts.applied.as_ref().map(|applied| applied.serial) == serial);
-    let values: BTreeSet<_> = latest.flat_map(|facts| &facts.replaced).collect();
-    values.into_iter().map(|value| (value.fingerprint, value.serial)).collect()
+/// What the nodes have recorded about the runs that changed them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeHistory {
+    pub newest: Option<FileVersion>,
+    /// The serial with which each value was last replaced, from the nodes that were changed last.
+    replaced: BTreeMap<u32, u64>,
+}
+
+impl ChangeHistory {
+    /// Prints a node's records. Only root can read them.
+    pub fn script() -> Script {
+        Script::new(format!("cat {STATE_DIR}/applied {STATE_DIR}/replaced 2>/dev/null || :\n"))
+    }
+
+    /// Parses the output of [`Self::script`] on each node.
+    pub fn parse<'a>(outputs: impl Iterator<Item = &'a String>) -> Self {
+        let nodes = outputs.map(|output| {
+            let applied = output.lines().next().and_then(FileVersion::parse);
+            (applied, output.split_whitespace().filter_map(ReplacedValue::parse).collect())
+        });
+        Self::new(&nodes.collect::<Vec<_>>())
+    }
+
+    fn of(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Self {
+        let nodes =
+            surveys.values().map(|node| (node.facts.applied.clone(), node.facts.replaced.clone()));
+        Self::new(&nodes.collect::<Vec<_>>())
+    }
+
+    fn new(nodes: &[(Option<FileVersion>, Vec<ReplacedValue>)]) -> Self {
+        let serial = |applied: &Option<FileVersion>| applied.as_ref().map(|file| file.serial);
+        let newest = nodes.iter().map(|(applied, _)| applied.clone()).max_by_key(serial).flatten();
+        let latest = nodes.iter().filter(|(applied, _)| serial(applied) == serial(&newest));
+        let values: BTreeSet<_> = latest.flat_map(|(_, replaced)| replaced).collect();
+        let replaced = values.into_iter().map(|value| (value.fingerprint, value.serial)).collect();
+        Self { newest, replaced }
+    }
+
+    /// Whether another file than the one with `digest` was applied after the run with `seen`.
+    pub(super) fn is_ahead_of(&self, seen: Option<&FileVersion>, digest: &Digest) -> bool {
+        self.newest.as_ref().is_some_and(|newest| {
+            seen.is_none_or(|seen| seen.serial < newest.serial) && newest.digest != *digest
+        })
+    }
+
+    /// Whether a run after the one with `seen` has replaced the value that `difference` asks for.
+    pub(super) fn is_undone_by(&self, seen: Option<&FileVersion>, difference: &Difference) -> bool {
+        self.replaced.get(&fingerprint(difference, Side::New)).copied()
+            > seen.map(|file| file.serial)
+    }
 }
 
 /// The differences that would put back a value which a run from another folder has replaced.
@@ -163,11 +205,13 @@ pub(super) fn undone(
     if !inputs.keeps_lock || inputs.request.consents.accept_older_file {
         return Vec::new();
     }
-    let seen = inputs.known.and_then(|lock| lock.file.as_ref()).map(|file| file.serial);
-    let values = replaced_values(surveys);
-    let is_undo =
-        |difference: &&Difference| values.get(&fingerprint(difference, Side::New)).copied() > seen;
-    differences.iter().filter(is_undo).cloned().collect()
+    let seen = inputs.known.and_then(|lock| lock.file.as_ref());
+    let history = ChangeHistory::of(surveys);
+    differences
+        .iter()
+        .filter(|difference| history.is_undone_by(seen, difference))
+        .cloned()
+        .collect()
 }
 
 fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> {
@@ -180,9 +224,8 @@ fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> 
 /// Whether another copy has changed the cluster since this one's last run.
 pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
     let Some(lock) = inputs.known else { return false };
-    let Some(newest) = newest(surveys) else { return false };
-    let has_seen_it = lock.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
-    !has_seen_it && newest.digest != *inputs.digest && !inputs.request.consents.accept_older_file
+    ChangeHistory::of(surveys).is_ahead_of(lock.file.as_ref(), inputs.digest)
+        && !inputs.request.consents.accept_older_file
 }
 
 /// Whether another copy has changed the cluster, and this file is unedited since its last run. This

@@ -630,6 +630,7 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
             members: Vec::new(),
             index: None,
             file: None,
+            has_pending_changes: false,
             accepts_old_ca: false,
             client_listeners: [].into(),
         });

@@ -30,6 +30,8 @@ pub struct ClientPort {
     /// The sources whose handshake has failed on a certificate in the last minute.
     refused: BTreeSet<IpAddr>,
     connected: BTreeSet<IpAddr>,
+    /// A program on this node is connected to etcd.
+    has_local_client: bool,
 }
 
 impl ClientPort {
@@ -54,6 +56,7 @@ impl ClientPort {
             survey: FirewallSurvey::parse(output),
             refused: sources("refused "),
             connected: sources("connected "),
+            has_local_client: !sources("local-client ").is_empty(),
         }
     }
 }
@@ -64,8 +67,6 @@ pub struct ClientPorts<'a> {
     pub cluster: &'a Cluster,
     pub status: &'a Status,
     pub policy: Option<&'a FirewallPolicy>,
-    /// `cluster.lock` shows that the folder has changed since its last run.
-    pub is_folder_edited: bool,
 }
 
 /// Why a firewall keeps the applications out.
@@ -73,8 +74,6 @@ pub struct ClientPorts<'a> {
 enum Closure {
     NoRule,
     RuleNotInstalled,
-    /// The cluster file names no client, and the administrator's own rules cannot be read.
-    NoKnownRule,
 }
 
 impl ClientPorts<'_> {
@@ -93,29 +92,29 @@ impl ClientPorts<'_> {
             let key = match closure {
                 Closure::NoRule => Key::NO_CLIENT_ADMITTED,
                 Closure::RuleNotInstalled => Key::NO_CLIENT_ADMITTED_NOT_APPLIED,
-                Closure::NoKnownRule => Key::NO_CLIENT_ADMITTED_UNREAD,
             };
             found(key, None, values!(tool = tool, nodes = list(&nodes), clients = clients))
         });
         findings.collect()
     }
 
+    /// Rules that could not be read are no evidence.
     fn closure(&self, node: &MemberName, port: &ClientPort) -> Option<Closure> {
-        let wanted: Vec<_> = self.policy.iter().flat_map(|policy| &policy.clients).collect();
+        let firewall = port.survey.firewall.as_ref().filter(|firewall| !firewall.is_stopped)?;
+        let mut wanted = self.policy.iter().flat_map(|policy| &policy.clients);
+        if wanted.any(|client| firewall.lacks_client(*client)) {
+            return Some(Closure::RuleNotInstalled);
+        }
+
         // A direct answer to any other computer than a node proves that some rule admits a client.
         let may_be_closed = self.status.tunneled().contains(&node.as_str())
             || port.survey.caller.is_some_and(|caller| self.is_member(caller));
-
-        match &port.survey.firewall {
-            Some(firewall) if firewall.is_stopped => None,
-            Some(firewall) if wanted.iter().any(|client| firewall.lacks_client(**client)) => {
-                Some(Closure::RuleNotInstalled)
-            }
-            _ if !may_be_closed => None,
-            Some(firewall) => (!firewall.admits_a_client()).then_some(Closure::NoRule),
-            None if wanted.is_empty() => Some(Closure::NoKnownRule),
-            None => self.is_folder_edited.then_some(Closure::RuleNotInstalled),
-        }
+        let has_client = self.nodes.values().any(|port| port.has_local_client)
+            || port
+                .connected
+                .iter()
+                .any(|source| !source.is_loopback() && !self.is_member(*source));
+        (may_be_closed && !has_client && !firewall.admits_a_client()).then_some(Closure::NoRule)
     }
 
     /// Reports the machines that are refused for a certificate, and have no connection to any member.

@@ -16,4 +16,9 @@ fi
 # Before etcd 3.5, the address follows "from".
 journalctl -q -u etcd --since=-60s -n 200 -o cat 2>/dev/null | grep 'rejected connection.*\(x509\|certificate\)' |
   sed -nE 's/.*(from |"remote-addr":)"([^"]*)".*/refused \2/p'
-ss -Htn state established 'sport = :2379' 2>/dev/null | awk '{ print "connected", $4 }'
+# A connection from the address that it goes to is the node's own.
+ss -Htn state established 'sport = :2379' 2>/dev/null | awk '{ sub(/:2379$/, ":", $3) } index($4, $3) != 1 { print "connected", $4 }'
+
+# An application on a node needs no rule of its own. etcd connects to itself, and quorate through sshd or a shell.
+ss -Htnp state established 'dport = :2379' 2>/dev/null | grep -F 'users:' |
+  grep -vE '"(etcd|sshd[^"]*|dropbear|bash|cat)"' | awk '{ print "local-client", $4 }'

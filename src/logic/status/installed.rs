@@ -1,16 +1,19 @@
-//! Finds the changes that have not reached every node, without root. `check` compares every file.
+//! Finds the values in which the nodes differ from the folder, without root. `check` compares every file.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
 };
 
-use super::{Status, node_report::NodeReport};
+use super::{
+    Status,
+    mismatch::{Mismatch, Reading, Topic},
+    node_report::NodeReport,
+};
 use crate::{
-    cluster::{Address, Digest, Etcd, MemberName, kubeadm},
-    event::{observation::MemberSeen, words::list},
+    cluster::{Address, Digest, Etcd, MemberName, etcd::flag, kubeadm, url::host_of},
+    event::observation::MemberSeen,
     logic::{
-        findings::{Diagnosis, Key, found, values},
         script::{
             Script, ScriptBuilder,
             layout::{CERT, CLIENT_CERT, ENV_FILE, ROOT_USER_CERT},
@@ -64,93 +67,93 @@ impl InstalledFiles {
         }
     }
 
-    fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<&'static str> {
+    fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<Reading> {
         let etcd = &wanted.etcd;
         let renamed =
             etcd.version.and_then(|version| kubeadm::with_renamed_settings(etcd, version));
-        let has_other_settings = self.lacks_settings(etcd)
-            && renamed.is_none_or(|renamed| self.lacks_settings(&renamed));
-        let has_other_dir =
-            self.settings.get("ETCD_DATA_DIR").is_some_and(|dir| Path::new(dir) != data_dir);
+        let mut all = self.other_settings(etcd);
+        if renamed.is_some_and(|renamed| self.other_settings(&renamed).is_empty()) {
+            all.clear();
+        }
+        if self.needs_restart && all.is_empty() {
+            all.push(Reading::without_values(Topic::Process));
+        }
+
+        if let Some(dir) = self.settings.get("ETCD_DATA_DIR")
+            && Path::new(dir) != data_dir
+        {
+            all.push(Reading::new(Topic::DataDir, Some(dir), Some(data_dir.display())));
+        }
         // A missing timer has its own finding.
-        let has_other_schedule = self.schedule.as_ref().is_some_and(|installed| {
-            etcd.backup.as_ref().is_none_or(|policy| policy.schedule != *installed)
-        });
+        let schedule = etcd.backup.as_ref().map(|policy| &policy.schedule);
+        if self.schedule.is_some() && self.schedule.as_ref() != schedule {
+            all.push(Reading::new(Topic::Schedule, self.schedule.as_ref(), schedule));
+        }
+
         let lacks = |path: &str, pem: &str| {
             self.digests
                 .get(path)
                 .is_some_and(|digest| digest != Digest::of(pem.as_bytes()).as_str())
         };
-
-        subjects([
-            (has_other_settings || self.needs_restart, "etcd's settings"),
-            (has_other_dir, "the data directory"),
-            (has_other_schedule, "the backup schedule"),
-            (
-                wanted.root_user.as_ref().is_some_and(|root| lacks(ROOT_USER_CERT, &root.cert)),
-                "the root user's certificate",
-            ),
-            (
-                wanted.client.as_ref().is_some_and(|client| lacks(CLIENT_CERT, &client.cert)),
-                "the operator's certificate",
-            ),
-        ])
+        if wanted.root_user.as_ref().is_some_and(|root| lacks(ROOT_USER_CERT, &root.cert)) {
+            all.push(Reading::without_values(Topic::RootUserCertificate));
+        }
+        if wanted.client.as_ref().is_some_and(|client| lacks(CLIENT_CERT, &client.cert)) {
+            all.push(Reading::without_values(Topic::OperatorCertificate));
+        }
+        all
     }
 
-    fn lacks_settings(&self, etcd: &Etcd) -> bool {
-        let Some(listed) = &self.listed else { return false };
+    fn other_settings(&self, etcd: &Etcd) -> Vec<Reading> {
+        let Some(listed) = &self.listed else { return Vec::new() };
         let wanted: BTreeMap<_, _> = etcd.variables().collect();
-        wanted.iter().any(|(key, value)| self.settings.get(key).map(String::as_str) != Some(*value))
-            || listed.iter().any(|key| self.settings.contains_key(key) && !wanted.contains_key(key))
+        let keys: BTreeSet<_> = wanted.keys().chain(listed).collect();
+        let readings = keys.into_iter().map(|key| {
+            Reading::new(Topic::Setting(flag(key)), self.settings.get(key), wanted.get(key))
+        });
+        readings.filter(|reading| reading.on_node != reading.in_file).collect()
     }
 }
 
-/// One finding for each group of nodes with the same differences.
-pub fn findings(
+/// Compares the members that have answered with the files that they should have.
+pub fn mismatches(
     wanted: &BTreeMap<MemberName, NodeFiles>,
     data_dir: &Path,
     status: &Status,
     reports: &BTreeMap<MemberName, NodeReport>,
-) -> Vec<Diagnosis> {
-    let mut groups: BTreeMap<Vec<&str>, Vec<&MemberName>> = BTreeMap::new();
+) -> Vec<Mismatch> {
+    let mut in_answers = Vec::new();
+    let mut in_files = Vec::new();
     for seen in status.answers() {
-        let Some(files) = wanted.get(&seen.node) else { continue };
-        let mut differences = differences_in_answer(files, seen, status);
-        if let Some(report) = reports.get(&seen.node) {
-            differences.extend(report.files.differences(files, data_dir));
+        let own = wanted.get(&seen.node);
+        if let Some(files) = own {
+            in_answers.push((&seen.node, differences_in_answer(files, seen, status)));
         }
-        if !differences.is_empty() {
-            groups.entry(differences).or_default().push(&seen.node);
+        // These files are the same for all members, even for one that a newer folder has added.
+        if let Some(files) = own.or_else(|| wanted.values().next())
+            && let Some(report) = reports.get(&seen.node)
+        {
+            in_files.push((&seen.node, report.files.differences(files, data_dir)));
         }
     }
-
-    let findings = groups.into_iter().map(|(differences, nodes)| {
-        found(
-            Key::CHANGE_NOT_APPLIED,
-            None,
-            values!(nodes = list(&nodes), what = list(&differences)),
-        )
-    });
-    findings.collect()
+    [Mismatch::group(&in_answers), Mismatch::group(&in_files)].concat()
 }
 
-fn differences_in_answer(
-    wanted: &NodeFiles,
-    seen: &MemberSeen,
-    status: &Status,
-) -> Vec<&'static str> {
+fn differences_in_answer(wanted: &NodeFiles, seen: &MemberSeen, status: &Status) -> Vec<Reading> {
+    let mut all = Vec::new();
     // Mixed versions have their own finding.
-    let awaits_upgrade = wanted.etcd.version.is_some_and(|version| version != seen.version)
-        && status.answers().all(|other| other.version == seen.version);
+    if wanted.etcd.version.is_some_and(|version| version != seen.version)
+        && status.answers().all(|other| other.version == seen.version)
+    {
+        all.push(Reading::new(Topic::Version, Some(seen.version), wanted.etcd.version));
+    }
 
-    let entry =
-        seen.knows.iter().find(|entry| entry.id == seen.id && !entry.client_urls.is_empty());
-    let lacks_address = wanted.client_address.zip(entry).is_some_and(|(address, entry)| {
-        entry.client_urls.iter().all(|url| Address::in_url(url) != Some(address))
-    });
-    subjects([(awaits_upgrade, "etcd's version"), (lacks_address, "the client address")])
-}
-
-fn subjects<const N: usize>(checks: [(bool, &'static str); N]) -> Vec<&'static str> {
-    checks.into_iter().filter_map(|(differs, subject)| differs.then_some(subject)).collect()
+    if let Some(address) = wanted.client_address
+        && let Some(entry) = seen.knows.iter().find(|entry| entry.id == seen.id)
+        && let Some(first) = entry.client_urls.first()
+        && entry.client_urls.iter().all(|url| Address::in_url(url) != Some(address))
+    {
+        all.push(Reading::new(Topic::ClientAddress, host_of(first), Some(address)));
+    }
+    all
 }

@@ -1,6 +1,8 @@
 //! A member's state from `/health` and `/metrics`, which etcd serves without a user even if its
 //! authentication is on.
 
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 
 use super::Status;
@@ -20,7 +22,7 @@ struct HealthResponse {
     reason: Option<String>,
 }
 
-/// `cluster` and `listed` are from `cluster.lock`. `None` for a member whose ID is not listed there,
+/// `cluster` is from `cluster.lock`. `None` for a member whose ID is not in `listed`,
 /// and for one that is unhealthy without showing why.
 pub fn observation(
     node: &MemberName,
@@ -29,7 +31,7 @@ pub fn observation(
     metrics: &str,
     health: &str,
 ) -> Option<MemberSeen> {
-    let id = MemberId(u64::from_str_radix(label(metrics, "etcd_server_id{server_id=")?, 16).ok()?);
+    let id = own_id(metrics)?;
     if listed.iter().all(|entry| entry.id != id) {
         return None;
     }
@@ -57,6 +59,25 @@ pub fn observation(
         knows: listed.to_vec(),
         errors: alarm.into_iter().chain([Marker::NoGateway.as_str()]).map(str::to_owned).collect(),
     })
+}
+
+/// Whether this member and the peers that it is connected to are exactly those in `listed`.
+pub fn confirms_members(listed: &[KnownMember], metrics: &str) -> bool {
+    let connections = metrics
+        .lines()
+        .filter_map(|line| line.strip_prefix("etcd_network_active_peers{")?.strip_suffix("} 1"));
+    // The labels are `Local="ID",Remote="ID"`.
+    let peers = connections.filter_map(|labels| labels.split('"').nth(3));
+    let ids: BTreeSet<_> = peers.filter_map(parse_id).chain(own_id(metrics)).collect();
+    ids == listed.iter().map(|entry| entry.id).collect()
+}
+
+fn own_id(metrics: &str) -> Option<MemberId> {
+    parse_id(label(metrics, "etcd_server_id{server_id=")?)
+}
+
+fn parse_id(hex: &str) -> Option<MemberId> {
+    u64::from_str_radix(hex, 16).ok().map(MemberId)
 }
 
 /// The quoted value that follows `prefix`.

@@ -21,8 +21,8 @@ pub struct NodeFiles {
     pub etcd: Arc<Etcd>,
     /// The member's `client_address` in the cluster file.
     pub client_address: Option<Address>,
-    /// The release archives to upload, by architecture (such as `amd64`).
-    pub archives: Arc<BTreeMap<String, LocalFile>>,
+    /// The release archives to upload, by architecture (such as `amd64`). `None` if no folder was read.
+    pub archives: Option<Arc<BTreeMap<String, LocalFile>>>,
     /// Present if clients have a separate CA.
     pub client: Option<ClientFiles>,
     /// Present if the cluster's folder has a certificate for etcd's user root.
@@ -63,7 +63,7 @@ impl NodeFiles {
             key,
             etcd,
             client_address: None,
-            archives: Arc::default(),
+            archives: None,
             client,
             root_user: None,
         }

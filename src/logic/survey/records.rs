@@ -58,11 +58,6 @@ pub struct FileVersion {
 }
 
 impl FileVersion {
-    /// Prints the version recorded on a node.
-    pub fn script() -> Script {
-        Script::new(format!("cat {STATE_DIR}/applied\n"))
-    }
-
     /// Parses the version recorded on a node.
     pub fn parse(line: &str) -> Option<Self> {
         let (serial, digest) = line.split_once(' ')?;

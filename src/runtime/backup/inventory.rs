@@ -40,7 +40,9 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
     let now = jiff::Timestamp::now().as_second();
     let results = nodes.each(|member, mut node| {
         let files = node.run(&save::list(&nodes.cluster, &nodes.etcd, member, scope))?;
-        Ok((&member.name, files, node.run(&schedule::read_state())?))
+        let timer = node.run(&schedule::read_state())?;
+        nodes.connector.kept_nodes().keep(member, node);
+        Ok((&member.name, files, timer))
     });
 
     for result in results {

@@ -36,8 +36,9 @@ impl Nodes {
         work: impl Fn(&'a Member, Node) -> Result<T, BackupError> + Sync,
     ) -> Vec<Result<T, BackupError>> {
         let members = &self.cluster.members;
+        let kept = self.connector.kept_nodes();
         let results =
-            in_parallel(members, |member| work(member, Node::connect(&*self.connector, member)?));
+            in_parallel(members, |member| work(member, kept.take(&*self.connector, member)?));
         let panicked = |member: &Member| Err(BackupError::node(&member.name, &"internal error"));
         members
             .iter()

@@ -4,6 +4,7 @@ pub mod ssh;
 
 use std::net::IpAddr;
 
+use super::kept_nodes::KeptNodes;
 use crate::{
     cluster::Member,
     logic::findings::Diagnosis,
@@ -60,5 +61,10 @@ pub trait Connector: Send + Sync {
     /// As [`Self::connect`].
     fn open_tunnel(&self, member: &Member, _: TunnelLogin) -> Result<Tunnel, Box<ConnectFailure>> {
         Ok(Tunnel { host: self.connect(member, &Cancel::default())?.host, address: None })
+    }
+
+    /// Where to keep root shells for later. By default, they last only as long as the result.
+    fn kept_nodes(&self) -> KeptNodes {
+        KeptNodes::default()
     }
 }

@@ -243,7 +243,7 @@ fn preflight_findings(
 
     let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
     start_over::findings::merge_consents(&mut found);
-    without_presumed_new_ca(found)
+    findings::merge(without_presumed_new_ca(found))
 }
 
 /// The nodes that belong to another of the user's clusters, unless their data may be moved aside.

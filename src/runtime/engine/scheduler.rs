@@ -49,7 +49,8 @@ fn next_action(
     progress: &NodeProgress,
 ) -> Option<NextAction> {
     if run.observing {
-        return survey_if_needed(run, progress);
+        // Each further survey would wait for the other run again, and this one is refused in any case.
+        return survey_if_needed(run, progress).filter(|_| !run.lost_lock_race());
     }
     if !run.takes_part(name) {
         return None;

@@ -3,6 +3,7 @@
 
 pub mod client_test;
 mod direct;
+mod older_folder;
 mod route;
 mod tunnels;
 pub mod without_root;
@@ -20,7 +21,6 @@ use std::{
 
 use self::{route::Detour, tunnels::Tunnels};
 use crate::{
-    base::parallel::in_parallel,
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
     event::observation::{KnownMember, MemberSeen},
     logic::{
@@ -37,7 +37,7 @@ use crate::{
         },
         survey::{
             journal::{self, JournalTail},
-            records::{FileVersion, RecordedState},
+            records::RecordedState,
         },
     },
     runtime::{
@@ -49,6 +49,7 @@ use crate::{
                 identity::ServedChains,
             },
             exec::unix_ms,
+            kept_nodes::KeptNodes,
             node::{Failure, Node},
             vault::Vault,
         },
@@ -74,14 +75,16 @@ pub enum ReadError {
 
 /// Polls the members directly, and over SSH those that this computer cannot reach.
 pub struct StatusReader {
-    cluster: Arc<Cluster>,
+    /// With the members of the file, until a poll finds that a newer folder has changed them.
+    cluster: Mutex<Arc<Cluster>>,
     vault: Arc<Vault>,
     network: Network,
     connector: Option<Arc<dyn Connector>>,
     tunnels: Option<Tunnels>,
     detours: Mutex<BTreeMap<Address, Detour>>,
-    /// Logins as root, kept open between polls.
-    nodes: Mutex<BTreeMap<MemberName, Node>>,
+    /// The member list for polls that cannot use etcd's API. At first, it is the one in `cluster.lock`.
+    last_members: Mutex<Vec<KnownMember>>,
+    nodes: KeptNodes,
     causes: Mutex<Causes>,
     /// For the members that answered the last poll.
     constants: Mutex<BTreeMap<Address, Constants>>,
@@ -117,19 +120,25 @@ impl StatusReader {
         connector: Option<Arc<dyn Connector>>,
     ) -> Self {
         Self {
-            cluster,
+            cluster: Mutex::new(cluster),
+            last_members: Mutex::new(vault.listed_members().to_vec()),
             vault,
             network,
             tunnels: connector.clone().map(Tunnels::new),
+            nodes: connector.as_ref().map(|ssh| ssh.kept_nodes()).unwrap_or_default(),
             connector,
             detours: Mutex::default(),
-            nodes: Mutex::default(),
             causes: Mutex::default(),
             constants: Mutex::default(),
             strain: Mutex::default(),
             served: Arc::default(),
             quiet_polls: AtomicUsize::new(0),
         }
+    }
+
+    /// The cluster whose members are polled.
+    pub fn cluster(&self) -> Arc<Cluster> {
+        Arc::clone(&self.cluster.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Polls all members, and diagnoses those that are down.
@@ -146,8 +155,9 @@ impl StatusReader {
         wait: Duration,
         is_down: impl Fn(&MemberStatus) -> bool,
     ) {
-        // `status.members` starts with the cluster file's members, in the same order.
-        let pairs = self.cluster.members.iter().zip(&mut status.members);
+        // `status.members` starts with these members, in the same order.
+        let cluster = self.cluster();
+        let pairs = cluster.members.iter().zip(&mut status.members);
         let (down, up): (Vec<_>, Vec<_>) =
             pairs.partition(|(_, member_status)| is_down(member_status));
         for (member, _) in up {
@@ -196,11 +206,12 @@ impl StatusReader {
     }
 
     fn diagnose(&self, member: &Member) -> Option<DownCause> {
-        let script = evidence::unit_script(&self.cluster);
+        let cluster = self.cluster();
+        let script = evidence::unit_script(&cluster);
         let mut node = self.take_node(member).ok()?;
         let output = node.output(&script).ok()?;
-        self.keep(node);
-        down_cause(&member.name, &Evidence::parse(&self.cluster, member, &output.stdout))
+        self.nodes.keep(member, node);
+        down_cause(&member.name, &Evidence::parse(&cluster, member, &output.stdout))
     }
 
     /// Reads quorate's records on the nodes of the members that `ask` selects. Nodes that take longer
@@ -212,17 +223,6 @@ impl StatusReader {
         ask: impl Fn(&MemberStatus) -> bool,
     ) -> RecordedState {
         RecordedState::parse(self.read_all(status, &RecordedState::script(), wait, ask).values())
-    }
-
-    /// The serial of the last run that has changed the nodes of these members, if any can be read.
-    pub fn applied_serial(&self, members: &[&str]) -> Option<u64> {
-        let members =
-            self.cluster.members.iter().filter(|member| members.contains(&member.name.as_str()));
-        let outputs =
-            in_parallel(members, |member| self.read(&member.name, &FileVersion::script()));
-        let versions =
-            outputs.into_iter().filter_map(|output| FileVersion::parse(output.ok()?.ok()?.trim()));
-        versions.map(|version| version.serial).max()
     }
 
     /// The certificates that the members have presented to the polls so far.
@@ -252,10 +252,10 @@ impl StatusReader {
             member.reach != Reach::Unreachable && !member.fails_with(NoAnswerKind::NotListening)
         };
         let outputs = self.read_all(status, &strain::script(None), wait, may_run);
-        let nodes =
-            self.cluster.members.iter().zip(&status.members).filter_map(|(member, polled)| {
-                Some((member, polled, NodeOverload::parse(outputs.get(&member.name)?)?))
-            });
+        let cluster = self.cluster();
+        let nodes = cluster.members.iter().zip(&status.members).filter_map(|(member, polled)| {
+            Some((member, polled, NodeOverload::parse(outputs.get(&member.name)?)?))
+        });
         let nodes: Vec<_> = nodes.collect();
 
         let inspected = nodes.iter().map(|(member, polled, node)| InspectedMember {
@@ -280,7 +280,8 @@ impl StatusReader {
         ask: impl Fn(&MemberStatus) -> bool,
     ) -> BTreeMap<MemberName, String> {
         let (done, answers) = channel();
-        let pairs = self.cluster.members.iter().zip(&status.members);
+        let cluster = self.cluster();
+        let pairs = cluster.members.iter().zip(&status.members);
         for (member, _) in pairs.filter(|(_, member_status)| ask(member_status)) {
             let reader = Arc::clone(self);
             let name = member.name.clone();
@@ -315,18 +316,20 @@ impl StatusReader {
     /// # Errors
     /// If the node cannot be reached or the script fails.
     pub fn read(&self, name: &MemberName, script: &Script) -> Result<String, ReadError> {
-        let member = self.cluster.member(name).ok_or(ReadError::UnknownMember)?;
+        let cluster = self.cluster();
+        let member = cluster.member(name).ok_or(ReadError::UnknownMember)?;
         let mut node = self.take_node(member).map_err(ReadError::Login)?;
         let output = node.output(script).map_err(|error| ReadError::Script(error.failure))?;
         let result = node.require_success(output).map_err(|error| ReadError::Script(error.failure));
-        self.keep(node);
+        self.nodes.keep(member, node);
         result
     }
 
     /// Polls the members in the cluster file, then any others in etcd's member list. Does not
     /// diagnose those that are down.
     pub fn poll(&self) -> Status {
-        let mut status = Status { members: self.query_each(&self.cluster.members, &[]) };
+        let cluster = self.cluster();
+        let mut status = Status { members: self.query_each(&cluster.members, &[]) };
         if status.members.iter().all(|member| member.response.is_err()) {
             self.query_former_addresses(&mut status);
         }
@@ -338,6 +341,10 @@ impl StatusReader {
             listed.filter_map(|listed| self.member_outside_file(listed, &status)).collect();
         let others = self.query_each(&not_in_file, &status.members);
         status.members.extend(others);
+        let asked = [cluster.members.clone(), not_in_file].concat();
+        self.query_through_peers(&asked, &mut status);
+        self.follow_newer_folder(&asked, &mut status);
+        status.complete_leaders();
         status.mark_out_of_reach();
 
         for member_status in &mut status.members {
@@ -370,7 +377,7 @@ impl StatusReader {
             listed.peer_urls.contains(&member.address.peer_url())
                 && (client_addresses.contains_key(&member.name) || has_answered)
         };
-        let in_file = &self.cluster.members;
+        let in_file = &self.cluster().members;
         if in_file.iter().any(|member| member.address == address || was_asked(member))
             || status.members.iter().any(|polled| polled.address == address)
         {
@@ -385,7 +392,7 @@ impl StatusReader {
     /// Each test of the write path adds a Raft entry, so the members take turns while all is well.
     fn tests_write_path(&self, member: &Member) -> bool {
         let polls = self.quiet_polls.load(Ordering::Relaxed);
-        let members = &self.cluster.members;
+        let members = &self.cluster().members;
         polls == 0 || members.get(polls % members.len().max(1)) == Some(member)
     }
 
@@ -393,7 +400,7 @@ impl StatusReader {
         let response = self.query_one(node.host(), member);
         // After any other error, the SSH connection may be broken.
         if matches!(response, Ok(_) | Err(RequestError::NotListening(_))) {
-            self.keep(node);
+            self.nodes.keep(member, node);
         }
         response
     }
@@ -422,23 +429,10 @@ impl StatusReader {
 
     /// Takes the cached connection to a member's node, or opens a new one.
     fn take_node(&self, member: &Member) -> Result<Node, RequestError> {
-        let cached = self.nodes().remove(&member.name);
-        if let Some(node) = cached {
-            return Ok(node);
-        }
-
         let connector = self.connector.as_deref().ok_or(RequestError::TimedOut)?;
-        Node::connect(connector, member)
+        self.nodes
+            .take(connector, member)
             .map_err(|error| RequestError::Unusable(error.failure.to_string()))
-    }
-
-    /// Keeps a working connection for the next poll.
-    fn keep(&self, node: Node) {
-        self.nodes().insert(node.name().clone(), node);
-    }
-
-    fn nodes(&self) -> MutexGuard<'_, BTreeMap<MemberName, Node>> {
-        self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn detours(&self) -> MutexGuard<'_, BTreeMap<Address, Detour>> {

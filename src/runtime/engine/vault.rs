@@ -25,9 +25,11 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
+        reconcile::folder_age::{FolderVersion, LastRun},
         script::{LocalFile, Script},
         spec::{ExtraName, Spec},
         steps::{ClientFiles, NodeFiles, RootUserFiles},
+        survey::records::FileVersion,
     },
     pki::{client::Client, extra_names, files, pem::normalize, root_user, trust},
     runtime::ssh::https::TlsClient,
@@ -61,6 +63,7 @@ pub struct Listing {
     pub lacks_certificates: bool,
     /// The replaced CAs that unknown clients may still need, as PEM.
     pub former_cas: BTreeSet<String>,
+    pub last_run: LastRun,
 }
 
 /// The credentials of etcd's user root.
@@ -100,10 +103,12 @@ impl Vault {
     /// # Errors
     /// If a file is unreadable or invalid.
     pub fn open(spec: &Spec) -> Result<Self, VaultError> {
-        Self::open_with(spec, Listing::default(), KeyGaps::default(), &files::read_pem)
+        Self::open_with(spec, Listing::default(), KeyGaps::default(), &files::read_pem)?
+            .with_archives()
     }
 
-    /// Like [`Self::open`], with the content of each certificate and key from `read`.
+    /// Like [`Self::open`], with the content of each certificate and key from `read`, and
+    /// without the archives.
     pub(crate) fn open_with(
         spec: &Spec,
         listing: Listing,
@@ -123,34 +128,37 @@ impl Vault {
             members_with_tls: OnceLock::new(),
         };
 
-        let archives = Arc::new(match (&spec.etcd.source, spec.etcd.version) {
-            (Source::Folder(folder), Some(version)) => archives::read(folder, version)?,
-            _ => BTreeMap::new(),
-        });
         if vault.lacks_certificates() {
-            vault.add_placeholder_files(spec, &archives);
+            vault.add_placeholder_files(spec);
         } else {
-            vault.read_node_files(spec, &archives, read)?;
+            vault.read_node_files(spec, read)?;
         }
         Ok(vault)
     }
 
-    fn add_placeholder_files(&mut self, spec: &Spec, archives: &Arc<BTreeMap<String, LocalFile>>) {
+    /// Hashes the release's archives, if `etcd.source` is a folder.
+    pub(crate) fn with_archives(mut self) -> Result<Self, VaultError> {
+        let etcd = &self.spec.etcd;
+        if let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) {
+            let archives = Arc::new(archives::read(folder, version)?);
+            for files in self.node_files.values_mut() {
+                files.archives = Some(Arc::clone(&archives));
+            }
+        }
+        Ok(self)
+    }
+
+    fn add_placeholder_files(&mut self, spec: &Spec) {
         let Spec { cluster, etcd, .. } = spec;
         for Member { name, .. } in &cluster.members {
             let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
             let client_address = spec.client_addresses.get(name).copied();
-            let files = NodeFiles { archives: Arc::clone(archives), client_address, ..files };
+            let files = NodeFiles { client_address, ..files };
             self.node_files.insert(name.clone(), files);
         }
     }
 
-    fn read_node_files(
-        &mut self,
-        spec: &Spec,
-        archives: &Arc<BTreeMap<String, LocalFile>>,
-        read: &ReadFile<'_>,
-    ) -> Result<(), VaultError> {
+    fn read_node_files(&mut self, spec: &Spec, read: &ReadFile<'_>) -> Result<(), VaultError> {
         let Spec { cluster, etcd, .. } = spec;
         let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
         let client = self.read_client_files(read, cluster, etcd)?;
@@ -166,7 +174,7 @@ impl Vault {
                 key,
                 etcd: Arc::clone(etcd),
                 client_address: spec.client_addresses.get(&member.name).copied(),
-                archives: Arc::clone(archives),
+                archives: None,
                 client: client.clone(),
                 root_user: root_user.clone(),
             };
@@ -233,6 +241,13 @@ impl Vault {
     /// From now on, the members are asked at these URLs instead of those in `cluster.lock`.
     pub(super) fn follow_move_to_tls(&self, members: &[KnownMember]) {
         self.members_with_tls.get_or_init(|| members.to_vec());
+    }
+
+    /// The folder's present files, and its last run.
+    pub fn folder_version(&self) -> FolderVersion {
+        let Spec { cluster, firewall, .. } = &self.spec;
+        let digest = FileVersion::digest(cluster, firewall.as_ref(), &self.node_files);
+        FolderVersion { digest, last_run: self.listing.last_run.clone() }
     }
 
     /// The whole cluster file.

@@ -28,6 +28,7 @@ const HEADER: &str = "# quorate writes this file. Keep it beside the cluster fil
                     # it prevents a second cluster with the same name.\n";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent keys of a stored format")]
 pub struct ClusterLock {
     version: u32,
     pub cluster: ClusterId,
@@ -37,6 +38,9 @@ pub struct ClusterLock {
     /// digest at that time.
     pub serial: Option<u64>,
     pub digest: Option<String>,
+    /// That run has left differences between the cluster file and the nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_pending_changes: bool,
     /// The cluster was imported without certificates, because it has none from a CA.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_certificates: bool,
@@ -80,6 +84,7 @@ impl ClusterLock {
             index: None,
             serial: None,
             digest: None,
+            has_pending_changes: false,
             lacks_certificates: false,
             accepts_old_ca: false,
             has_unknown_clients: false,

@@ -2,14 +2,20 @@
 
 use std::{
     fs::{self, File, OpenOptions},
-    io,
+    io::{self, Write},
     path::PathBuf,
+    time::SystemTime,
 };
 
-use rustix::fs::{FlockOperation, flock};
+use rustix::{
+    fs::{FlockOperation, flock},
+    process::{Pid, test_kill_process},
+};
 
 use super::paths::state_dir;
 use crate::cluster::ClusterName;
+
+const FILE: &str = ".lock";
 
 /// The lock cannot be acquired. Messages need no prefix.
 #[derive(Debug, thiserror::Error)]
@@ -26,22 +32,55 @@ pub enum LockError {
 
 /// A guard for the duration of a run. The kernel releases the lock however the process exits.
 #[derive(Debug)]
-pub struct RunLock(#[expect(dead_code, reason = "it locks by being open")] File);
+pub struct RunLock(File);
+
+impl Drop for RunLock {
+    fn drop(&mut self) {
+        // A process ID that stays only delays an open Cluster page, until this process ends.
+        let _ = self.0.set_len(0);
+    }
+}
+
+/// Whether a run on this computer is changing a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Activity {
+    Running,
+    /// With the time of the last run, if there was one.
+    Idle(Option<SystemTime>),
+}
+
+/// Reads the holder's process ID, because a test of the lock itself could make a run fail to get it.
+pub fn activity(cluster: &ClusterName) -> Activity {
+    let Ok(path) = folder(cluster).map(|dir| dir.join(FILE)) else { return Activity::Idle(None) };
+    let holder = fs::read_to_string(&path).ok().and_then(|text| text.parse::<u32>().ok());
+    let holder = holder.and_then(|id| Pid::from_raw(id.try_into().ok()?));
+    if holder.is_some_and(|pid| test_kill_process(pid).is_ok()) {
+        return Activity::Running;
+    }
+    Activity::Idle(fs::metadata(path).and_then(|file| file.modified()).ok())
+}
+
+fn folder(cluster: &ClusterName) -> io::Result<PathBuf> {
+    Ok(state_dir()?.join("runs").join(cluster.as_str()))
+}
 
 /// Locks the cluster without blocking.
 ///
 /// # Errors
 /// If another process has the lock, or the lock file cannot be used.
 pub fn acquire(cluster: &ClusterName) -> Result<RunLock, LockError> {
-    let path = state_dir().map(|dir| dir.join("runs").join(cluster.as_str()));
     let io = |path: &PathBuf, error| LockError::Io { path: path.clone(), error };
-    let dir = path.map_err(|error| io(&PathBuf::from("the state directory"), error))?;
+    let dir = folder(cluster).map_err(|error| io(&PathBuf::from("the state directory"), error))?;
     fs::create_dir_all(&dir).map_err(|error| io(&dir, error))?;
-    let path = dir.join(".lock");
+    let path = dir.join(FILE);
     let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path);
     let file = file.map_err(|error| io(&path, error))?;
     match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => Ok(RunLock(file)),
+        Ok(()) => {
+            // The lock works without the ID, even on a full disk.
+            let _ = file.set_len(0).and_then(|()| write!(&file, "{}", std::process::id()));
+            Ok(RunLock(file))
+        }
         Err(rustix::io::Errno::WOULDBLOCK) => Err(LockError::Busy(cluster.clone())),
         Err(error) => Err(io(&path, error.into())),
     }

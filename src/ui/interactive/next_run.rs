@@ -40,6 +40,8 @@ pub(super) struct NextRun {
     pub opens_drill: bool,
     /// The run is the first of a new lab, and gets a new log.
     pub starts_over: bool,
+    /// A change in the folder has caused the run, and not the user.
+    pub is_automatic: bool,
     is_up: bool,
     /// The run's plan was opened from the Cluster page.
     is_from_cluster_page: bool,
@@ -57,6 +59,7 @@ impl NextRun {
             keeps_reviewed_plan: true,
             opens_drill: false,
             starts_over: false,
+            is_automatic: false,
             is_up: false,
             is_from_cluster_page: false,
             // A later repair must not undo an upgrade in the file.
@@ -86,13 +89,14 @@ impl NextRun {
         self.is_up = (self.is_up || succeeded) && !was_reset;
         self.is_from_cluster_page &= !was_reset;
         self.starts_over = false;
+        self.is_automatic = exit == Exit::FolderChanged;
 
         match exit {
             Exit::Rerun if was_reset && ended == Some(Ended::Well) => self.set_up_after_reset(),
             Exit::Rerun => {}
             Exit::UndoAll => self.reset(Operation::Reset { remove_packages: false }),
             Exit::StartOver => self.reset(Operation::Reset { remove_packages: true }),
-            Exit::Check | Exit::CheckForDrill => self.check(),
+            Exit::Check | Exit::CheckForDrill | Exit::FolderChanged => self.check(),
             // The Cluster page needs a new verdict.
             Exit::Back if self.is_from_cluster_page && !succeeded => self.check(),
             Exit::Repair => self.change(self.apply_request()),

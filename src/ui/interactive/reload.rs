@@ -7,6 +7,7 @@ use crate::{
         Error, FailedTo, Result,
         cluster_file::{self, LoadedCluster},
         edits::PendingEdits,
+        launch::open_certificates,
         lock_file,
     },
     base::sanitize,
@@ -57,16 +58,12 @@ fn read_files(
     edits: &PendingEdits,
     gone: &[String],
 ) -> Result<()> {
-    *loaded = LoadedCluster {
-        practice: loaded.practice,
-        typed: loaded.typed.clone(),
-        stand_ins: loaded.stand_ins.clone(),
-        ..edits.load()?
-    };
+    *loaded = loaded.with_files_of(edits.load()?);
     loaded.leave_out(gone)?;
     config.cluster = Arc::clone(&loaded.cluster);
     edits.certify_new_machines(loaded, &config.request.operation);
-    config.vault = edits.open_vault(loaded)?;
+    config.vault =
+        if config.is_mutating() { edits.open_vault(loaded)? } else { open_certificates(loaded)? };
     edits.adapt_to_kept_cluster(loaded, config)?;
     edits.add_certificates(loaded, config)?;
     config.lock = lock_file::open(loaded)?;

@@ -2,7 +2,7 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, mpsc::Sender},
+    sync::{Arc, Mutex, PoisonError, mpsc::Sender},
 };
 
 use super::{backups, new_members, replay::default_options};
@@ -13,8 +13,9 @@ use crate::{
         cluster_file::LoadedCluster,
         edits::PendingEdits,
         exercises::{Attempt, PracticeMachines},
+        folder_watch::{self, FolderWatch},
         keys::search::KeySearch,
-        launch::run_config,
+        launch::watch_config,
         recordings,
         report_file::{self, SavedReport},
         run::Run,
@@ -22,7 +23,6 @@ use crate::{
         user_files::completion::complete,
     },
     base::parallel::in_parallel,
-    event::Intent,
     logic::{
         connect::{Client, outcome::Outcome},
         run_view::RunView,
@@ -37,6 +37,7 @@ use crate::{
         export::report::{self, Detail, answers, verify},
         screen::{
             Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, ReplaySource,
+            backups::BackupJob,
             findings::StatusFindings,
             live::{
                 exercise::{ExerciseJob, ExerciseReport},
@@ -50,6 +51,9 @@ use crate::{
 pub(super) struct RunServices {
     loaded: LoadedCluster,
     connector: Arc<SshConnector>,
+    /// For the checks that repeat while the screen is open.
+    watcher: Arc<SshConnector>,
+    folder: Mutex<FolderWatch>,
     /// The log of this run.
     log: PathBuf,
     edits: PendingEdits,
@@ -71,12 +75,14 @@ impl RunServices {
         let network = connector.network().clone();
         let shell_opener =
             ShellOpener { cluster: Arc::clone(&cluster), connector: Arc::clone(&connector) };
-        // A status poll never prompts.
-        let ssh = Arc::new(connector.non_interactive());
-        let status = Arc::new(StatusReader::new(cluster, vault, network, Some(ssh)));
+        let watcher = Arc::new(connector.for_watching());
+        let status =
+            Arc::new(StatusReader::new(cluster, vault, network, Some(Arc::clone(&watcher) as _)));
         Self {
             loaded: loaded.clone(),
             connector,
+            watcher,
+            folder: Mutex::default(),
             log,
             edits,
             status,
@@ -91,9 +97,27 @@ impl RunServices {
             Some(PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), run));
     }
 
+    /// See [`FolderWatch::has_changed`].
+    pub(super) fn watch_folder(&self) -> Result<bool, JobError> {
+        let mut folder = self.folder.lock().unwrap_or_else(PoisonError::into_inner);
+        folder.has_changed(&self.loaded).map_err(JobError::new)
+    }
+
+    /// The backups of the members that the polls cover.
+    fn poll_backups(&self) -> JobResult {
+        let mut polled = self.loaded.clone();
+        polled.spec.cluster = self.status.cluster();
+        JobResult::Backup(Box::new(backups::run(
+            &polled,
+            &self.watcher,
+            BackupJob::Poll,
+            &mut |_, _| (),
+        )))
+    }
+
     /// Runs a check that is neither shown nor logged, and never prompts.
     fn check_repair(&self) -> Result<RepairOptions> {
-        let mut config = run_config(&self.loaded, Intent::Check)?;
+        let mut config = watch_config(&self.loaded)?;
         config.status = Some(RunStatus::new(&self.loaded, &self.connector));
         let connector = Arc::new(self.connector.non_interactive());
         let (run, records) = Run::start_unlogged(&self.loaded, config, connector)?;
@@ -106,8 +130,9 @@ impl RunServices {
     }
 
     fn check_status(&self) -> Option<StatusFindings> {
-        let report =
-            status::query(&self.loaded, self.connector.non_interactive(), Depth::Screen).ok()?;
+        let loaded = folder_watch::read_again(&self.loaded).unwrap_or_else(|_| self.loaded.clone());
+        let report = status::query(&loaded, self.watcher.non_interactive(), Depth::Screen).ok()?;
+        tracing::debug!(findings = report.warnings.len(), "checked the status");
         Some(StatusFindings {
             findings: report.warnings,
             certificate_end_unix: report.certificate_end_unix,
@@ -199,6 +224,7 @@ impl Services for RunServices {
             | Service::Artifacts
             | Service::Backups
             | Service::Edits
+            | Service::Folder
             | Service::Shell
             | Service::Status => true,
             Service::Exercises => self.exercises.is_some(),
@@ -231,6 +257,8 @@ impl Services for RunServices {
             Job::CheckRepair => {
                 JobResult::RepairChecked(self.check_repair().unwrap_or_else(RepairOptions::failed))
             }
+            Job::Backup(BackupJob::Poll) => self.poll_backups(),
+            Job::WatchFolder => JobResult::FolderWatched(self.watch_folder()),
             Job::Backup(job) => {
                 let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
                 let report = backups::run(&self.loaded, &self.connector, job, &mut progress);

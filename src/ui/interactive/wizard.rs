@@ -19,7 +19,7 @@ use crate::{
         cluster_file::{self, CLUSTER_FILE, LoadedCluster, find_file},
         course::{ChosenCourse, CourseRequestError},
         known_clusters,
-        launch::run_config,
+        launch::{run_config, watch_config},
         machines::options_if_all_off,
         new_cluster::LocalFiles,
     },
@@ -275,7 +275,12 @@ fn open_from_welcome(
         if let Some(chosen) = course {
             chosen.assign_to(&loaded)?;
         }
-        run_config(&loaded, intent).map(|config| (loaded, config))
+        let config = if intent == Intent::Check {
+            watch_config(&loaded)
+        } else {
+            run_config(&loaded, intent)
+        };
+        Ok((loaded, config?))
     });
 
     match opened {
@@ -308,7 +313,7 @@ fn open_imported(
     login: &SharedLogin,
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
-    let config = run_config(&loaded, Intent::Check)?;
+    let config = watch_config(&loaded)?;
     let origin = (OpenedFrom::Welcome, Some(login));
     run_loop(terminal, &loaded, &config, None, Some(origin), Vec::new())
 }

@@ -109,6 +109,12 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         {
             Vec::new()
         }
+        // A change passes through steps that it does not need, and ends with a check of all of them.
+        RunEvent::StepEnded { step, outcome: StepOutcome::Unchanged, .. }
+            if *step != Step::Verify && !state.changes.is_empty() && !verbose =>
+        {
+            Vec::new()
+        }
         RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
             let node_state = state.node(node);
             let text = format_step_outcome(node_state, *step, *outcome, paint);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Context, Effect, Job, PageId, live};
 use crate::logic::{
     connect::{Client, client_status::ClientStatus},
-    findings::{Diagnosis, Fix},
+    findings::{Diagnosis, Fix, merge},
 };
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change
@@ -76,7 +76,7 @@ pub(crate) fn has_file_cas(cx: &Context) -> bool {
 
 /// The applications' current problems.
 pub(crate) fn diagnoses(cx: &Context) -> impl Iterator<Item = Diagnosis> {
-    statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
+    merge(statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))).into_iter()
 }
 
 /// Whether [`diagnoses`] is newer than the run's findings about applications.

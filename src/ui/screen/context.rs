@@ -15,7 +15,7 @@ use super::{
     answers::Answers,
     applications, backups,
     findings::StatusFindings,
-    firewalls,
+    firewalls, folder,
     input::{mouse::Mouse, word::Word},
     live, predictions, replay,
     widgets::scroll::Scroll,
@@ -94,6 +94,8 @@ pub struct Capabilities {
     pub archive: bool,
     /// Poll the members' status.
     pub refresh: bool,
+    /// Follow changes in the cluster's folder.
+    pub folder: bool,
     /// Issue new certificates, which needs the CA's key on this computer.
     pub renew: bool,
     /// List, save and restore backups.
@@ -239,6 +241,7 @@ pub struct Context {
     pub is_unattended: bool,
     /// The cluster file of this run; `None` in a replay.
     pub spec: Option<Spec>,
+    pub folder: folder::State,
     pub firewalls: firewalls::State,
     /// The application that the cluster file names.
     pub used_for: Option<Application>,
@@ -548,19 +551,19 @@ impl Context {
 
     /// The day the folder's first certificate expires, and how many days after the run that is.
     pub fn certificate_expiry(&self) -> Option<(String, i64)> {
-        self.expiry_at(self.run.certificates_end?)
+        self.expiry_at(self.run.certificates_end?, self.start_time()?)
     }
 
-    /// Like [`Self::certificate_expiry`], for the certificates that the members serve.
+    /// Like [`Self::certificate_expiry`], for the certificates that the members serve, and from now.
     pub(crate) fn served_expiry(&self) -> Option<(String, i64)> {
         // The date could reveal the cause of an exercise's fault.
         let found = self.status_findings.as_ref().filter(|_| !self.live.hides_cause())?;
-        self.expiry_at(found.certificate_end_unix?)
+        self.expiry_at(found.certificate_end_unix?, self.timestamp())
     }
 
-    fn expiry_at(&self, end_unix: i64) -> Option<(String, i64)> {
+    fn expiry_at(&self, end_unix: i64, now: jiff::Timestamp) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(end_unix).ok()?;
-        let days_left = end.duration_since(self.start_time()?).as_secs().div_euclid(86_400);
+        let days_left = end.duration_since(now).as_secs().div_euclid(86_400);
         Some((self.local_time(end, TimeStyle::DayAndYear), days_left))
     }
 }

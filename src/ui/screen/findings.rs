@@ -1,15 +1,16 @@
 //! The findings that apply now: the run's own, or newer ones from a poll or a background check.
 
 use super::{
-    Context, applications, backups,
+    Context, applications, backups, folder,
     health::shows_failure,
     live::{self, Status, repair_options},
 };
 use crate::{
+    cluster::MemberName,
     event::Finding,
     logic::{
         connect::client_status::ClientStatus,
-        findings::{Diagnosis, FindingId, Fix, Tag, placeholder},
+        findings::{Diagnosis, FindingId, Fix, Tag, merge, placeholder},
         run_view::RunView,
     },
 };
@@ -75,7 +76,10 @@ pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {
     if shows_failure(cx) {
         of_run(&cx.run)
     } else if repair_options::has_fault(cx) {
-        repair_options::current(cx).map(|options| options.findings).unwrap_or_default()
+        let mut all =
+            repair_options::current(cx).map(|options| options.findings).unwrap_or_default();
+        all.retain(|found| !is_due_to_older_folder(cx, &found.diagnosis));
+        all
     } else {
         warnings(cx)
     }
@@ -91,11 +95,9 @@ pub(crate) fn application_problems(cx: &Context) -> Vec<Finding> {
 
 /// Whether a change has not reached every node, and `up` finishes it.
 pub(crate) fn has_unapplied_change(cx: &Context) -> bool {
-    let is_older_file = cx.run.findings.iter().any(|finding| finding.id == FindingId::OlderFile);
-    !is_older_file
-        && of_status(cx)
-            .iter()
-            .any(|found| found.has_tag(Tag::Rechecked) && found.fixes().contains(&Fix::Up))
+    of_status(cx)
+        .iter()
+        .any(|found| found.has_tag(Tag::Rechecked) && found.fixes().contains(&Fix::Up))
 }
 
 /// Empty during an exercise, which changes the nodes on purpose.
@@ -117,7 +119,7 @@ fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
     };
     others.extend(of_status(cx).iter().filter(is_news).cloned());
     if let Some((listing, _)) = backups::listing(cx) {
-        others.extend(listing.warnings.iter().cloned());
+        others.extend(merge(listing.warnings.iter().cloned()));
     }
 
     for diagnosis in others {
@@ -126,6 +128,8 @@ fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
             all.push(warning);
         }
     }
+    // The page shows it as a note.
+    all.retain(|found| found.finding.id != FindingId::OlderFolder);
     all
 }
 
@@ -133,7 +137,20 @@ fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
 fn is_outdated(cx: &Context, diagnosis: &Diagnosis) -> bool {
     let has_recovered = !cx.succeeded();
     let is_rechecked = cx.status_findings.is_some() && diagnosis.has_tag(Tag::Rechecked);
-    has_recovered || is_rechecked || has_newer_source(cx, diagnosis)
+    has_recovered
+        || is_rechecked
+        || has_newer_source(cx, diagnosis)
+        || is_due_to_older_folder(cx, diagnosis)
+}
+
+/// Whether a check has only found that the folder is out of date, or missed a member that has left.
+fn is_due_to_older_folder(cx: &Context, diagnosis: &Diagnosis) -> bool {
+    if !folder::is_older(cx) || live::status(cx).is_none() && !cx.succeeded() {
+        return false;
+    }
+    let has_left =
+        |node: &MemberName| live::status(cx).is_some() && live::member(cx, node.as_str()).is_none();
+    diagnosis.id() == FindingId::OlderFile || diagnosis.node.as_ref().is_some_and(has_left)
 }
 
 /// Whether the polls, or the quicker check of the applications, keep this kind of finding current.

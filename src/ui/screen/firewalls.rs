@@ -45,6 +45,11 @@ impl State {
         tools(self.firewalls())
     }
 
+    /// Whether each firewall has some rule that opens the client port.
+    pub(crate) fn admit_a_client(&self) -> bool {
+        self.firewalls().all(Firewall::admits_a_client)
+    }
+
     /// Whether every node has answered, and none has a firewall.
     pub(crate) fn has_no_firewalls(&self) -> bool {
         matches!(self, Self::Known { is_complete: true, .. }) && self.tools().is_none()

@@ -8,7 +8,7 @@ pub(crate) use self::{
     start::{after_new_certificates, on_files_written, start, writes_files},
 };
 use super::{
-    Context, findings,
+    Context, findings, folder,
     health::shows_failure,
     live::{self, Status, repair_options},
     problems::has_running_member,
@@ -158,6 +158,9 @@ fn is_possible(cx: &Context, fix: &Fix) -> bool {
         findings::current(cx).iter().any(|found| found.diagnosis.is(Key::REPAIR_FIRST));
 
     match fix {
+        // After an outage, the older folder may be the only one left.
+        Fix::AcceptOlderFile if shows_failure(cx) => true,
+        _ if folder::is_older(cx) && fix.needs_current_folder() => false,
         Fix::Compact | Fix::Restart | Fix::Replace { .. } | Fix::Recover | Fix::Remove { .. }
             if is_unmanaged =>
         {

@@ -1,6 +1,6 @@
 //! The cluster's health, as the header and the Cluster page show it.
 
-use super::{Context, live};
+use super::{Context, folder, live};
 use crate::{event::Intent, logic::run_view::FRESH_MS};
 
 /// Whether to show the run's failure instead of the cluster's health. After a failed run, the
@@ -8,6 +8,11 @@ use crate::{event::Intent, logic::run_view::FRESH_MS};
 /// are down, or if the user is still searching for the cause of an exercise's fault.
 pub(crate) fn shows_failure(cx: &Context) -> bool {
     if cx.succeeded() || live::recovered(cx) {
+        return false;
+    }
+
+    // The check of an older folder fails on members that have rightly left.
+    if folder::is_older(cx) && live::status(cx).is_some() {
         return false;
     }
 

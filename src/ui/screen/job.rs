@@ -115,6 +115,8 @@ pub enum Job {
     CheckApplications,
     /// Find what `quorate status` would report; responds with [`JobResult::StatusChecked`].
     CheckStatus,
+    /// Look for changes in the cluster's folder; responds with [`JobResult::FolderWatched`].
+    WatchFolder,
     /// Test and write an application's files; responds with [`JobResult::Connected`].
     Connect(Client),
     /// Write a report of this run; responds with [`JobResult::ReportWritten`].
@@ -217,6 +219,8 @@ pub enum JobResult {
     /// `None` if `cluster.clients` cannot be read.
     ApplicationsChecked(Option<Vec<ClientStatus>>),
     StatusChecked(StatusFindings),
+    /// Whether the folder has changed since this run, or why its files cannot be used.
+    FolderWatched(Result<bool, JobError>),
     Connected(Result<Box<Outcome>, JobError>),
     /// The path of the saved report.
     ReportWritten(Result<SavedReport, JobError>),

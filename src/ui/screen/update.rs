@@ -16,7 +16,7 @@ use super::{
     Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult, Model,
     Msg, Overlay, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    applications, backups, dialog, firewalls, fixes,
+    applications, backups, dialog, firewalls, fixes, folder,
     input::{keymap::Command, outline::Control},
     live, other_ca, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
@@ -168,6 +168,7 @@ fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
     effects.extend(live::tick(&mut model.cx));
     effects.extend(backups::tick(&mut model.cx));
     effects.extend(applications::tick(&mut model.cx));
+    effects.extend(folder::tick(&mut model.cx));
     effects.extend(model.pages.by_hand.record_if_due(&model.cx));
     effects
 }
@@ -212,6 +213,7 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
             return pages.edit.on_found(cx, machines, result);
         }
         JobResult::FirewallsRead(nodes) => cx.firewalls = firewalls::State::new(nodes),
+        JobResult::FolderWatched(has_changed) => return folder::on_watched(cx, has_changed),
 
         // Its applications.
         JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),

@@ -51,6 +51,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::SaveArtifact(_) => "save-artifact",
         Job::Exercise(_) => "exercise",
         Job::Refresh | Job::CheckStatus => "status",
+        Job::WatchFolder => "folder",
         Job::ReadJournal { .. } => "journal",
         Job::Observe { .. } => "observe",
         Job::CheckRepair => "check-repair",

@@ -17,6 +17,8 @@ pub enum Service {
     Exercises,
     /// Certificates and keys from the nodes.
     Fetch,
+    /// Changes in the cluster's folder.
+    Folder,
     Import,
     Shell,
     Status,
@@ -60,5 +62,6 @@ pub(super) fn set_capabilities(capabilities: &mut Capabilities, services: Option
     capabilities.fetch = provides(Service::Fetch);
     capabilities.import = provides(Service::Import);
     capabilities.shell = provides(Service::Shell);
+    capabilities.folder = provides(Service::Folder);
     capabilities.refresh = provides(Service::Status);
 }

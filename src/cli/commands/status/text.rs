@@ -10,6 +10,7 @@ use crate::{
     event::observation::MemberSeen,
     logic::{
         connect::Expiry,
+        findings::FindingId,
         status::{MemberStatus, Status},
     },
     ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
@@ -34,9 +35,15 @@ pub(super) fn reasons(report: &StatusReport, paint: Paint) -> String {
 
 /// The lines below the verdict.
 pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
-    let mark = paint.yellow("!");
     let mut parts = vec![table(&report.status)];
-    parts.extend(report.findings().map(|finding| format!("\n{mark} {}\n", finding.with_remedy())));
+    for finding in report.findings() {
+        let mark = if finding.id() == FindingId::OlderFolder {
+            "Note:".to_owned()
+        } else {
+            paint.yellow("!")
+        };
+        parts.push(format!("\n{mark} {}\n", finding.with_remedy()));
+    }
     parts.push(fact_lines(report));
     parts.extend(report.notes.iter().map(|note| format!("\n{note}\n")));
     parts.concat()

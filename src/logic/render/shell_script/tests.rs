@@ -39,7 +39,7 @@ fn node_files(key: &Path) -> NodeFiles {
         cert: "cert\n".to_owned(),
         key: file,
         etcd: std::sync::Arc::default(),
-        archives: std::sync::Arc::default(),
+        archives: None,
         client_address: None,
         client: None,
         root_user: None,

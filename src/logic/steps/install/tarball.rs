@@ -272,7 +272,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&SplitUrl>) 
 fn local_archive<'k>(node: &NodeContext<'k>, version: EtcdVersion) -> Option<&'k LocalFile> {
     match node.inputs.relayed_archive.as_ref().filter(|archive| archive.version == version) {
         Some(archive) => archive.file.as_ref().ok(),
-        None => node.files.archives.get(architecture(node.facts)?),
+        None => node.files.archives.as_ref()?.get(architecture(node.facts)?),
     }
 }
 

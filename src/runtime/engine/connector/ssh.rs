@@ -13,7 +13,7 @@ use super::{ConnectFailure, Connection, Connector, Tunnel, TunnelLogin};
 use crate::{
     cluster::{Login, Member, MemberName},
     runtime::{
-        engine::diagnose::failures,
+        engine::{diagnose::failures, kept_nodes::KeptNodes},
         ssh::{
             Cancel, Host, HostError,
             connect::{ConnectError, HostSpec},
@@ -61,6 +61,7 @@ pub struct SshConnector {
     ignores_ssh_config: bool,
     /// Only for machines that were confirmed as disposable.
     guard: Option<MachineGuard>,
+    kept_nodes: Option<KeptNodes>,
 }
 
 impl SshConnector {
@@ -80,6 +81,7 @@ impl SshConnector {
             fallback_known_hosts: None,
             ignores_ssh_config: false,
             guard: None,
+            kept_nodes: None,
         }
     }
 
@@ -153,6 +155,7 @@ impl SshConnector {
             fallback_known_hosts: self.fallback_known_hosts.clone(),
             ignores_ssh_config: self.ignores_ssh_config,
             guard: self.guard.clone(),
+            kept_nodes: None,
         }
     }
 
@@ -174,9 +177,16 @@ impl SshConnector {
         Self {
             accept_new_host_keys: false,
             prompter: None,
+            kept_nodes: self.kept_nodes.clone(),
             powered_off: self.powered_off.clone(),
             ..self.with_login(self.login.clone())
         }
+    }
+
+    /// Like [`Self::non_interactive`], for checks that repeat. They share their root shells.
+    #[must_use]
+    pub fn for_watching(&self) -> Self {
+        Self { kept_nodes: Some(KeptNodes::default()), ..self.non_interactive() }
     }
 
     /// Returns a connector that uses the cached credentials, and asks `prompter` for any others.
@@ -309,6 +319,10 @@ impl Connector for SshConnector {
         }?;
         let address = ssh.connection_info.address.map(|address| address.ip());
         Ok(Tunnel { host: self.with_etcd_login(ssh, &cancel), address })
+    }
+
+    fn kept_nodes(&self) -> KeptNodes {
+        self.kept_nodes.clone().unwrap_or_default()
     }
 }
 

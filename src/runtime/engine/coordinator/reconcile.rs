@@ -37,7 +37,10 @@ impl Coordinator {
 
         let may_change_cluster =
             self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping;
-        if may_change_cluster && self.survey_again_if_incomplete(&overview) {
+        if may_change_cluster
+            && !self.run.lost_lock_race()
+            && self.survey_again_if_incomplete(&overview)
+        {
             return None;
         }
 
@@ -145,7 +148,7 @@ impl Coordinator {
         if !self.run.is_changing() || is_busy || self.run.stopping || !self.state.went {
             return false;
         }
-        if self.run.is_before_change || self.run.is_in_manual_round() {
+        if self.run.is_before_change || self.run.is_in_manual_round() || self.run.lost_lock_race() {
             return false;
         }
         if !self.run.observing {
@@ -410,6 +413,7 @@ fn known_cluster(seen: &MemberSeen, overview: &Overview) -> KnownCluster {
         members: seen.knows.clone(),
         index: previous.and_then(|lock| lock.index),
         client_listeners: previous.map(|lock| lock.client_listeners.clone()).unwrap_or_default(),
+        has_pending_changes: previous.is_some_and(|lock| lock.has_pending_changes),
         accepts_old_ca: previous.is_some_and(|lock| lock.accepts_old_ca),
         file: Some(FileVersion::with_newest_serial(&assessment.file.digest, surveys)),
     }

@@ -58,6 +58,10 @@ fn supersedes(own: &Diagnosis, of_status: &Diagnosis) -> bool {
         return of_status.is_blocker();
     }
 
+    if of_status.id() == FindingId::OlderFolder {
+        return own.id() == FindingId::OlderFile;
+    }
+
     let refuses_up = own.id() == FindingId::OlderFile || own.id() == FindingId::KeyNotHere;
     (refuses_up && of_status.fixes().contains(&Fix::Up))
         || (is_same_node

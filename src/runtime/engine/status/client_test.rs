@@ -72,7 +72,7 @@ impl StatusReader {
         &self,
         test: &ClientTest<'_>,
     ) -> Result<Proof, Vec<(MemberName, RequestError)>> {
-        let members = &self.cluster.members;
+        let members = &self.cluster().members;
         let direct = in_parallel(members, |member| {
             let mut host = DirectHost::new(&self.network);
             let result = self.ask(&mut host, member, test);

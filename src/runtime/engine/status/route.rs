@@ -74,9 +74,29 @@ impl StatusReader {
             .collect()
     }
 
+    /// Asks a member from another member's node, if its own node refuses the login. A monitoring host
+    /// behind a firewall does not know the host key of a new member.
+    pub(super) fn query_through_peers(&self, asked: &[Member], status: &mut Status) {
+        let Some(tunnels) = &self.tunnels else { return };
+        let has_tunnel = |polled: &MemberStatus| polled.is_up() && polled.reach != Reach::Direct;
+        let peer = status.members.iter().position(has_tunnel).and_then(|index| asked.get(index));
+        let Some(peer) = peer else { return };
+
+        let listed: Vec<_> = status.member_list().iter().map(|entry| entry.id).collect();
+        for (member, polled) in asked.iter().zip(&mut status.members) {
+            if polled.reach == Reach::Unreachable
+                && tunnels.is_refused(member)
+                && let Ok((Ok(answer), _)) = self.query_from(peer, member, Effort::BRIEF)
+                && listed.contains(&answer.0.id)
+            {
+                *polled = member_status(member, Ok(answer), Reach::Ssh);
+            }
+        }
+    }
+
     /// Asks at the addresses in `cluster.lock`: a move that is only planned is no outage.
     pub(super) fn query_former_addresses(&self, status: &mut Status) {
-        let answers = in_parallel(&self.cluster.members, |member| {
+        let answers = in_parallel(&self.cluster().members, |member| {
             let entry = self
                 .vault
                 .listed_members()
@@ -101,7 +121,7 @@ impl StatusReader {
 
     fn query_as_before(&self, member: &Member) -> MemberStatus {
         if let Some(Detour { reach, .. }) = self.detour(member) {
-            if let Ok((answer, _)) = self.query_through_tunnel(member, Effort::BRIEF) {
+            if let Ok((answer, _)) = self.query_from(member, member, Effort::BRIEF) {
                 return member_status(member, answer, reach);
             }
             self.detours().remove(&member.address);
@@ -121,7 +141,7 @@ impl StatusReader {
         let mut host = DirectHost::new(&self.network);
         let answer = match self.or_as_root(member, self.query_one(&mut host, member)) {
             Err(error) if lacks_root(&error) => {
-                self.query_monitoring(&mut host, member).ok_or(error)
+                self.query_monitoring(&mut host, Reach::Direct, member).ok_or(error)
             }
             answer => answer,
         };
@@ -139,7 +159,7 @@ impl StatusReader {
     /// an outage.
     fn query_after(&self, direct: &MemberStatus, member: &Member, effort: Effort) -> MemberStatus {
         let is_refused = direct.fails_with(NoAnswerKind::NotListening);
-        let (answer, is_same_route) = match self.query_through_tunnel(member, effort) {
+        let (answer, is_same_route) = match self.query_from(member, member, effort) {
             Ok(asked) => asked,
             Err(_) if direct.fails_with(NoAnswerKind::NoRoute) => return direct.clone(),
             Err(Some(reason)) if !is_refused && direct.reach == Reach::Unreachable => {
@@ -169,24 +189,26 @@ impl StatusReader {
         member_status(member, answer, reach)
     }
 
+    /// Asks `member` through a tunnel to `node`.
     /// Also returns whether SSH goes straight to the address at which the member serves clients.
     /// The error is why SSH has failed, or `None` if this reader uses none.
-    fn query_through_tunnel(
+    fn query_from(
         &self,
+        node: &Member,
         member: &Member,
         effort: Effort,
     ) -> Result<(Result<Answer, RequestError>, bool), Option<String>> {
         let query = |host: &mut dyn Host| self.query_one(host, member);
         let tunnels = self.tunnels.as_ref().ok_or(None)?;
-        let asked = tunnels.ask(member, effort, &query)?;
+        let asked = tunnels.ask(node, effort, &query)?;
         let is_same_route = asked.node_address == Some(self.client_address(member).ip());
 
         let answer = match self.or_as_root(member, asked.result) {
             Err(error) if lacks_root(&error) => {
                 let query = |host: &mut dyn Host| {
-                    self.query_monitoring(host, member).ok_or_else(|| error.clone())
+                    self.query_monitoring(host, Reach::Ssh, member).ok_or_else(|| error.clone())
                 };
-                tunnels.ask(member, effort, &query)?.result
+                tunnels.ask(node, effort, &query)?.result
             }
             answer => answer,
         };
@@ -215,7 +237,7 @@ impl StatusReader {
         let identity = identity_for(&self.vault, &member.name).ok()?;
         let mut node = self.take_node(member).ok()?;
         let seen = query_with_node_files(node.host(), member, &identity).ok()?;
-        self.keep(node);
+        self.nodes.keep(member, node);
         seen.reads.then(|| (seen, Readings::default()))
     }
 

@@ -2,7 +2,7 @@
 //! the background, because one to a machine that is off takes longer than a poll may.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     net::{IpAddr, SocketAddr},
     sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc::channel},
     thread,
@@ -62,11 +62,17 @@ enum Slot {
 pub(super) struct Tunnels {
     connector: Arc<dyn Connector>,
     slots: Arc<Mutex<BTreeMap<Address, Slot>>>,
+    /// The nodes that have answered the last login, and refused it.
+    refused: Arc<Mutex<BTreeSet<Address>>>,
 }
 
 impl Tunnels {
     pub(super) fn new(connector: Arc<dyn Connector>) -> Self {
-        Self { connector, slots: Arc::default() }
+        Self { connector, slots: Arc::default(), refused: Arc::default() }
+    }
+
+    pub(super) fn is_refused(&self, member: &Member) -> bool {
+        self.refused().contains(&member.address)
     }
 
     /// Sends `request` from the member's node.
@@ -139,7 +145,13 @@ impl Tunnels {
         let tunnels = self.clone();
         let target = member.clone();
         let spawned = thread::Builder::new().name("tunnel".to_owned()).spawn(move || {
-            match tunnels.connector.open_tunnel(&target, effort.login) {
+            let result = tunnels.connector.open_tunnel(&target, effort.login);
+            if result.as_ref().is_err_and(|failure| !failure.retryable) {
+                tunnels.refused().insert(target.address);
+            } else {
+                tunnels.refused().remove(&target.address);
+            }
+            match result {
                 Ok(tunnel) => drop(tunnels.slots().insert(target.address, Slot::Open(tunnel))),
                 Err(failure) => tunnels.fail(target.address, failure.reason),
             }
@@ -154,6 +166,10 @@ impl Tunnels {
 
     fn fail(&self, address: Address, reason: String) {
         self.slots().insert(address, Slot::Closed { reason, failed_at: Some(Instant::now()) });
+    }
+
+    fn refused(&self) -> MutexGuard<'_, BTreeSet<Address>> {
+        self.refused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn slots(&self) -> MutexGuard<'_, BTreeMap<Address, Slot>> {

@@ -3,17 +3,20 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc,
+        Arc, MutexGuard, PoisonError,
         mpsc::{Receiver, channel},
     },
     thread,
     time::{Duration, Instant},
 };
 
-use super::{Answer, Constants, StatusReader, tunnels::TIMEOUT};
+use super::{
+    Answer, Constants, StatusReader,
+    tunnels::{Effort, TIMEOUT},
+};
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    event::observation::MemberSeen,
+    event::observation::{KnownMember, MemberSeen},
     logic::{
         script::Script,
         status::{Reach, Readings, Status, monitoring, node_report::NodeReport},
@@ -23,7 +26,10 @@ use crate::{
     runtime::{
         engine::{
             connector::{Connector, TunnelLogin},
-            etcd::{client::identity_for, connection::get},
+            etcd::{
+                client::{identity_for, members_without_quorum},
+                connection::get,
+            },
             exec::{elapsed_micros, root_call},
         },
         ssh::{Call, Host},
@@ -35,7 +41,13 @@ const REPORT_WAIT: Duration = Duration::from_secs(5);
 
 impl StatusReader {
     /// Asks the endpoints that need no user of etcd. `None` if they do not show the member's state.
-    pub(super) fn query_monitoring(&self, host: &mut dyn Host, member: &Member) -> Option<Answer> {
+    /// `reach` says whether `host` is this computer or a tunnel.
+    pub(super) fn query_monitoring(
+        &self,
+        host: &mut dyn Host,
+        reach: Reach,
+        member: &Member,
+    ) -> Option<Answer> {
         let cluster = self.vault.listed_cluster()?;
         let identity = identity_for(&self.vault, &member.name).ok()?;
 
@@ -46,11 +58,41 @@ impl StatusReader {
         let took_us = elapsed_micros(started_at);
         let health = connection.receive_text().ok()?;
 
-        let listed = self.vault.listed_members();
-        let seen = monitoring::observation(&member.name, cluster, listed, &metrics, &health)?;
+        drop(connection);
+
+        let is_current = monitoring::confirms_members(&self.last_members(), &metrics);
+        if !is_current {
+            self.read_members(host, reach, member);
+        }
+        let listed = self.last_members().clone();
+        let seen = monitoring::observation(&member.name, cluster, &listed, &metrics, &health)?;
         let constants = Constants { version: seen.version, quota_bytes: verify::quota(&metrics) };
         self.constants().insert(member.address, constants);
         Some((MemberSeen { took_us, ..seen }, Readings::default()))
+    }
+
+    /// Updates the member list from the peer port. That needs no user either, but etcd accepts a
+    /// connection there only from a node.
+    fn read_members(&self, host: &mut dyn Host, reach: Reach, member: &Member) {
+        let read = |host: &mut dyn Host| Ok(members_without_quorum(host, member, &self.vault));
+        let result = match (reach, &self.tunnels) {
+            (Reach::Direct, Some(tunnels)) => {
+                tunnels.ask(member, Effort::BRIEF, &read).ok().map(|asked| asked.result)
+            }
+            (Reach::Direct, None) => None,
+            _ => Some(read(host)),
+        };
+        let Some(Ok(Some(current))) = result else { return };
+
+        let mut last = self.last_members();
+        let is_same_cluster = current.iter().any(|new| last.iter().any(|old| old.id == new.id));
+        if is_same_cluster {
+            *last = current;
+        }
+    }
+
+    fn last_members(&self) -> MutexGuard<'_, Vec<KnownMember>> {
+        self.last_members.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

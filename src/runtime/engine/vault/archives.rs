@@ -2,9 +2,11 @@
 
 use std::{
     collections::BTreeMap,
-    io,
+    io::{self, Read},
     path::{Path, PathBuf},
 };
+
+use openssl::sha::Sha256;
 
 use crate::{
     base::{
@@ -55,14 +57,12 @@ pub(crate) fn read(
     for (arch, _) in tarball::ARCHITECTURES {
         let name = tarball::archive_name(version, arch);
         let path = folder.join(&name);
-        let content = match input_file::read(&path, FileKind::RELEASE) {
-            Ok(content) => content,
+        let (bytes, digest) = match size_and_digest(&path) {
+            Ok(measured) => measured,
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => return Err(ArchiveError::Unreadable { path, error }),
         };
 
-        let bytes = content.len();
-        let digest = Digest::of(&content);
         if let Some(expected) = tarball::checksum(&sums, &name)
             && expected != digest.as_str()
         {
@@ -75,4 +75,20 @@ pub(crate) fn read(
         archives.insert(arch.to_owned(), LocalFile { path, name, bytes, digest });
     }
     Ok(archives)
+}
+
+/// Reads the archive piece by piece, because the allocator would keep a buffer of its whole size.
+fn size_and_digest(path: &Path) -> io::Result<(usize, Digest)> {
+    let mut file = input_file::open(path, FileKind::RELEASE)?;
+    let mut buffer = vec![0; 64 << 10];
+    let mut hash = Sha256::new();
+    let mut bytes = 0;
+    loop {
+        let count = file.read(&mut buffer)?;
+        if count == 0 {
+            return Ok((bytes, Digest::from_hash(hash.finish())));
+        }
+        hash.update(&buffer[..count]);
+        bytes += count;
+    }
 }

@@ -89,6 +89,7 @@ impl Services for WizardServices {
             | Job::ListConnections
             | Job::CheckApplications
             | Job::CheckStatus
+            | Job::WatchFolder
             | Job::Connect(_)
             | Job::SignReport { .. }
             | Job::Report => return None,

@@ -6,7 +6,7 @@ use std::mem::take;
 
 use crate::ui::screen::{
     Exit, Model, PageId,
-    pages::{changes::Changes, edit::Edit},
+    pages::{changes::Changes, cluster::ClusterControl, edit::Edit},
 };
 
 /// The page that asked for a plan, with the user's answers.
@@ -17,6 +17,7 @@ pub struct PlanOrigin {
     node: usize,
     changes: Changes,
     edit: Edit,
+    cluster_focus: Option<ClusterControl>,
     /// The user has left the plan, so the next screen begins on that page.
     is_returning: bool,
 }
@@ -32,14 +33,15 @@ impl PageId {
 impl Model {
     /// What the next screen has to [inherit](Self::inherit), after this one has closed with `exit`.
     pub fn take_origin(&mut self, exit: Exit) -> Option<Box<PlanOrigin>> {
-        if exit == Exit::Requested
-            && matches!(self.page, PageId::Changes | PageId::Edit | PageId::Backups)
-        {
+        let asks_for_plan = exit == Exit::Requested
+            && matches!(self.page, PageId::Changes | PageId::Edit | PageId::Backups);
+        if asks_for_plan || exit == Exit::FolderChanged {
             return Some(Box::new(PlanOrigin {
                 page: self.page,
                 node: self.node,
                 changes: take(&mut self.pages.changes),
                 edit: take(&mut self.pages.edit),
+                cluster_focus: self.pages.cluster.picked(&self.cx),
                 is_returning: false,
             }));
         }
@@ -53,6 +55,9 @@ impl Model {
     /// Keeps `origin` behind this screen's plan, or shows its page while the cluster is checked.
     pub fn inherit(&mut self, origin: Option<Box<PlanOrigin>>) {
         match origin {
+            Some(origin) if origin.page == PageId::Cluster => {
+                self.pages.cluster.resumes_at = origin.cluster_focus;
+            }
             Some(origin) if origin.is_returning => {
                 self.page = origin.page;
                 self.node = origin.node;

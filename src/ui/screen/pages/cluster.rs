@@ -46,6 +46,8 @@ pub struct Cluster {
     pub focus: Focus<ClusterControl>,
     /// The user has moved the focus, so a repair does not take it away.
     is_picked: bool,
+    /// The choice from before a check that the user has not asked for.
+    pub(crate) resumes_at: Option<ClusterControl>,
     pub failure: FailurePanel,
 }
 
@@ -72,6 +74,11 @@ impl Cluster {
             ClusterControl::Action(action) => Some(action),
             _ => None,
         }
+    }
+
+    /// Where the user has put the focus, if they have moved it.
+    pub(crate) fn picked(&self, cx: &Context) -> Option<ClusterControl> {
+        self.focused(cx).filter(|_| self.is_picked)
     }
 
     /// Moves the focus to an action of the menu.
@@ -440,6 +447,15 @@ impl Page for Cluster {
             self.failure.select_node(cx);
         }
         self.select_default(cx);
+
+        if let Some(control) = self.resumes_at.take() {
+            self.focus.set(control);
+            self.on_select(cx, &control);
+            self.is_picked = !self.has_lost_focus(cx);
+            if !self.is_picked {
+                self.select_default(cx);
+            }
+        }
         Vec::new()
     }
 

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use crate::{
     event::{Ended, Intent, RunEvent, drill::Drilled},
-    logic::record::{Detail, Record},
+    logic::{
+        record::{Detail, Record},
+        run_view::cluster::ClusterHealth,
+    },
     ui::screen::{
         Destination, Effect, Exit, Model, OpenedFrom, PageId, RunCommand, live::exercise,
         predictions, widgets::exit_summary,
@@ -63,7 +66,7 @@ fn on_ready(model: &mut Model) -> Option<Effect> {
     exercise::on_surveyed(model);
     model.select_busy_node();
 
-    if plan_would_reveal_fault(model) {
+    if plan_would_reveal_fault(model) || has_nothing_to_continue(model) {
         Some(Effect::Exit(Exit::Check))
     } else if model.page == PageId::Run && model.needs_review() {
         Some(continue_lab(model).unwrap_or(Effect::Open(Destination::Page(PageId::Review))))
@@ -103,6 +106,16 @@ fn continue_lab(model: &Model) -> Option<Effect> {
     let is_unfinished =
         model.run.changes.is_empty() && !model.live.earlier.unfinished_nodes().is_empty();
     (is_unfinished && model.machines().may_break()).then_some(guided)
+}
+
+/// Whether an operator has opened an unhealthy cluster whose interrupted run has left nothing to do. An empty
+/// plan would only hide the cluster's state.
+fn has_nothing_to_continue(model: &Model) -> bool {
+    model.capabilities.back == Some(OpenedFrom::Welcome)
+        && !model.is_lab()
+        && model.needs_review()
+        && model.run.has_nothing_to_do()
+        && model.cluster().health != ClusterHealth::Healthy
 }
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.

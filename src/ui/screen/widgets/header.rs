@@ -12,8 +12,8 @@ use crate::{
     event::{Intent, Step, words::count},
     logic::run_view::cluster::ClusterHealth,
     ui::screen::{
-        Model, PageId, RunMode, StepStatus, answers::etcd, edits::member_count, hand_over, health,
-        navigation::wizard,
+        Model, PageId, RunMode, StepStatus, answers::etcd, edits::member_count, folder, hand_over,
+        health, navigation::wizard,
     },
 };
 
@@ -84,6 +84,7 @@ fn cluster(model: &Model) -> Option<(String, usize)> {
     };
     // While members join or leave, the cluster differs from its file.
     let total = match model.run.changes.voters().len() {
+        0 if folder::is_older(model) => model.cluster().voters().count(),
         0 => member_count(model),
         voters => voters,
     };

@@ -63,7 +63,7 @@ fn check_archive(
 
     match &files.etcd.source {
         _ if facts.foreign_release() == Some(version) => None,
-        Source::Folder(folder) if !files.archives.contains_key(arch) => {
+        Source::Folder(folder) if !files.archives.as_ref()?.contains_key(arch) => {
             let file = archive_name(version, arch);
             let values = values!(file = file, folder = folder.display());
             Some(found(Key::ARCHIVE_MISSING, Some(name), values))

@@ -7,7 +7,7 @@ use crate::{
     ui::screen::{
         Context,
         edits::{selector, unlisted_members},
-        fixes,
+        fixes, folder,
         live::{self, exercise::help},
     },
 };
@@ -169,7 +169,7 @@ fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let can = cx.capabilities;
     let may_break = cx.machines().may_break();
     let can_connect = can.save && cx.succeeded();
-    let can_remove = can.edit && !unlisted_members(cx).is_empty();
+    let can_remove = can.edit && has_unlisted_member(cx) && !folder::is_older(cx);
     let has_exercises =
         cx.is_lab() && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
 
@@ -199,6 +199,12 @@ fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
     // The first entry is selected, so it must not be one that needs a decision.
     others.splice(1..1, fixes.conditional);
     [fixes.advised, others].concat()
+}
+
+/// A poll alone cannot tell such a member from one that another run has just added.
+fn has_unlisted_member(cx: &Context) -> bool {
+    let is_confirmed = !cx.capabilities.folder || fixes::find(cx, FixKind::Remove).is_some();
+    !unlisted_members(cx).is_empty() && is_confirmed
 }
 
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {

@@ -22,6 +22,7 @@ use crate::{
     ui::screen::{
         Context,
         findings::{self, DiagnosedFinding},
+        folder,
         live::{self, repair_options},
         widgets::{
             cluster_panel, facts,
@@ -31,7 +32,7 @@ use crate::{
             member_table,
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            sidebar,
+            sidebar, text,
             theme::Theme,
             warnings,
         },
@@ -163,12 +164,17 @@ impl Dashboard<'_> {
     fn problem_lines(&self, width: usize, rows: usize) -> Vec<Line<'static>> {
         let mut lines = problem::lines(self.cx, self.theme, width);
         lines.extend(warnings::lines(&current_warnings(self.cx), "", self.theme, (width, rows)));
+        if let Some(note) = folder::note(self.cx) {
+            lines.extend(text::wrap(&note, width, "", "").into_iter().map(Line::from));
+        }
         lines
     }
 
     fn problem(&mut self, area: Rect) {
+        let has_fault = repair_options::has_fault(self.cx);
         let (title, emphasis) = match self.cx.cluster().health {
-            _ if !repair_options::has_fault(self.cx) => ("Warnings", Emphasis::Warning),
+            _ if !has_fault && current_warnings(self.cx).is_empty() => ("Note", Emphasis::Normal),
+            _ if !has_fault => ("Warnings", Emphasis::Warning),
             ClusterHealth::Degraded => ("Problem", Emphasis::Warning),
             _ => ("Problem", Emphasis::Failed),
         };
@@ -263,7 +269,8 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 /// The sidebar: the problem or the warnings in full, and commands to try.
 pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut lines = problem::paragraphs(cx, theme, writer.width());
-    if let Some(note) = live::status(cx).and_then(live::Status::tunnel_note) {
+    let tunnel_note = live::status(cx).and_then(live::Status::tunnel_note);
+    for note in folder::note(cx).into_iter().chain(tunnel_note) {
         lines.extend([note, String::new()]);
     }
     for (purpose, command) in commands(cx) {

@@ -58,6 +58,14 @@ impl Offer {
             (EditKind::Clients(Some(application)), policy.clients)
         };
 
+        if sources.is_empty() && !reads_metrics(application) && cx.firewalls.admit_a_client() {
+            let text = format!(
+                "Your own rules in {tools} open the client port. If they leave out a machine that runs \
+                 {application}, press a to add it."
+            );
+            return Some(Self { edit, label: "admit", text, is_advised: false });
+        }
+
         let is_advised = sources.is_empty();
         let admitted = if is_advised { "no client".to_owned() } else { addresses::join(&sources) };
         let port = if reads_metrics(application) { " to the metrics port" } else { "" };
