@@ -42,6 +42,7 @@ mod health {
     pub(crate) mod latency;
     pub(crate) mod logins;
     pub(crate) mod node_diff;
+    pub(crate) mod open_page;
     pub(crate) mod reach;
     pub(crate) mod status;
     pub(crate) mod strain;

@@ -495,6 +495,8 @@ fn health() -> Vec<Test> {
         diagnosis::a_setup_names_what_blocks_it => bare(3),
         diagnosis::an_old_unit_a_linked_folder_and_automatic_reboots_are_handled => bare(3),
         latency::a_check_from_far_away_passes => cluster(5).timed(),
+        open_page::checks_call_no_sudo_and_read_no_archive => bare(3),
+        open_page::two_hundred_checks_leave_it_as_small_as_it_was => bare(3).benchmark(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(3),
         logins::status_and_the_cluster_page_leave_no_failed_login => with_fail2ban(),
         logins::one_password_shows_the_backups_and_the_disks => cluster(3),
