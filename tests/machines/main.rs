@@ -127,7 +127,6 @@ mod support {
     pub(crate) mod image;
     pub(crate) mod import;
     pub(crate) mod lab;
-    pub(crate) mod members;
     pub(crate) mod mirror;
     pub(crate) mod packages;
     pub(crate) mod password;
@@ -137,6 +136,7 @@ mod support {
     pub(crate) mod releases;
     pub(crate) mod run;
     pub(crate) mod scenario;
+    pub(crate) mod screen;
     pub(crate) mod slot;
     pub(crate) mod unit_log;
     pub(crate) mod university;

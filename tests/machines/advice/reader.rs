@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs,
+    panic::{self, AssertUnwindSafe},
     path::Path,
     thread,
     time::{Duration, Instant},
@@ -10,13 +11,12 @@ use std::{
 
 use super::{
     catalog::{self, Wording},
-    screen::Screen,
     script::{Action, Place, Script, Shell, Statement},
     text::{commands, replace_word},
     workplace::Workplace,
 };
 use crate::{
-    shared::commands::root,
+    shared::{commands::root, session::Session},
     support::{
         application::install_packages_on,
         foreign::Foreign,
@@ -29,7 +29,7 @@ use crate::{
 const UNTIL_TIMEOUT: Duration = Duration::from_mins(1);
 
 struct Reader<'a> {
-    screen: Screen,
+    screen: Option<Session>,
     workplace: Workplace<'a>,
     /// The values of the placeholders in advised commands.
     placeholders: BTreeMap<String, String>,
@@ -75,7 +75,7 @@ pub(crate) fn run_with(program: &Path, lab: &Lab, script: &Script) {
     let mut reader = Reader {
         workplace: Workplace::new(lab, script.path.parent().expect("a topic"), program),
         placeholders: [("CLUSTER".to_owned(), "icc-etcd/".to_owned())].into(),
-        screen: Screen::default(),
+        screen: None,
         last_shell: None,
         last_output: String::new(),
         commands: Vec::new(),
@@ -87,7 +87,8 @@ pub(crate) fn run_with(program: &Path, lab: &Lab, script: &Script) {
         || (!script.fixture.in_gate && script.name.starts_with("advice::diagnosis::"));
 
     for statement in script.statements() {
-        let mut result = reader.perform(&statement);
+        let result = panic::catch_unwind(AssertUnwindSafe(|| reader.perform(&statement)));
+        let mut result = result.unwrap_or_else(|_| Err("see the panic above".to_owned()));
         if result.is_ok() && compares_verdicts && is_failing_check(&statement) {
             result = verdict::compare(lab, &reader.workplace.cluster_file()).map(drop);
         }
@@ -136,9 +137,9 @@ impl Reader<'_> {
             Action::Agree(state) => self.check_agreement(state)?,
             Action::Off(node) => lab.power_off(node),
             Action::Screen(action) => {
-                let shown = self.screen.perform(action, &self.workplace);
-                self.transcript.push(format!("{action:?}\n{}", self.screen.text()));
-                shown?;
+                let session = action.perform(self.screen.take(), &self.workplace);
+                self.transcript.push(format!("{action:?}\n{}", session.text()));
+                self.screen = Some(session);
             }
             Action::Boot => lab.up(),
             Action::Install { node, packages } => {

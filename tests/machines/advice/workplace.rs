@@ -15,7 +15,6 @@ use super::script::{self, Place, Shell};
 use crate::{
     shared::commands::root,
     support::{
-        access::Folder,
         fixture::Stage,
         lab::Lab,
         releases::{self, releases},
@@ -29,7 +28,7 @@ const TIMEOUT_SECS: &str = "420";
 
 pub(crate) struct Workplace<'a> {
     pub(crate) lab: &'a Lab,
-    folder: Folder<'a>,
+    folder: Scenario<'a>,
     local_functions: String,
     node_functions: String,
     pub(crate) variables: BTreeMap<String, String>,
@@ -38,11 +37,13 @@ pub(crate) struct Workplace<'a> {
 impl<'a> Workplace<'a> {
     /// `topic` is the folder of the script.
     pub(crate) fn new(lab: &'a Lab, topic: &Path, program: &Path) -> Self {
-        let folder = match lab.fixture().stage {
-            Stage::Cluster { .. } => Folder::of_running(&Scenario::prepared(lab)),
-            _ => Folder::with_certificates(&Scenario::file_only(lab, 3)),
-        };
+        let mut folder = match lab.fixture().stage {
+            Stage::Cluster { .. } => Scenario::prepared(lab),
+            _ => Scenario::file_only(lab, 3),
+        }
+        .copy_with_certificates();
         folder.edit("name = \"practice\"", "name = \"icc-etcd\"");
+        folder.save();
         let lock = folder.path("cluster.lock");
         if let Ok(text) = fs::read_to_string(&lock) {
             fs::write(lock, text.replace("\"practice\"", "\"icc-etcd\"")).expect("a file");

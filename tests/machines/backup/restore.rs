@@ -5,15 +5,18 @@ use std::{fs, path::Path, process::Command, time::Duration};
 use quorate::runtime::ssh::https::Request;
 use tempfile::TempDir;
 
-use crate::shared::session::Session;
-use crate::support::{
-    access::install_root_user_as_advised,
-    background::BackgroundRun,
-    backup::{Backup, assert_watch_is_compacted},
-    lab::{Lab, NODES, program, wait_until},
-    releases::{PREVIOUS, VERSION, archive, chosen_version},
-    run::RunOutput,
-    scenario::{N1, N2, N3, Scenario},
+use crate::{
+    shared::session::Session,
+    support::{
+        access::install_root_user_as_advised,
+        background::BackgroundRun,
+        backup::{Backup, assert_watch_is_compacted},
+        lab::{Lab, NODES, wait_until},
+        releases::{PREVIOUS, VERSION, archive, chosen_version},
+        run::RunOutput,
+        scenario::{N1, N2, N3, Scenario},
+        screen::{DOWN, LEFT},
+    },
 };
 
 /// Prints a snapshot of a new cluster of one, which runs in a network of its own.
@@ -128,14 +131,11 @@ fn file_name(backup: &Backup) -> &str {
 pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let backup = Backup::take(&cluster, &[]);
-    let (args, state) =
-        (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
-    let mut screen = Session::start_with_env(&program(), &args, (80, 24), &state);
-    screen.wait_longer("The snapshot is restored on all members at once", 6);
-    screen.wait_for(file_name(&backup));
-    screen.press("\r");
-    screen.wait_for("Replace all data?");
-    screen.press("practice\r");
+    let args = ["restore", &backup.path, cluster.save()];
+    let mut screen = Session::open(lab, &args, (80, 24));
+    screen.wait_for("The snapshot is restored on all members at once");
+    screen.answer(file_name(&backup), "\r");
+    screen.answer("Replace all data?", "practice\r");
     // The cluster is healthy before the restore, too.
     screen.wait_longer(&format!("Restored revision {}.", backup.json["backup"]["revision"]), 12);
     screen.wait_for("HEALTHY");
@@ -144,11 +144,10 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
 
     // A repair from that screen must not restore again.
     lab.run_on(N3, "systemctl stop etcd\n");
-    screen.wait_longer("quorate can repair this.", 3);
-    screen.choose("\x1b[D", "▸ Repair");
-    screen.wait_for("Start etcd on icc-etcd-3.");
-    screen.press("\r");
-    screen.wait_longer("Bring back icc-etcd-3", 6);
+    screen.wait_for("quorate can repair this.");
+    screen.choose(LEFT, "▸ Repair");
+    screen.answer("Start etcd on icc-etcd-3.", "\r");
+    screen.wait_for("Bring back icc-etcd-3");
     assert!(!screen.text().contains("Restore the snapshot"), "{}", screen.text());
 }
 
@@ -163,16 +162,12 @@ pub(crate) fn a_restore_offers_to_go_on_without_a_machine_that_is_off(lab: &Lab)
     refusal.assert_prints("icc-etcd-3 is not reachable");
     refusal.assert_prints(&format!("quorate restore {} practice --gone icc-etcd-3", backup.path));
 
-    let (args, state) =
-        (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
-    let mut screen = Session::start_with_env(&program(), &args, (120, 40), &state);
-    screen.wait_longer("Continue without icc-etcd-3", 6);
-    screen.choose("\x1b[B", "▸ Continue without icc-etcd-3");
-    screen.press("\r");
-    screen.wait_longer("The old data stays on icc-etcd-3", 6);
-    screen.press("\r");
-    screen.wait_for("Replace all data?");
-    screen.press("practice\r");
+    let args = ["restore", &backup.path, cluster.save()];
+    let mut screen = Session::open(lab, &args, (120, 40));
+    screen.wait_for("Continue without icc-etcd-3");
+    screen.pick(DOWN, "Continue without icc-etcd-3");
+    screen.answer("The old data stays on icc-etcd-3", "\r");
+    screen.answer("Replace all data?", "practice\r");
     screen.wait_for("Restoring the snapshot");
     screen.wait_longer("Restored revision", 12);
     assert_eq!(lab.run_on(N2, "etcdctl member list | wc -l\n"), "2");

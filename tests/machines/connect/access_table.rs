@@ -3,7 +3,7 @@
 use std::{fs, path::PathBuf};
 
 use crate::support::{
-    access::{Folder, PAGE, SCOPE, commands, section, shell},
+    access::{PAGE, SCOPE, commands, section, shell},
     etcd_clients::{EtcdClients, HTTP_PROGRAMS, PROGRAMS, Program},
     lab::Lab,
     releases::chosen_version,
@@ -49,7 +49,7 @@ pub(crate) fn it_is_true_for_a_separate_client_ca(lab: &Lab) {
 }
 
 struct Trial<'a> {
-    folder: Folder<'a>,
+    folder: Scenario<'a>,
     certificates: Certificates,
 }
 
@@ -65,15 +65,16 @@ impl<'a> Trial<'a> {
     fn set_up(lab: &'a Lab, certificates: Certificates) -> Self {
         let mut cluster = Scenario::file_only(lab, 3);
         cluster.version = Some(chosen_version());
-        let trial = Self { folder: Folder::new(&cluster), certificates };
-        let folder = &trial.folder;
-        folder.edit("\"kubernetes", "\"{member}");
+        let mut trial = Self { folder: cluster.copy_with_certificates(), certificates };
+        shell(trial.folder.parent(), "rm icc-etcd/*.pem");
+        trial.folder.edit("\"kubernetes", "\"{member}");
+        trial.folder.save();
         if certificates == Certificates::Own {
-            folder.edit("[etcd.settings]", &format!("[etcd.settings]\n{CLOSED_PEER_PORT}"));
-            folder.issue();
+            trial.folder.add_line("etcd.settings", CLOSED_PEER_PORT);
+            trial.folder.issue_missing();
         } else {
             shell(
-                folder.parent(),
+                trial.folder.parent(),
                 "openssl req -x509 -newkey rsa:2048 -nodes -days 900 -subj /CN=Company \
                  -addext keyUsage=keyCertSign -keyout company-key.pem -out icc-etcd/ca.pem",
             );
@@ -85,19 +86,19 @@ impl<'a> Trial<'a> {
             Certificates::Own => {}
             Certificates::Company => trial.get_clients_from_ca_team(),
             Certificates::ClientCa => {
-                folder.edit("[tls]", "[tls]\nclient_ca = \"client-ca.pem\"");
-                folder.issue();
+                trial.folder.add_line("tls", "client_ca = \"client-ca.pem\"");
+                trial.folder.issue_missing();
             }
         }
         // Prometheus gets a certificate only while the file has no metrics port.
         trial.connect("prometheus", &["--offline"]);
-        folder.run(&["connect", "prometheus", "--forget"]).assert_exit(0);
-        folder.edit("[etcd.settings]", &format!("[etcd.settings]\n{METRICS_PORT}"));
-        folder.run(&["up"]).assert_exit(0);
+        trial.folder.run(&["connect", "prometheus", "--forget"]).assert_exit(0);
+        trial.folder.add_line("etcd.settings", METRICS_PORT);
+        trial.folder.run(&["up"]).assert_exit(0);
         for (kind, ..) in APPLICATIONS.iter().filter(|(kind, ..)| *kind != "prometheus") {
             trial.connect(kind, &[]);
             // Kubernetes and k3s cannot be connected together.
-            folder.run(&["connect", kind, "--forget"]).assert_exit(0);
+            trial.folder.run(&["connect", kind, "--forget"]).assert_exit(0);
         }
         trial
     }
@@ -150,7 +151,7 @@ impl<'a> Trial<'a> {
 
     fn sign_member(&self, node: &str, stem: &str) -> [PathBuf; 2] {
         let names =
-            format!("DNS:{node},DNS:localhost,IP:127.0.0.1,IP:{}", self.folder.lab.address(node));
+            format!("DNS:{node},DNS:localhost,IP:127.0.0.1,IP:{}", self.folder.lab().address(node));
         let extensions = format!("extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName={names}");
         self.sign(self.members_ca(), &format!("/CN={node}"), &extensions, self.pem_pair(stem))
     }
@@ -189,7 +190,7 @@ impl<'a> Trial<'a> {
             let usage = "extendedKeyUsage=clientAuth";
             self.answer(self.clients_ca(), "root-user.csr", usage, "icc-etcd/root-user.pem");
         }
-        let pids = self.folder.lab.run_on_all("pgrep -x etcd || :\n");
+        let pids = self.folder.lab().run_on_all("pgrep -x etcd || :\n");
         let mut steps = commands(PAGE, STEPS);
         let enable = steps.pop().expect("a command");
         self.folder.follow(&steps);
@@ -225,11 +226,15 @@ impl<'a> Trial<'a> {
             Self::try_with_authentication(file, with, holder);
         }
         self.folder.run(&["check"]).assert_healthy();
-        assert_eq!(self.folder.lab.run_on_all("pgrep -x etcd || :\n"), pids, "no member restarts");
+        assert_eq!(
+            self.folder.lab().run_on_all("pgrep -x etcd || :\n"),
+            pids,
+            "no member restarts"
+        );
     }
 
     fn holder(&self, pair: Option<[PathBuf; 2]>, user: Option<&'static str>) -> Holder<'a> {
-        let clients = EtcdClients::new(self.folder.lab, &self.folder.path("ca.pem"), pair);
+        let clients = EtcdClients::new(self.folder.lab(), &self.folder.path("ca.pem"), pair);
         Holder { clients, user, is_member: false }
     }
 

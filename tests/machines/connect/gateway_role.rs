@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::support::{
-    access::{Folder, PAGE, advised_commands, commands, shell},
+    access::{PAGE, advised_commands, commands, shell},
     etcd_clients::{EtcdClients, Program},
     lab::Lab,
     run::RunOutput,
@@ -15,27 +15,27 @@ const REPAIR: &str = "Take the role from the gateway";
 const KEY: &str = "/other/key";
 
 /// The fixture's cluster, with scheduled backups and the files for Patroni.
-fn prepare(lab: &Lab) -> (Scenario<'_>, Folder<'_>) {
+fn prepare(lab: &Lab) -> (Scenario<'_>, Scenario<'_>) {
     let mut cluster = Scenario::prepared(lab);
     cluster.backup = Some("schedule = \"yearly\"".to_owned());
-    let folder = Folder::of_running(&cluster);
+    let folder = cluster.copy_with_certificates();
     folder.run(&["up"]).assert_exit(0);
     connect(&folder, "patroni").assert_exit(0);
     (cluster, folder)
 }
 
-fn connect(folder: &Folder<'_>, kind: &str) -> RunOutput {
+fn connect(folder: &Scenario<'_>, kind: &str) -> RunOutput {
     folder.run(&["connect", kind, "--into", &folder.parent().join(kind).display().to_string()])
 }
 
-fn patroni<'a>(folder: &Folder<'a>) -> EtcdClients<'a> {
+fn patroni<'a>(folder: &Scenario<'a>) -> EtcdClients<'a> {
     let file = |name: &str| folder.parent().join("patroni").join(name);
     let pair = ["patroni-etcd-client.crt", "patroni-etcd-client.key"].map(file);
-    EtcdClients::new(folder.lab, &file("ca.crt"), Some(pair))
+    EtcdClients::new(folder.lab(), &file("ca.crt"), Some(pair))
 }
 
 #[track_caller]
-fn assert_open(folder: &Folder<'_>) -> RunOutput {
+fn assert_open(folder: &Scenario<'_>) -> RunOutput {
     assert_eq!(patroni(folder).with_access_to(KEY), [Program::Python]);
     let check = folder.run(&["check"]);
     check.assert_exit(4).assert_prints(FOUND);
@@ -43,7 +43,7 @@ fn assert_open(folder: &Folder<'_>) -> RunOutput {
 }
 
 #[track_caller]
-fn assert_closed(folder: &Folder<'_>) {
+fn assert_closed(folder: &Scenario<'_>) {
     assert_eq!(patroni(folder).with_access_to(KEY), []);
     let check = folder.run(&["check"]);
     check.assert_healthy();
@@ -86,11 +86,11 @@ pub(crate) fn it_is_found_and_the_advice_removes_it_without_a_restart(lab: &Lab)
 }
 
 pub(crate) fn a_client_ca_waits_until_the_nodes_can_stay_root(lab: &Lab) {
-    let (cluster, folder) = prepare(lab);
+    let (cluster, mut folder) = prepare(lab);
     folder.run(&["connect", "patroni", "--forget"]).assert_exit(0);
     folder.follow_old_manual(&["kubernetes"]);
-    folder.edit("[tls]", "[tls]\nclient_ca = \"client-ca.pem\"");
-    folder.issue();
+    folder.add_line("tls", "client_ca = \"client-ca.pem\"");
+    folder.issue_missing();
     let before = cluster.fingerprints(&cluster.nodes);
     let up = folder.run(&["up"]);
     up.assert_exit(3).assert_prints("The nodes would lose their root access to etcd");
@@ -107,11 +107,11 @@ pub(crate) fn a_client_ca_waits_until_the_nodes_can_stay_root(lab: &Lab) {
 }
 
 pub(crate) fn a_gateway_that_keeps_its_former_name_is_found(lab: &Lab) {
-    let (cluster, folder) = prepare(lab);
+    let (cluster, mut folder) = prepare(lab);
     folder.follow_old_manual(&["kubernetes"]);
     // Each member gets a pair under its own name.
     folder.edit("\"kubernetes", "\"{member}");
-    folder.issue();
+    folder.issue_missing();
     let (pids, up) = (cluster.pids(), folder.run(&["up"]));
     up.assert_exit(3).assert_prints("The nodes log in as the user kubernetes");
     folder.follow(&advised_commands(&up, "--root-user"));
@@ -121,7 +121,7 @@ pub(crate) fn a_gateway_that_keeps_its_former_name_is_found(lab: &Lab) {
 }
 
 pub(crate) fn the_nodes_stay_root_through_new_cas_and_a_copy_without_the_pair(lab: &Lab) {
-    let (cluster, folder) = prepare(lab);
+    let (cluster, mut folder) = prepare(lab);
     folder.follow(&commands(PAGE, "Give an application a user and a prefix"));
     folder.run(&["connect", "patroni", "--forget"]).assert_exit(0);
 
@@ -137,9 +137,9 @@ pub(crate) fn the_nodes_stay_root_through_new_cas_and_a_copy_without_the_pair(la
         folder.assert_backups_work(&cluster.nodes);
     }
 
-    folder.edit("[tls]", "[tls]\nclient_ca = \"client-ca.pem\"");
+    folder.add_line("tls", "client_ca = \"client-ca.pem\"");
     // The root user gets a certificate from the clients' CA, too.
-    folder.issue();
+    folder.issue_missing();
     folder.run(&["up"]).assert_exit(0);
     folder.assert_backups_work(&cluster.nodes);
     fs::remove_dir_all(folder.parent().join("patroni")).expect("the old files");

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::{
     setup::ways_in::{move_and_follow_advice, set_up_at_other_addresses},
     support::{
-        access::{Folder, PAGE, PASSWORD, advised_commands, commands, section},
+        access::{PAGE, PASSWORD, advised_commands, commands, section},
         application::{Files, SPARE, await_script, install_packages},
         backup::Backup,
         firewall::start_firewalld,
@@ -208,7 +208,7 @@ pub(crate) fn it_keeps_its_lock_with_its_password_and_loses_it_with_its_user(lab
     let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
     let (held, started) = (start(&cluster, &files), postgres_start_time(lab));
     cluster.backup = Some("schedule = \"yearly\"".to_owned());
-    let folder = Folder::of_running(&cluster);
+    let mut folder = cluster.copy_with_certificates();
     let mut steps = commands(PAGE, "Give an application a user and a prefix");
     let enable = steps.pop().expect("a command");
     folder.follow(&steps);
@@ -220,7 +220,7 @@ pub(crate) fn it_keeps_its_lock_with_its_password_and_loses_it_with_its_user(lab
     folder.run(&["restart"]).assert_exit(0);
     assert_kept(&cluster, "restart");
     cluster.nodes.push("icc-etcd-5");
-    folder.take_file(&cluster);
+    folder.nodes.clone_from(&cluster.nodes);
     folder.run(&["up"]).assert_exit(0);
     assert_kept(&cluster, "a new member");
     folder.assert_backups_work(&cluster.nodes);
@@ -241,7 +241,7 @@ pub(crate) fn it_keeps_its_lock_with_its_password_and_loses_it_with_its_user(lab
 pub(crate) fn with_a_password_it_is_primary_after_the_restart_that_a_restore_advises(lab: &Lab) {
     let (cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
     start(&cluster, &files);
-    let folder = Folder::of_running(&cluster);
+    let folder = cluster.copy_with_certificates();
     let mut steps = commands(PAGE, "Give an application a user and a prefix");
     let enable = steps.pop().expect("a command");
     folder.follow(&steps);
@@ -269,7 +269,7 @@ pub(crate) fn it_stays_primary_while_the_gateway_loses_its_role(lab: &Lab) {
     cluster.run(&["up"]).assert_exit(0);
     start(&cluster, &files);
     let (folder, started, pids) =
-        (Folder::of_running(&cluster), postgres_start_time(lab), cluster.pids());
+        (cluster.copy_with_certificates(), postgres_start_time(lab), cluster.pids());
     folder.follow_old_manual(&["kubernetes"]);
     // So far, it needs no password.
     await_leader_with(&cluster, 10);

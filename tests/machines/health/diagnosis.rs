@@ -11,7 +11,6 @@ use quorate::logic::diagnose::LAST_START_LOG;
 use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
-    members::Members,
     releases::VERSION,
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
@@ -197,7 +196,7 @@ pub(crate) fn up_is_recommended_where_it_repairs_the_fault(lab: &Lab) {
     check.assert_prints(&format!("quorate up practice --move-aside {N3}"));
     cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).assert_exit(0);
 
-    let only_first = Members::first(lab, 1).issue(lab, &[]);
+    let only_first = Scenario::file_only(lab, 1).issue(&[]);
     let write = |name: &str| {
         let pem = fs::read_to_string(only_first.path().join(name)).expect("a file");
         format!("cat >/etc/etcd/{name} <<'EOF'\n{pem}EOF\n")
@@ -231,7 +230,7 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     cluster.version = None;
 
     // The CA comes before the member's certificate in its file.
-    let folder = Members::first(lab, 3).issue(lab, &[]);
+    let folder = Scenario::file_only(lab, 3).issue(&[]);
     let pem = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
     let chain = folder.path().join("kubernetes.pem");
     fs::write(&chain, pem("ca.pem") + &pem("kubernetes.pem")).expect("a file");
@@ -245,12 +244,11 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     cluster.certificates = lab.dir().into();
 
     // Behind NAT, the address in the file reaches a machine that does not have it.
-    let file = Members::first(lab, 3);
+    let mut file = Scenario::file_only(lab, 3);
     let (private, public) = (lab.address(N3), lab.address(N3).replace(".34", ".99"));
-    let text = fs::read_to_string(file.file()).expect("the file");
     let behind_nat = format!("\"{public}\"\nssh_host = \"{private}\"");
-    fs::write(file.file(), text.replace(&format!("\"{private}\""), &behind_nat)).expect("a file");
-    file.up(lab, &[]).assert_exit(3).assert_prints("set ssh_host to its public address");
+    file.edit(&format!("\"{private}\""), &behind_nat);
+    file.run(&["up"]).assert_exit(3).assert_prints("set ssh_host to its public address");
 
     lab.run_on(N1, &format!("{ADD_BRIDGE}ip route add {} dev docker0\n", lab.address(N2)));
     let misrouted = format!("{N1} sends traffic for {} to docker0", lab.address(N2));

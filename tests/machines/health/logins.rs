@@ -66,11 +66,9 @@ pub(crate) fn status_and_the_cluster_page_leave_no_failed_login(lab: &Lab) {
     assert_no_failure();
 
     let mut page = in_terminal(lab, &[]);
-    page.wait_longer("Enter open", 3);
-    page.press("\r");
-    page.wait_longer("Password", 3);
-    page.press(&format!("{PASSWORD}\r"));
-    page.wait_longer("behind a firewall", 6);
+    page.answer("Enter open", "\r");
+    page.answer("Password", &format!("{PASSWORD}\r"));
+    page.wait_for("behind a firewall");
     let opened_at = Instant::now();
     while opened_at.elapsed() < Duration::from_mins(3) {
         page.read(Duration::from_secs(1));
@@ -84,8 +82,7 @@ pub(crate) fn status_and_the_cluster_page_leave_no_failed_login(lab: &Lab) {
 
     // The guards do count a mistyped password, on one machine.
     let mut status = in_terminal(lab, &["status", cluster.save()]);
-    status.wait_longer("Password for ops", 3);
-    status.press("mistyped\r");
+    status.answer("Password for ops", "mistyped\r");
     status.wait_for("That was wrong");
     wait_until("both guards of one machine have counted", || {
         let failures = lab.run_on_all(LIST_FAILURES);
@@ -135,8 +132,7 @@ pub(crate) fn one_password_shows_the_backups_and_the_disks(lab: &Lab) {
     cluster.run(&["status"]).assert_prints("disk space");
 
     let mut status = in_terminal(lab, &["status", cluster.save()]);
-    status.wait_longer("Password for ops", 3);
-    status.press(&format!("{PASSWORD}\r"));
+    status.answer("Password for ops", &format!("{PASSWORD}\r"));
     let (code, screen) = status.wait_for_exit();
     assert_eq!(code, 0, "{screen}");
     assert!(screen.contains("first backup is due") && !screen.contains("disk space"), "{screen}");

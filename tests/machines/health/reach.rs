@@ -7,13 +7,13 @@ use crate::{
     support::{
         application::Files,
         firewall::{Firewall, start_firewalld},
-        lab::{Lab, program},
+        lab::Lab,
         run::RunOutput,
         scenario::{N1, N2, N3, Scenario},
+        screen::RIGHT,
     },
 };
 
-const RIGHT: &str = "\x1b[C";
 pub(super) const PASSWORD: &str = "correct-horse";
 
 /// Creates the user `ops`, whose sudo needs [`PASSWORD`].
@@ -25,7 +25,7 @@ pub(super) fn add_operator(lab: &Lab) {
 }
 
 pub(super) fn in_terminal(lab: &Lab, arguments: &[&str]) -> Session {
-    Session::start_with_env(&program(), arguments, (120, 40), &[("QUORATE_STATE", lab.state())])
+    Session::open(lab, arguments, (120, 40))
 }
 
 fn status_without_login(lab: &Lab, cluster: &Scenario<'_>) -> RunOutput {
@@ -64,9 +64,8 @@ pub(crate) fn ufw_firewalld_and_no_firewall_make_a_healthy_cluster(lab: &Lab) {
         .assert_exit(0);
 
     let mut page = in_terminal(lab, &[]);
-    page.wait_longer("Enter open", 3);
-    page.press("\r");
-    page.wait_longer("behind a firewall", 6);
+    page.answer("Enter open", "\r");
+    page.wait_for("behind a firewall");
     page.wait_for("applications   Patroni");
     // Only an entry that the user has moved to keeps the selection during a fault.
     page.choose(RIGHT, "▸ Check again");
@@ -83,7 +82,7 @@ pub(crate) fn ufw_firewalld_and_no_firewall_make_a_healthy_cluster(lab: &Lab) {
     assert_eq!(logins(), Ok(before + 1), "only the test has logged in");
 
     lab.run_on(N2, "systemctl stop etcd\n");
-    page.wait_longer("icc-etcd-2 is down", 3);
+    page.wait_for("icc-etcd-2 is down");
     assert!(page.text().contains("▸ Check again"), "{}", page.text());
     drop(page);
     cluster
@@ -118,8 +117,7 @@ pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
 
     let status_asks_and_sees_the_backup = || {
         let mut status = in_terminal(lab, &["status", cluster.save()]);
-        status.wait_longer("sudo password for ops", 3);
-        status.press(&format!("{PASSWORD}\r"));
+        status.answer("sudo password for ops", &format!("{PASSWORD}\r"));
         let (code, screen) = status.wait_for_exit();
         assert_eq!(code, 0, "{screen}");
         assert!(screen.contains("Last backup:") && !screen.contains("could not be"), "{screen}");
@@ -127,9 +125,8 @@ pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
     status_asks_and_sees_the_backup();
 
     let mut check = in_terminal(lab, &["check", cluster.save(), "--plain"]);
-    check.wait_longer("sudo password for ops", 3);
-    check.press(&format!("{PASSWORD}\r"));
-    check.wait_longer("Last backup:", 3);
+    check.answer("sudo password for ops", &format!("{PASSWORD}\r"));
+    check.wait_for("Last backup:");
     assert_eq!(check.wait_for_exit().0, 0);
 
     let rule = format!("ip saddr {} tcp dport 2379 drop", lab.own_address());

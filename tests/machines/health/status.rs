@@ -7,18 +7,16 @@ use serde_json::Value;
 use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
-    members::Members,
-    releases::{VERSION, releases},
+    releases::VERSION,
     scenario::{N1, N3, Scenario},
     verdict::assert_agreement,
 };
 
 pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: &Lab) {
-    let file = Members::first(lab, 3);
-    let source = releases().join(format!("v{VERSION}"));
-    file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"{}\"\n", source.display()));
-    file.up(lab, &[]).assert_exit(0);
-    let status = || lab.quorate(&["status", file.file()]);
+    let mut file = Scenario::file_only(lab, 3);
+    file.version = Some(VERSION);
+    file.run(&["up"]).assert_exit(0);
+    let status = || lab.quorate(&["status", file.save()]);
     let without_login = || {
         let [known, aside] = ["known_hosts", "aside"].map(|name| lab.dir().join(name));
         fs::rename(&known, &aside).expect("the host keys");

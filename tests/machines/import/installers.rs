@@ -8,7 +8,7 @@ use crate::{
     shared::session::Session,
     support::{
         foreign::{AS_CLIENT, Foreign, PASSWORD, http_get},
-        lab::{Lab, program},
+        lab::Lab,
         releases::{PREVIOUS, VERSION},
         scenario::{N1, Scenario},
     },
@@ -104,18 +104,12 @@ pub(crate) fn pigsty_with_its_password(lab: &Lab) {
         run.assert_prints("authentication is on");
         assert!(run.code != 0 && !run.output().contains("is down"), "{}", run.output());
     }
-    let mut session = Session::start_with_env(
-        &program(),
-        &["status", "prod"],
-        (80, 24),
-        &[("QUORATE_STATE", lab.state())],
-    );
-    session.wait_longer("User (Enter for root)", 6);
-    session.press("\r");
+    let mut session = Session::open(lab, &["status", "prod"], (80, 24));
+    session.answer("User (Enter for root)", "\r");
     session.wait_for("Password for root");
     session.wait_for_silence();
     session.press(&format!("{PASSWORD}\r"));
-    session.wait_longer("✓ prod", 6);
+    session.wait_for("✓ prod");
     assert!(!session.raw_text().contains(PASSWORD));
     cluster.assert_password_is_not_stored();
 }
@@ -136,17 +130,14 @@ pub(crate) fn debians_package_with_its_own_settings_in_the_wizard(lab: &Lab) {
     let flags = format!("{} {AS_CLIENT}", cluster.endpoints("https", 2379));
     cluster.start_writing(&flags);
     cluster.assert_opens();
-    let mut session =
-        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
-    session.wait_longer("3 of 3 up", 3);
-    session.wait_for("▸ prod");
-    session.press("\r");
+    let mut session = Session::open(lab, &[], (80, 24));
+    session.wait_for("3 of 3 up");
+    session.answer("▸ prod", "\r");
     session.wait_longer("▸ Take over", 12);
     session.press("\r");
     session.wait_longer("▸ Run all steps", 12);
     session.press("\r");
-    session.wait_for("Change these machines now?");
-    session.press("\x1b[B\r");
+    session.answer("Change these machines now?", "\x1b[B\r");
     session.wait_longer("Your cluster is up.", 24);
     session.press("q");
     session.wait_for_exit();

@@ -9,7 +9,7 @@ use crate::{
     support::{
         firewall::Firewall,
         foreign::{AS_CLIENT, Foreign},
-        lab::{Lab, program},
+        lab::Lab,
         releases::{PREVIOUS, VERSION},
         scenario::{N1, Scenario},
     },
@@ -29,13 +29,10 @@ pub(crate) fn without_tls_with_names_other_ports_and_a_start_script(lab: &Lab) {
         .quorate(&["connect", "patroni", "prod"])
         .assert_exit(3)
         .assert_prints("enable-tls prod");
-    let mut session =
-        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
-    session.wait_longer("3 of 3 up", 3);
-    session.wait_for("▸ prod");
-    session.press("\r");
-    session.wait_longer("All three members are up.", 6);
-    session.press("q");
+    let mut session = Session::open(lab, &[], (80, 24));
+    session.wait_for("3 of 3 up");
+    session.answer("▸ prod", "\r");
+    session.answer("All three members are up.", "q");
     session.wait_for_exit();
 }
 
@@ -155,9 +152,8 @@ pub(crate) fn members_on_a_private_network_are_reached_through_the_first_machine
     cluster.quorate(&["status", "prod"]).assert_exit(0).assert_prints("✓ prod");
     cluster.quorate(&["backup", "prod"]).assert_exit(0).assert_prints("SHA-256 verified");
     cluster.take_over();
-    let state = [("QUORATE_STATE", lab.state())];
     let args = ["shell", "icc-etcd-3", "prod", "--quiet"];
-    Session::start_with_env(&program(), &args, (80, 24), &state).wait_longer("root@icc-etcd-3", 3);
+    Session::open(lab, &args, (80, 24)).wait_for("root@icc-etcd-3");
 }
 
 pub(crate) fn a_server_certificate_that_suits_peers_is_imported(lab: &Lab) {

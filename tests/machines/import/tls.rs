@@ -1,18 +1,16 @@
 //! A cluster without TLS ends with TLS and all its keys, or serves as before.
 
-use std::{
-    fs,
-    path::PathBuf,
-    process::{Command, Stdio},
-};
+use std::{fs, path::PathBuf, process::Command};
 
 use quorate::event::Step;
+use rustix::process::Signal;
 
 use crate::support::{
+    background::BackgroundRun,
     foreign::{AS_CLIENT, AS_MEMBER, Foreign, PASSWORD},
     lab::Lab,
     releases::{PREVIOUS, VERSION, releases},
-    run::{UpProcess, is_task_end},
+    run::is_task_end,
     scenario::{N1, N3},
 };
 
@@ -88,12 +86,12 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
     cluster.import().assert_exit(0);
 
     let mut command = cluster.command(&["enable-tls", "prod", "--json", "--confirm", "prod"]);
-    let mut run = UpProcess::new(command.stdout(Stdio::piped()).spawn().expect("quorate starts"));
+    let mut run = BackgroundRun::spawn(&mut command);
     run.wait_for_event("the members have stopped", |event| {
         is_task_end(event, Step::Configure, "fetch-data")
     });
     // Another operator must not roll back a run that is still alive.
-    run.signal("-STOP");
+    run.signal(Signal::STOP);
     let other = tempfile::tempdir().expect("a folder");
     let file = cluster.dir().join("cluster.toml").display().to_string();
     let mut second = cluster.command(&["enable-tls", &file, "--plain", "--confirm", "prod"]);
@@ -128,7 +126,7 @@ pub(crate) fn a_colleague_who_rolls_the_move_back_gets_no_ca(lab: &Lab) {
     cluster.import().assert_exit(0);
     let colleague = copy_for_a_colleague(&cluster);
     let mut command = cluster.command(&["enable-tls", "prod", "--json", "--confirm", "prod"]);
-    let mut run = UpProcess::new(command.stdout(Stdio::piped()).spawn().expect("quorate starts"));
+    let mut run = BackgroundRun::spawn(&mut command);
     run.wait_for_event("the members have stopped", |event| {
         is_task_end(event, Step::Configure, "fetch-data")
     });

@@ -19,11 +19,10 @@ use crate::{
         fixture::{Fixture, bare, cluster},
         foreign::{AS_MEMBER, Foreign},
         lab::{Lab, NODES, wait_until},
-        members::ACCEPT_OLDER_FILE,
         pool::Test,
         releases::{PREVIOUS, VERSION},
         run::{RunOutput, arguments},
-        scenario::{PORT_IN_USE, SETTING, Scenario, VARIABLE, advised_options},
+        scenario::{ACCEPT_OLDER_FILE, PORT_IN_USE, SETTING, Scenario, VARIABLE, advised_options},
         unit_log::{self, HOLD, Outage, UnitLog},
     },
 };

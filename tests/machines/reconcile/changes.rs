@@ -7,8 +7,8 @@ use crate::{
     support::{
         client::Client,
         lab::{Lab, NODES, wait_until},
-        members::{ACCEPT_OLDER_FILE, Members},
-        releases::{PREVIOUS, VERSION, releases},
+        releases::{PREVIOUS, VERSION},
+        scenario::{ACCEPT_OLDER_FILE, Scenario},
     },
 };
 
@@ -19,8 +19,8 @@ const GAP: Duration = Duration::from_secs(1);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Five members and 10,000 keys.
-fn five(lab: &Lab) -> Members {
-    let five = Members::prepared(lab);
+fn five(lab: &Lab) -> Scenario<'_> {
+    let five = Scenario::prepared(lab);
     let puts = format!(
         "{ETCDCTL} version >/dev/null\n\
          for part in $(seq 100); do\n\
@@ -35,7 +35,7 @@ fn five(lab: &Lab) -> Members {
 /// Something happens to the cluster; then `up` resolves it with these options, and the next one has
 /// nothing to do.
 #[track_caller]
-fn resolves(lab: &Lab, what: &str, file: &Members, options: &[&str], happens: impl FnOnce()) {
+fn resolves(lab: &Lab, what: &str, file: &Scenario<'_>, options: &[&str], happens: impl FnOnce()) {
     resolves_for(&[lab.dir()], lab, what, file, options, happens);
 }
 
@@ -45,14 +45,14 @@ fn resolves_for(
     folders: &[&Path],
     lab: &Lab,
     what: &str,
-    file: &Members,
+    file: &Scenario<'_>,
     options: &[&str],
     happens: impl FnOnce(),
 ) {
     let nodes = ["icc-etcd-1", "icc-etcd-2"];
     let client = Client::with_certificates(lab, &what.replace(' ', "-"), &nodes, folders);
     happens();
-    let up = file.up(lab, options);
+    let up = file.run(&[&["up"], options].concat());
     let writes = client.finish(lab, "icc-etcd-1");
     up.assert_exit(0);
     println!(
@@ -61,8 +61,8 @@ fn resolves_for(
         writes.gap.as_millis()
     );
     record_gap(lab, what, writes.gap);
-    file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    file.check(lab).assert_healthy();
+    file.assert_no_changes();
+    file.run(&["check"]).assert_healthy();
 }
 
 #[track_caller]
@@ -115,29 +115,28 @@ pub(crate) fn a_member_comes_back_without_its_data_or_on_a_new_machine(lab: &Lab
 
 pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
     let five = five(lab);
-    let seven = Members::first(lab, 7);
+    let seven = Scenario::file_only(lab, 7);
     resolves(lab, "seven", &seven, &[], || ());
     // The leader is one of those that leave.
     let leaves = leader(lab);
     let other = if leaves == "icc-etcd-6" { "icc-etcd-7" } else { "icc-etcd-6" };
-    let stay: Vec<_> =
-        (1..=7).map(|n| format!("icc-etcd-{n}")).filter(|n| *n != leaves && n != other).collect();
-    let fewer = Members::of(lab, &stay);
+    let mut fewer = Scenario::file_only(lab, 7);
+    fewer.nodes.retain(|node| *node != leaves && *node != other);
     // A folder without the lock may not undo the addition.
     fs::copy(seven.lock(), fewer.lock()).expect("cluster.lock");
     fewer
-        .up(lab, &[])
+        .run(&["up"])
         .assert_exit(0)
         .assert_prints("is not in the cluster file")
         .assert_prints(&format!("--remove {other}"));
     let options = ["--remove", &leaves, "--remove", other];
-    let client = Client::start(lab, "fewer", &[&stay[0], &stay[1]]);
-    fewer.up(lab, &options).assert_exit(0);
-    let writes = client.finish(lab, &stay[0]);
+    let client = Client::start(lab, "fewer", &fewer.nodes[..2]);
+    fewer.run(&[&["up"], options].concat()).assert_exit(0);
+    let writes = client.finish(lab, fewer.nodes[0]);
     println!("two leave, {leaves} led: longest gap {} ms", writes.gap.as_millis());
     record_gap(lab, "two leave", writes.gap);
-    fewer.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    fewer.check(lab).assert_healthy();
+    fewer.assert_no_changes();
+    fewer.run(&["check"]).assert_healthy();
     // Those that left come back with the data of members that no longer exist.
     resolves(lab, "seven again", &seven, &[ACCEPT_OLDER_FILE], || ());
     let six_and_seven = ["--remove", "icc-etcd-6", "--remove", "icc-etcd-7", ACCEPT_OLDER_FILE];
@@ -146,16 +145,11 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
 
 /// From Debian's package on, one minor version after the other, as far as there are releases.
 pub(crate) fn an_upgrade_costs_no_write(lab: &Lab) {
-    let releases = releases();
-    let five = five(lab);
+    let mut five = five(lab);
     for version in [PREVIOUS, VERSION] {
-        let source = releases.join(format!("v{version}"));
-        five.set_etcd_options(&format!(
-            "version = \"{version}\"\nsource = \"{}\"\n",
-            source.display()
-        ));
+        five.version = Some(version);
         resolves(lab, &format!("to v{version}"), &five, &[], || ());
-        lab.quorate(&["check", five.file(), "--plain", "-v"])
+        lab.quorate(&["check", five.save(), "--plain", "-v"])
             .assert_prints(&format!(" · etcd {version} · "));
     }
     // The package would delete the data if it were purged now.
@@ -163,22 +157,25 @@ pub(crate) fn an_upgrade_costs_no_write(lab: &Lab) {
         "icc-etcd-1",
         "DEBIAN_FRONTEND=noninteractive apt-get purge -y -q etcd-server etcd-client\n",
     );
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    five.assert_no_changes();
 }
 
 pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
-    let five = five(lab);
-    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 4294967296\n");
+    let mut five = five(lab);
+    five.settings = "quota-backend-bytes = 4294967296";
     resolves(lab, "a setting", &five, &[], || ());
-    five.rename();
-    five.up(lab, &["-v"]).assert_exit(0).assert_prints("| etcd-1 ");
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    five.set_etcd_options("");
+    five.edit("name = \"icc-", "name = \"");
+    five.run(&["up", "-v"]).assert_exit(0).assert_prints("| etcd-1 ");
+    five.assert_no_changes();
+    five.undo_edits();
+    five.settings = "";
     resolves(lab, "the old setting", &five, &[], || ());
-    lab.quorate(&["plan", five.file(), "--live"]).assert_exit(0).assert_prints("No changes");
+    lab.quorate(&["plan", five.save(), "--live"]).assert_exit(0).assert_prints("No changes");
     let process = "systemctl show etcd -p MainPID --value\n";
     let before = lab.run_on_all(process);
-    resolves(lab, "a restart", &five, &[], || five.restart(lab));
+    resolves(lab, "a restart", &five, &[], || {
+        five.run(&["restart"]).assert_exit(0);
+    });
     assert!(
         lab.run_on_all(process).iter().all(|(node, pid)| before[node] != *pid),
         "all were restarted"
@@ -215,19 +212,18 @@ fn assert_election_timeout_keeps_leader(lab: &Lab) {
 }
 
 pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
-    let five = five(lab);
+    let mut five = five(lab);
     let old_ca_dir = lab.dir();
-    lab.quorate(&["certs", "renew", five.file()]).assert_exit(0);
+    lab.quorate(&["certs", "renew", five.save()]).assert_exit(0);
     let process = "systemctl show etcd -p MainPID --value\n";
     let before = lab.run_on_all(process);
     resolves(lab, "certificates renewed", &five, &[], || ());
     assert_eq!(lab.run_on_all(process), before, "that needs no restart");
 
-    five.set_etcd_options("");
-    let new = five.issue(lab, &["--new-ca"]);
-    five.use_certificates(lab, new.path());
+    let new = five.new_ca();
+    five.certificates = new.path().into();
     resolves_for(&[old_ca_dir, new.path()], lab, "a new CA", &five, &[], || ());
-    five.set_etcd_options("");
+    five.certificates = old_ca_dir.into();
     resolves_for(&[old_ca_dir, new.path()], lab, "the old CA again", &five, &[], || ());
 }
 
@@ -236,10 +232,10 @@ pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {
     // A leader that vanishes stops writes for as long as an election takes.
     let node = if leader(lab) == "icc-etcd-4" { "icc-etcd-3" } else { "icc-etcd-4" };
     let (old, new) = (lab.address(node), lab.other_address(node));
-    let moved = Members::first(lab, 5);
-    moved.set_address(lab, node, &new);
-    let certificates = moved.issue(lab, &[]);
-    moved.use_certificates(lab, certificates.path());
+    let mut moved = Scenario::file_only(lab, 5);
+    moved.moved.push(node);
+    let certificates = moved.issue(&[]);
+    moved.certificates = certificates.path().into();
     resolves(lab, "a new address", &moved, &["--accept-new-host-keys"], || {
         lab.change_address(node, &old, &new);
     });
@@ -253,35 +249,35 @@ pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {
     resolves(lab, "a machine that is replaced", &five, &[], || {
         lab.practice(&["new", dies, "--yes"]).assert_exit(0);
         fs::write(lab.dir().join("known_hosts"), known).expect("the old ones");
-        five.up(lab, &[])
+        five.run(&["up"])
             .assert_exit(1)
             .assert_prints("has changed")
             .assert_prints(&format!("quorate replace {dies}"));
-        five.replace(lab, dies).assert_exit(0);
+        five.run(&["replace", dies, "--accept-new-host-keys"]).assert_exit(0);
     });
 }
 
 /// Each machine has both addresses for a while. That is the careful way to move a cluster.
 pub(crate) fn members_move_while_their_old_addresses_still_work(lab: &Lab) {
     let five = five(lab);
-    let moved = Members::first(lab, 5);
+    let mut moved = Scenario::file_only(lab, 5);
     for node in NODES {
         let new = lab.other_address(node);
         lab.run_on(node, &format!("ip addr add {new}/24 dev host0\n"));
-        moved.set_address(lab, node, &new);
+        moved.moved.push(node);
     }
-    let certificates = moved.issue(lab, &[]);
-    moved.use_certificates(lab, certificates.path());
+    let certificates = moved.issue(&[]);
+    moved.certificates = certificates.path().into();
     let both = NODES.iter().flat_map(|node| [lab.address(node), lab.other_address(node)]);
     let both: Vec<_> = both.collect();
     for (what, file) in [("there", &moved), ("back", &five)] {
         let client = Client::at_addresses(&both, &format!("moves-{what}"), &[lab.dir()]);
-        let up = file.up(lab, &["--accept-new-host-keys", ACCEPT_OLDER_FILE]);
+        let up = file.run(&["up", "--accept-new-host-keys", ACCEPT_OLDER_FILE]);
         let writes = client.finish(lab, "icc-etcd-1");
         up.assert_exit(0);
         println!("moves {what}: {:.1} s, {} ms", up.elapsed.as_secs_f32(), writes.gap.as_millis());
         record_gap(lab, what, writes.gap);
-        file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+        file.assert_no_changes();
     }
     for node in NODES {
         lab.run_on(node, &format!("ip addr del {}/24 dev host0\n", lab.other_address(node)));
@@ -308,7 +304,7 @@ pub(crate) fn what_was_changed_by_hand_is_continued(lab: &Lab) {
         wait_until("a member is removed", || lab.try_run_on("icc-etcd-1", &words).status.success());
         add(gone);
     });
-    let six = Members::first(lab, 6);
+    let six = Scenario::file_only(lab, 6);
     resolves(lab, "added by hand, then in the file", &six, &[], || add("icc-etcd-6"));
     resolves(lab, "five once more", &five, &["--remove", "icc-etcd-6", ACCEPT_OLDER_FILE], || ());
     assert_eq!(member("list").lines().count(), NODES.len());

@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::support::{
     lab::{Lab, wait_until},
-    members::{ACCEPT_OLDER_FILE, Members},
+    scenario::{ACCEPT_OLDER_FILE, Scenario},
 };
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
@@ -19,7 +19,7 @@ fn has(lab: &Lab, node: &str, key: &str) -> bool {
 
 /// Two miss the last write, and two others come back with old disks: only one has it.
 pub(crate) fn a_disk_from_a_backup_does_not_outvote_the_last_write(lab: &Lab) {
-    let five = Members::prepared(lab);
+    let five = Scenario::prepared(lab);
     put(lab, "icc-etcd-1", "old");
     for node in ["icc-etcd-2", "icc-etcd-3"] {
         let copy =
@@ -36,19 +36,19 @@ pub(crate) fn a_disk_from_a_backup_does_not_outvote_the_last_write(lab: &Lab) {
     for node in ["icc-etcd-2", "icc-etcd-3"] {
         lab.run_on(node, "rm -r /var/lib/etcd/member; mv /root/backup /var/lib/etcd/member\n");
     }
-    five.up(lab, &[]).assert_exit(0).assert_prints("with the newest data");
+    five.run(&["up"]).assert_exit(0).assert_prints("with the newest data");
     assert!(has(lab, "icc-etcd-4", "precious"), "the last write");
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    five.reset(lab);
+    five.assert_no_changes();
+    five.reset();
 }
 
 /// The file names other machines, while the old ones still serve.
 pub(crate) fn fresh_machines_do_not_become_a_second_cluster(lab: &Lab) {
-    let three = Members::prepared(lab);
+    let mut three = Scenario::prepared(lab);
     put(lab, "icc-etcd-1", "precious");
-    three.set_members(lab, &["icc-etcd-5", "icc-etcd-6", "icc-etcd-7"]);
+    three.nodes = vec!["icc-etcd-5", "icc-etcd-6", "icc-etcd-7"];
     three
-        .up(lab, &[])
+        .run(&["up"])
         .assert_exit(3)
         .assert_prints("none of these machines is in it")
         .assert_prints("icc-etcd-1 (https:");
@@ -56,24 +56,22 @@ pub(crate) fn fresh_machines_do_not_become_a_second_cluster(lab: &Lab) {
     assert_ne!(lab.run_on("icc-etcd-5", state), "active");
 
     // With the old members in the file, the new ones join; then the old ones can leave.
-    three.set_members(
-        lab,
-        &["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-5", "icc-etcd-6", "icc-etcd-7"],
-    );
-    three.up(lab, &[]).assert_exit(0);
-    three.set_members(lab, &["icc-etcd-5", "icc-etcd-6", "icc-etcd-7"]);
+    three.nodes =
+        vec!["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-5", "icc-etcd-6", "icc-etcd-7"];
+    three.run(&["up"]).assert_exit(0);
+    three.nodes = vec!["icc-etcd-5", "icc-etcd-6", "icc-etcd-7"];
     let old = ["--remove", "icc-etcd-1", "--remove", "icc-etcd-2", "--remove", "icc-etcd-3"];
-    three.up(lab, &old).assert_exit(0);
+    three.run(&[&["up"], &old[..]].concat()).assert_exit(0);
     assert!(has(lab, "icc-etcd-5", "precious"));
-    three.reset(lab);
+    three.reset();
     // Those that left have their old data.
-    three.set_members(lab, &["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"]);
-    three.reset(lab);
+    three.nodes = vec!["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
+    three.reset();
 }
 
 /// Somebody forced a member that missed writes to go on alone. The others have newer data.
 pub(crate) fn newer_data_is_never_moved_aside(lab: &Lab) {
-    let three = Members::prepared(lab);
+    let three = Scenario::prepared(lab);
     lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
     for n in 1..=5 {
         put(lab, "icc-etcd-2", &format!("precious-{n}"));
@@ -89,30 +87,30 @@ pub(crate) fn newer_data_is_never_moved_aside(lab: &Lab) {
     wait_until("it is alone", || {
         lab.run_on("icc-etcd-1", &format!("{ETCDCTL} member list | wc -l\n")) == "1"
     });
-    three.up(lab, &[]).assert_exit(3).assert_prints("revision");
+    three.run(&["up"]).assert_exit(3).assert_prints("revision");
     assert_eq!(lab.run_on("icc-etcd-2", data), before);
-    three.reset(lab);
+    three.reset();
 }
 
 /// One machine is off. A stopped member starts, and a setting changes, all the same.
 pub(crate) fn a_machine_that_is_off_does_not_block_the_others(lab: &Lab) {
-    let five = Members::prepared(lab);
+    let mut five = Scenario::prepared(lab);
     lab.try_run_on("icc-etcd-5", "poweroff\n");
     wait_until("it is off", || !lab.try_run_on("icc-etcd-5", "true\n").status.success());
     lab.run_on("icc-etcd-4", "systemctl stop etcd\n");
-    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 4294967296\n");
-    five.up(lab, &[]).assert_exit(1).assert_prints("icc-etcd-5 cannot be used");
+    five.settings = "quota-backend-bytes = 4294967296";
+    five.run(&["up"]).assert_exit(1).assert_prints("icc-etcd-5 cannot be used");
     for node in ["icc-etcd-1", "icc-etcd-4"] {
         let runs = "tr '\\0' '\\n' </proc/$(systemctl show etcd -p MainPID --value)/environ\n";
         assert!(lab.run_on(node, runs).contains("ETCD_QUOTA_BACKEND_BYTES=4294967296"), "{node}");
     }
     lab.up();
-    five.up(lab, &[]).assert_exit(0);
+    five.run(&["up"]).assert_exit(0);
 }
 
 /// Others set the cluster up: its peer URLs are host names, where the file has addresses.
 pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
-    let three = Members::prepared(lab);
+    let three = Scenario::prepared(lab);
     put(lab, "icc-etcd-1", "precious");
     let nodes: Vec<_> = (1..=3).map(|n| format!("icc-etcd-{n}")).collect();
     let hosts = nodes.iter().map(|node| format!("{} {node}\\n", lab.address(node)));
@@ -130,15 +128,15 @@ pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
     let list = format!("{ETCDCTL} member list\n");
     let before = lab.run_on("icc-etcd-1", &list);
     assert_eq!(before.matches("https://icc-etcd-").count(), 3, "{before}");
-    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    three.assert_no_changes();
     assert_eq!(lab.run_on("icc-etcd-1", &list), before);
     assert!(has(lab, "icc-etcd-3", "precious"));
-    three.reset(lab);
+    three.reset();
 }
 
 /// Two machines with the data of one member would both vote.
 pub(crate) fn a_copy_of_a_member_is_never_started(lab: &Lab) {
-    let three = Members::prepared(lab);
+    let mut three = Scenario::prepared(lab);
     for n in 1..=3 {
         lab.run_on(&format!("icc-etcd-{n}"), "systemctl stop etcd\n");
     }
@@ -146,10 +144,9 @@ pub(crate) fn a_copy_of_a_member_is_never_started(lab: &Lab) {
     let unpack =
         format!("mkdir -p /var/lib/etcd; echo {copy} | base64 -d | tar -C /var/lib/etcd -xz\n");
     lab.run_on("icc-etcd-4", &unpack);
-    let nodes: Vec<_> = (1..=4).map(|n| format!("icc-etcd-{n}")).collect();
-    three.write(lab, &nodes, "");
+    three.nodes.push("icc-etcd-4");
     three
-        .up(lab, &[])
+        .run(&["up"])
         .assert_exit(3)
         .assert_prints("icc-etcd-3")
         .assert_prints("icc-etcd-4")
@@ -158,16 +155,16 @@ pub(crate) fn a_copy_of_a_member_is_never_started(lab: &Lab) {
         assert_ne!(lab.run_on(node, "systemctl is-active etcd || :\n"), "active", "{node}");
     }
     lab.run_on("icc-etcd-4", "rm -r /var/lib/etcd/member\n");
-    three.write(lab, &nodes[..3], "");
-    three.up(lab, &[]).assert_exit(0);
+    three.nodes.pop();
+    three.run(&["up"]).assert_exit(0);
 }
 
 /// Two machines have swapped their addresses, and the file follows. Of five members, the others keep the
 /// quorum; of three, the last one has none until they are back.
 pub(crate) fn swapped_addresses_are_no_new_members(lab: &Lab) {
     for count in [5, 3] {
-        let members = Members::first(lab, count);
-        members.up(lab, &[]).assert_exit(0);
+        let mut members = Scenario::file_only(lab, count);
+        members.run(&["up"]).assert_exit(0);
         put(lab, "icc-etcd-3", "precious");
         let urls = format!("{ETCDCTL} member list | cut -d, -f1,3,4 | sort\n");
         let before = lab.run_on("icc-etcd-3", &urls);
@@ -176,18 +173,19 @@ pub(crate) fn swapped_addresses_are_no_new_members(lab: &Lab) {
         let swapped =
             |text: &str| text.replace(&one, "other").replace(&two, &one).replace("other", &two);
         swap(lab, pair, swapped);
-        let text = fs::read_to_string(members.file()).expect("the file");
-        fs::write(members.file(), swapped(&text)).expect("the file");
-        members.up(lab, &[]).assert_exit(0);
+        members.edit(&one, "SWAPPED");
+        members.edit(&two, &one);
+        members.edit("SWAPPED", &two);
+        members.run(&["up"]).assert_exit(0);
         assert_eq!(lab.run_on("icc-etcd-3", &urls), swapped(&before), "the same members");
-        members.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+        members.assert_no_changes();
 
         swap(lab, pair, swapped);
-        members.set_etcd_options("");
-        members.up(lab, &[]).assert_exit(0);
+        members.undo_edits();
+        members.run(&["up"]).assert_exit(0);
         assert_eq!(lab.run_on("icc-etcd-3", &urls), before, "the same members");
         assert!(has(lab, "icc-etcd-1", "precious"));
-        members.reset(lab);
+        members.reset();
     }
 }
 
@@ -219,7 +217,7 @@ fn swap(lab: &Lab, nodes: [&str; 2], swapped: impl Fn(&str) -> String) {
 
 /// Two of three were replaced, and the last one has stopped. Somebody has a file from before that.
 pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
-    let (old, new) = (Members::first(lab, 3), Members::prepared(lab));
+    let (old, mut new) = (Scenario::file_only(lab, 3), Scenario::prepared(lab));
     // The leader is among those that leave, so that no node in the file leads.
     let lead = format!(
         ". /etc/profile.d/etcdctl.sh\n\
@@ -231,13 +229,13 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
         lab.address("icc-etcd-3")
     );
     wait_until("icc-etcd-3 leads", || lab.run_on("icc-etcd-1", &lead).trim() == "true");
-    new.set_members(lab, &["icc-etcd-1", "icc-etcd-4", "icc-etcd-5"]);
-    new.up(lab, &["--remove", "icc-etcd-2", "--remove", "icc-etcd-3"]).assert_exit(0);
+    new.nodes = vec!["icc-etcd-1", "icc-etcd-4", "icc-etcd-5"];
+    new.run(&["up", "--remove", "icc-etcd-2", "--remove", "icc-etcd-3"]).assert_exit(0);
     put(lab, "icc-etcd-4", "precious");
     lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
     let ids = format!("{ETCDCTL} member list | cut -d, -f1,3 | sort\n");
     let before = lab.run_on("icc-etcd-4", &ids);
-    old.up(lab, &[]).assert_exit(1);
+    old.run(&["up"]).assert_exit(1);
     assert_eq!(lab.run_on("icc-etcd-4", &ids), before, "the same members");
     assert!(has(lab, "icc-etcd-4", "precious"));
 
@@ -247,16 +245,16 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
     for left in ["icc-etcd-2", "icc-etcd-3"] {
         lab.run_on(left, "systemctl stop etcd; rm -rf /var/lib/etcd/member\n");
     }
-    old.up(lab, &[]).assert_exit(3).assert_prints("Only 1 of 3 members still have their data");
+    old.run(&["up"]).assert_exit(3).assert_prints("Only 1 of 3 members still have their data");
     // The rest of the plan would then undo the change of members.
-    lab.quorate(&["recover", old.file(), "--plain", "--yes"])
+    lab.quorate(&["recover", old.save(), "--plain", "--yes"])
         .assert_exit(1)
         .assert_prints(ACCEPT_OLDER_FILE);
     let after = lab.run_on("icc-etcd-4", &ids);
     assert!(before.lines().all(|member| after.contains(member)), "{before} {after}");
     assert!(has(lab, "icc-etcd-4", "precious"));
     // The old copy has changed a node since the new one's last run.
-    new.up(lab, &[ACCEPT_OLDER_FILE]).assert_exit(0);
+    new.run(&["up", ACCEPT_OLDER_FILE]).assert_exit(0);
     assert!(has(lab, "icc-etcd-1", "precious"));
-    new.reset(lab);
+    new.reset();
 }

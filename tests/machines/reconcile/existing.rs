@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::support::{
     lab::{Lab, wait_until},
-    members::Members,
     run::RunOutput,
+    scenario::Scenario,
 };
 
 /// `etcdctl` for root on a member, with the values that quorate leaves there.
@@ -50,7 +50,7 @@ fn write_keys(lab: &Lab) {
 }
 
 pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
-    let three = Members::first(lab, 3);
+    let three = Scenario::file_only(lab, 3);
     // Debian's package starts an etcd by itself, in a directory of its own. One is in use.
     let install = "apt-get update -q; apt-get install -y -q etcd-server etcd-client\n";
     let put = "ETCDCTL_API=3 etcdctl put precious yes\n";
@@ -58,24 +58,24 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
     lab.run_on("icc-etcd-2", install);
     let pid = "systemctl show etcd -p MainPID --value\n";
     let before = (lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid));
-    let refused = three.up(lab, &[]);
+    let refused = three.run(&["up"]);
     refused.assert_exit(3).assert_prints("A cluster with 1 key is already on icc-etcd-1.");
     // Consent for one node is none for another.
-    three.up(lab, &["--move-aside", "icc-etcd-2"]).assert_exit(3);
+    three.run(&["up", "--move-aside", "icc-etcd-2"]).assert_exit(3);
     assert_eq!((lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid)), before);
     // Neither does a reset stop it by the way.
-    let reset = lab.quorate(&["reset", three.file(), "--plain", "--confirm", "practice"]);
+    let reset = lab.quorate(&["reset", three.save(), "--plain", "--confirm", "practice"]);
     reset.assert_exit(3).assert_prints("icc-etcd-1 runs an etcd that belongs to another cluster");
     assert_eq!(lab.run_on("icc-etcd-1", put), "OK");
 
     lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
-    three.up(lab, &[]).assert_exit(0);
+    three.run(&["up"]).assert_exit(0);
     // What it had is where it was.
     lab.run_on("icc-etcd-1", "ls /var/lib/etcd/default/member/wal\n");
 }
 
 pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab) {
-    let (five, six) = (Members::prepared(lab), Members::first(lab, 6));
+    let (five, six) = (Scenario::prepared(lab), Scenario::file_only(lab, 6));
     write_keys(lab);
 
     // One is replaced by hand, by the book.
@@ -108,7 +108,7 @@ pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab)
     };
     joins("icc-etcd-5");
     assert_whole(lab, 5);
-    let check = lab.quorate(&["check", five.file(), "--plain"]);
+    let check = lab.quorate(&["check", five.save(), "--plain"]);
     assert!(matches!(check.code, 0), "a replaced member is no fault: {}", check.output());
 
     // A sixth is added by hand.
@@ -127,19 +127,19 @@ pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab)
 
     let none = BTreeSet::new();
     for file in [&five, &six] {
-        let check = lab.quorate(&["check", file.file(), "--plain"]);
-        let plan = lab.quorate(&["plan", file.file(), "--live"]);
-        let up = file.up(lab, &[]);
+        let check = lab.quorate(&["check", file.save(), "--plain"]);
+        let plan = lab.quorate(&["plan", file.save(), "--live"]);
+        let up = file.run(&["up"]);
         let said: BTreeSet<_> = [&check, &plan, &up].into_iter().flat_map(advised).collect();
         assert_whole(lab, 6);
-        let again = file.up(lab, &aside(&said));
+        let again = file.run(&[&["up"], &aside(&said)[..]].concat());
         assert_whole(lab, 6);
         assert_eq!(said, none, "{}{}{}", check.output(), plan.output(), up.output());
         up.assert_exit(0);
         again.assert_exit(0);
     }
-    lab.quorate(&["check", five.file(), "--plain"]).assert_exit(4).assert_prints("icc-etcd-6");
-    lab.quorate(&["check", six.file(), "--plain"]).assert_exit(0);
+    lab.quorate(&["check", five.save(), "--plain"]).assert_exit(4).assert_prints("icc-etcd-6");
+    lab.quorate(&["check", six.save(), "--plain"]).assert_exit(0);
 }
 
 /// When each etcd was down last, by the clock that all machines share.
@@ -166,7 +166,7 @@ fn one_at_a_time(lab: &Lab) {
 }
 
 pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab: &Lab) {
-    let six = Members::prepared(lab);
+    let mut six = Scenario::prepared(lab);
     write_keys(lab);
     let everybody: BTreeSet<_> = (1..=6).map(|n| format!("icc-etcd-{n}")).collect();
     // A client URL that is missing is one of quorate's own settings.
@@ -175,26 +175,26 @@ pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab:
             "sed -i 's/,https:..localhost:2379//' /etc/default/etcd; systemctl restart etcd\n";
         lab.run_on(node, change);
     }
-    six.up(lab, &aside(&everybody)).assert_exit(0);
+    six.run(&[&["up"], &aside(&everybody)[..]].concat()).assert_exit(0);
     one_at_a_time(lab);
     assert_whole(lab, 6);
 
     // Certificates of a new CA would cut the members off from each other if all changed at once.
-    let new = six.issue(lab, &["--new-ca"]);
-    six.use_certificates(lab, new.path());
-    let check = six.check(lab);
+    let new = six.new_ca();
+    six.certificates = new.path().into();
+    let check = six.run(&["check"]);
     check.assert_exit(4).assert_prints("The new CA is not applied yet");
     assert!(!check.output().contains("could not be compared"), "{}", check.output());
-    six.up(lab, &[]).assert_exit(0);
+    six.run(&["up"]).assert_exit(0);
     one_at_a_time(lab);
     assert_whole(lab, 6);
-    six.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    six.reset(lab);
+    six.assert_no_changes();
+    six.reset();
 }
 
 /// etcd 3.3 has no learners, so the second member has a vote before it starts.
 pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
-    let three = Members::prepared(lab);
+    let three = Scenario::prepared(lab);
     lab.run_on("icc-etcd-1", &format!("{ETCDCTL} put precious gold\n"));
     for node in ["icc-etcd-1", "icc-etcd-2"] {
         lab.run_on(
@@ -202,17 +202,17 @@ pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
             "systemctl kill -s KILL etcd; systemctl stop etcd; rm -r /var/lib/etcd/member\n",
         );
     }
-    lab.quorate(&["recover", three.file(), "--plain", "--yes"])
+    lab.quorate(&["recover", three.save(), "--plain", "--yes"])
         .assert_exit(0)
         .assert_prints("is healthy");
     let gold = lab.run_on("icc-etcd-1", &format!("{ETCDCTL} get --print-value-only precious\n"));
     assert_eq!(gold, "gold");
-    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    three.reset(lab);
+    three.assert_no_changes();
+    three.reset();
 }
 
 pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
-    let five = Members::prepared(lab);
+    let five = Scenario::prepared(lab);
     let put = |key: &str| lab.run_on("icc-etcd-1", &format!("{ETCDCTL} put {key} gold\n"));
     put("precious");
     // What it misses, icc-etcd-5 has.
@@ -222,7 +222,7 @@ pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
         let gone = if n <= 3 { "rm -r /var/lib/etcd/member" } else { ":" };
         lab.run_on(&format!("icc-etcd-{n}"), &format!("systemctl stop etcd; {gone}\n"));
     }
-    let refused = five.up(lab, &[]);
+    let refused = five.run(&["up"]);
     refused
         .assert_exit(3)
         .assert_prints("Only 2 of 5 members still have their data")
@@ -237,7 +237,7 @@ pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
     for node in ["icc-etcd-4", "icc-etcd-5"] {
         lab.run_on(node, "systemctl start --no-block etcd\n");
     }
-    let recovered = lab.quorate(&["recover", five.file(), "--plain", "--yes"]);
+    let recovered = lab.quorate(&["recover", five.save(), "--plain", "--yes"]);
     recovered
         .assert_exit(0)
         .assert_prints("the data of icc-etcd-5, the newest that is left")
@@ -248,6 +248,6 @@ pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
             "gold"
         );
     }
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    five.reset(lab);
+    five.assert_no_changes();
+    five.reset();
 }

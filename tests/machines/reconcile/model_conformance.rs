@@ -13,7 +13,7 @@ use crate::{
     },
     support::{
         lab::{Lab, wait_until},
-        members::Members,
+        scenario::Scenario,
     },
 };
 
@@ -25,7 +25,7 @@ const TRIES: usize = 3;
 /// The same cluster, simulated and real.
 struct Both<'a> {
     lab: &'a Lab,
-    file: Members,
+    file: Scenario<'a>,
     world: World,
     operator: Operator,
     writes: usize,
@@ -96,7 +96,7 @@ impl<'a> Both<'a> {
         (world.strict, world.faults_disabled) = (true, true);
         let mut operator = Operator::new((0..5).collect(), Rules::ALL);
         operator.release = 1;
-        let mut both = Self { lab, file: Members::first(lab, 5), world, operator, writes: 0 };
+        let mut both = Self { lab, file: Scenario::file_only(lab, 5), world, operator, writes: 0 };
         assert_eq!(both.up(), (RunOutcome::NoChanges, true), "the setup");
         both
     }
@@ -162,14 +162,14 @@ impl<'a> Both<'a> {
         self.world.settle();
         let file = self.operator.file.clone();
         let is_in = |at: &MachineIndex| file.contains(&self.world.machines[*at].address);
-        let nodes: Vec<_> = (0..self.world.machines.len()).filter(is_in).map(name).collect();
+        let in_file = (0..self.world.machines.len()).filter(is_in);
+        self.file.nodes = in_file.map(|at| self.lab.nodes()[at]).collect();
         let leave: Vec<_> = self.members().filter(|at| !is_in(at)).map(name).collect();
-        let mut settings = String::new();
+        self.file.undo_edits();
         if self.operator.settings_version > 0 {
             let quota = (1_u64 << 31) + u64::from(self.operator.settings_version);
-            let _ = write!(settings, "\n[etcd.settings]\nquota-backend-bytes = {quota}\n");
+            self.file.add_line("etcd.settings", &format!("quota-backend-bytes = {quota}"));
         }
-        self.file.write(self.lab, &nodes, &settings);
 
         let mut ended = self.operator.up(&mut self.world, None);
         for _ in 1..TRIES {
@@ -182,12 +182,12 @@ impl<'a> Both<'a> {
             }
         }
         let options: Vec<_> = leave.iter().flat_map(|name| ["--remove", name]).collect();
-        let mut real = self.file.up(self.lab, &options);
+        let mut real = self.file.run(&[&["up"], &options[..]].concat());
         for _ in 0..TRIES {
             if real.code == 3 || real.code == 0 && real.output().contains("No changes") {
                 break;
             }
-            real = self.file.up(self.lab, &options);
+            real = self.file.run(&[&["up"], &options[..]].concat());
         }
         let nothing_left = real.code == 0 && real.output().contains("No changes");
         if (ended == RunOutcome::NoChanges) != nothing_left {

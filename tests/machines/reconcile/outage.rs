@@ -15,7 +15,6 @@ use openssl::{
 use crate::support::{
     expiry::expire_ca,
     lab::{Lab, wait_until},
-    members::Members,
     scenario::{N1, Scenario},
 };
 
@@ -26,9 +25,9 @@ fn can_write(lab: &Lab) -> bool {
 }
 
 pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
-    let three = Members::first(lab, 3);
-    three.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
-    three.up(lab, &[]).assert_exit(0);
+    let mut three = Scenario::file_only(lab, 3);
+    three.settings = "quota-backend-bytes = 8388608";
+    three.run(&["up"]).assert_exit(0);
     let fill = format!(
         "{ETCDCTL} version >/dev/null\n\
          for n in $(seq 20); do head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put big-$n || exit 0; done\n\
@@ -36,15 +35,15 @@ pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
     );
     lab.run_on("icc-etcd-1", &fill);
     assert!(!can_write(lab));
-    three.check(lab).assert_exit(1).assert_prints("is full");
-    three.up(lab, &[]).assert_exit(1).assert_prints("quota-backend-bytes");
+    three.run(&["check"]).assert_exit(1).assert_prints("is full");
+    three.run(&["up"]).assert_exit(1).assert_prints("quota-backend-bytes");
     assert!(!can_write(lab), "the same quota would soon be reached again");
 
-    three.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 268435456\n");
-    three.up(lab, &[]).assert_exit(0);
+    three.settings = "quota-backend-bytes = 268435456";
+    three.run(&["up"]).assert_exit(0);
     assert!(can_write(lab));
-    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    three.reset(lab);
+    three.assert_no_changes();
+    three.reset();
 }
 
 /// A certificate like that one, which has just expired.
@@ -77,12 +76,12 @@ fn expired(ca: &X509, ca_key: &[u8], like: &X509) -> Vec<u8> {
 }
 
 pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
-    let three = Members::first(lab, 3);
+    let mut three = Scenario::file_only(lab, 3);
     let read = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
     let x509 = |pem: &[u8]| X509::from_pem(pem).expect("a certificate");
-    let good = three.issue(lab, &[]);
-    three.use_certificates(lab, good.path());
-    three.up(lab, &[]).assert_exit(0);
+    let good = three.issue(&[]);
+    three.certificates = good.path().into();
+    three.run(&["up"]).assert_exit(0);
     assert!(can_write(lab));
     let (ca, like) = (read(lab.dir(), "ca.pem"), read(good.path(), "kubernetes.pem"));
     let old = expired(&x509(&ca), &read(lab.dir(), "ca-key.pem"), &x509(&like));
@@ -91,20 +90,18 @@ pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
         fs::copy(good.path().join(name), folder.path().join(name)).expect("a copy");
     }
     fs::write(folder.path().join("kubernetes.pem"), &old).expect("a certificate");
-    three.set_etcd_options("");
-    three.use_certificates(lab, folder.path());
+    three.certificates = folder.path().into();
     // As if the year were over. Connections that are open go on. After a restart, nobody finds anybody.
     let old = String::from_utf8(old).expect("text");
     lab.run_on_all(&format!(
         "cat >/etc/etcd/kubernetes.pem <<'END'\n{old}END\nsystemctl restart --no-block etcd\n"
     ));
     wait_until("nobody can write", || !can_write(lab));
-    three.check(lab).assert_prints("expired");
-    three.set_etcd_options("");
-    three.use_certificates(lab, good.path());
-    three.up(lab, &[]).assert_exit(0);
+    three.run(&["check"]).assert_prints("expired");
+    three.certificates = good.path().into();
+    three.run(&["up"]).assert_exit(0);
     assert!(can_write(lab));
-    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    three.assert_no_changes();
 }
 
 pub(crate) fn an_expired_ca_is_named_and_its_advice_brings_the_cluster_back(lab: &Lab) {
@@ -121,13 +118,13 @@ pub(crate) fn an_expired_ca_is_named_and_its_advice_brings_the_cluster_back(lab:
     cluster.run(&["certs", "renew", "--new-ca"]).assert_exit(0);
     cluster.run(&["up"]).assert_exit(0);
     assert_eq!(lab.run_on(N1, "etcdctl get kept --print-value-only\n").trim(), "yes");
-    cluster.run(&["up"]).assert_exit(0).assert_prints("No changes");
+    cluster.assert_no_changes();
     cluster.run(&["status"]).assert_exit(0);
 }
 
 /// They all get other addresses at once, and later the old ones again.
 pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
-    let three = Members::prepared(lab);
+    let mut three = Scenario::prepared(lab);
     let nodes: Vec<_> = (1..=3).map(|n| format!("icc-etcd-{n}")).collect();
     let ids = format!("{ETCDCTL} member list | cut -d, -f1,3 | sort\n");
     let before = lab.run_on("icc-etcd-1", &ids);
@@ -139,14 +136,18 @@ pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
         }
     };
     move_all(&old, &new);
-    nodes.iter().zip(&new).for_each(|(node, address)| three.set_address(lab, node, address));
-    let certificates = three.issue(lab, &[]);
-    three.use_certificates(lab, certificates.path());
-    three.up(lab, &["--accept-new-host-keys"]).assert_exit(0).assert_prints("its old address back");
-    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    three.moved.clone_from(&three.nodes);
+    let certificates = three.issue(&[]);
+    three.certificates = certificates.path().into();
+    three
+        .run(&["up", "--accept-new-host-keys"])
+        .assert_exit(0)
+        .assert_prints("its old address back");
+    three.assert_no_changes();
 
     move_all(&new, &old);
-    three.set_etcd_options("");
-    three.up(lab, &[]).assert_exit(0);
+    three.moved.clear();
+    three.certificates = lab.dir().into();
+    three.run(&["up"]).assert_exit(0);
     assert_eq!(lab.run_on("icc-etcd-1", &ids), before, "the same members");
 }

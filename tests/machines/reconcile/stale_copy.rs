@@ -4,8 +4,7 @@ use std::fs;
 
 use crate::support::{
     lab::Lab,
-    members::ACCEPT_OLDER_FILE,
-    scenario::{SETTING, Scenario, VARIABLE},
+    scenario::{ACCEPT_OLDER_FILE, SETTING, Scenario, VARIABLE},
 };
 
 pub(crate) fn an_unedited_copy_does_not_undo_a_change(lab: &Lab) {

@@ -5,6 +5,7 @@ use std::cell::Cell;
 use quorate::event::{RunEvent, Step};
 
 use crate::support::{
+    background::BackgroundRun,
     lab::{Lab, MANAGED_FILES, wait_until},
     run::is_task_end,
 };
@@ -23,7 +24,7 @@ fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -
     lab.reset(packages);
     let comments = lab.run_on("icc-etcd-1", "sha256sum /etc/default/etcd || :\n");
 
-    let mut going = lab.spawn_up();
+    let mut going = BackgroundRun::up_with_json(lab);
     going.wait_for_event(what, when);
     going.kill();
     for node in lab.nodes() {
@@ -97,7 +98,7 @@ pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab
     let lose =
         || drop(lab.run_on("icc-etcd-3", "systemctl stop etcd; rm -r /var/lib/etcd/member\n"));
     lose();
-    let mut going = lab.spawn_up();
+    let mut going = BackgroundRun::up_with_json(lab);
     assert_eq!(going.wait_for_exit(), 0);
     let went = |event: &RunEvent| matches!(event, RunEvent::Went);
     let (all, began) = (going.seen.len(), going.seen.iter().position(went).expect("a go"));
@@ -105,7 +106,7 @@ pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab
         lose();
         let count = Cell::new(0);
         let last = began + (all - began) * moment / moments;
-        let mut going = lab.spawn_up();
+        let mut going = BackgroundRun::up_with_json(lab);
         going.wait_for_event("that moment", |_| {
             count.set(count.get() + 1);
             count.get() > last
@@ -128,7 +129,7 @@ pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab
 
 pub(crate) fn ctrl_c_stops_between_changes(lab: &Lab) {
     lab.reset(true);
-    let mut going = lab.spawn_up();
+    let mut going = BackgroundRun::up_with_json(lab);
     for _ in lab.nodes() {
         going.wait_for_event(
             "apt starts on each node",
@@ -155,7 +156,7 @@ pub(crate) fn a_run_reconnects_to_a_machine_that_reboots_during_packages(lab: &L
     const NODE: &str = "icc-etcd-3";
     lab.reset(true);
     let boot = lab.run_on(NODE, "cat /proc/sys/kernel/random/boot_id\n");
-    let mut going = lab.spawn_up();
+    let mut going = BackgroundRun::up_with_json(lab);
     going.wait_for_event("dpkg at work there", |e| match e {
         RunEvent::Progress { node, percent, .. } => node.as_str() == NODE && *percent > 60,
         _ => false,

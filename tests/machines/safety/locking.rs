@@ -3,11 +3,13 @@
 use std::fs;
 
 use quorate::event::{RunEvent, Severity, Step, TaskOutcome};
+use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::support::{
+    background::BackgroundRun,
     lab::{Lab, MANAGED_FILES, wait_until},
-    run::{UpProcess, is_task_end, task_outcomes},
+    run::{is_task_end, task_outcomes},
     scenario::Scenario,
 };
 
@@ -32,20 +34,25 @@ impl Other {
         Self { file: file.display().to_string(), state }
     }
 
-    fn going(&self, lab: &Lab) -> UpProcess {
-        lab.spawn_up_as(self.state.path(), "al", &self.file)
+    fn going(&self, lab: &Lab) -> BackgroundRun {
+        up_as_colleague(lab, &self.state, &self.file)
     }
 }
 
-fn changed(run: &UpProcess) -> usize {
+fn up_as_colleague(lab: &Lab, state: &TempDir, file: &str) -> BackgroundRun {
+    let mut up = lab.program(&["up", file, "--json", "--yes"]);
+    BackgroundRun::spawn(up.env("QUORATE_STATE", state.path()).env("USER", "al"))
+}
+
+fn changed(run: &BackgroundRun) -> usize {
     let tasks = task_outcomes(&run.seen);
     tasks.iter().filter(|(_, outcome)| *outcome == TaskOutcome::Changed).count()
 }
 
 /// One of them set up the cluster. The other changed nothing: it said why it did not start, or waited
 /// and found all done. Which one that was.
-fn one_goes_on(mut runs: [UpProcess; 2]) -> usize {
-    let codes = runs.each_mut().map(UpProcess::wait_for_exit);
+fn one_goes_on(mut runs: [BackgroundRun; 2]) -> usize {
+    let codes = runs.each_mut().map(BackgroundRun::wait_for_exit);
     let number = usize::from(changed(&runs[0]) > 0);
     let second = &runs[number];
     let changes = runs.each_ref().map(changed);
@@ -66,7 +73,7 @@ fn finds(event: &RunEvent, id: &str) -> bool {
 
 pub(crate) fn two_runs_of_up_in_the_same_second_make_one_cluster(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
-    one_goes_on([lab.spawn_up(), other.going(lab)]);
+    one_goes_on([BackgroundRun::up_with_json(lab), other.going(lab)]);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }
 
@@ -79,9 +86,9 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
             head.replace("\"practice\"", "\"other\"").replace("token = \"", "token = \"other-");
         members.iter().rev().fold(head, |text, member| format!("{text}\n[[members]]{member}"))
     });
-    let second = one_goes_on([lab.spawn_up(), other.going(lab)]);
+    let second = one_goes_on([BackgroundRun::up_with_json(lab), other.going(lab)]);
     // Nor does it join the first one's cluster later.
-    let mut again = if second == 0 { lab.spawn_up() } else { other.going(lab) };
+    let mut again = if second == 0 { BackgroundRun::up_with_json(lab) } else { other.going(lab) };
     assert_eq!((again.wait_for_exit(), changed(&again)), (3, 0));
     let reason = again.seen.iter().any(|event| finds(event, "unknown-cluster"));
     assert!(reason, "{:?}", again.seen.last());
@@ -100,10 +107,10 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
 
 pub(crate) fn a_second_run_names_the_lock_holder_and_read_only_commands_work(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
-    let mut first = lab.spawn_up();
+    let mut first = BackgroundRun::up_with_json(lab);
     first.wait_for_event("a change", |event| is_task_end(event, Step::Certificates, "ca"));
     // It stays in the middle of its work, with its connections, for as long as the other one waits.
-    first.signal("-STOP");
+    first.signal(Signal::STOP);
     lab.quorate(&["members", &other.file]).assert_prints("does not answer");
     lab.quorate(&["plan", "--live", &other.file]).assert_exit(0);
     let mut second = other.going(lab);
@@ -115,14 +122,14 @@ pub(crate) fn a_second_run_names_the_lock_holder_and_read_only_commands_work(lab
     for words in ["jo has been at work on icc-etcd-", host.trim(), " since ", " UTC"] {
         assert!(finding.says.contains(words), "{words:?}: {}", finding.says);
     }
-    first.signal("-CONT");
+    first.signal(Signal::CONT);
     assert_eq!(first.wait_for_exit(), 0);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }
 
 pub(crate) fn a_killed_run_releases_its_locks(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
-    let mut first = lab.spawn_up();
+    let mut first = BackgroundRun::up_with_json(lab);
     first.wait_for_event("a change", |event| is_task_end(event, Step::Certificates, "ca"));
     first.kill();
     let mut second = other.going(lab);
@@ -141,12 +148,12 @@ pub(crate) fn the_program_that_a_stopped_run_left_behind_is_named(lab: &Lab) {
         "DPkg::Pre-Invoke { \"touch /run/held; until [ -e /run/go ]; do sleep 0.1; done\"; };";
     lab.run_on(node, &format!("echo '{hook}' >/etc/apt/apt.conf.d/99hold\n"));
     let state = TempDir::new().expect("a directory");
-    let mut first = lab.spawn_up_as(state.path(), "al", cluster.save());
+    let mut first = up_as_colleague(lab, &state, cluster.save());
     wait_until("apt-get waits", || lab.try_run_on(node, "test -e /run/held\n").status.success());
-    first.signal("-TERM");
+    first.signal(Signal::TERM);
     first.wait_for_exit();
 
-    let mut second = lab.spawn_up_as(state.path(), "al", cluster.save());
+    let mut second = up_as_colleague(lab, &state, cluster.save());
     second.wait_for_event("the program", |event| {
         matches!(event, RunEvent::Waiting { doing, .. } if doing.ends_with("its apt-get is still running"))
     });

@@ -11,10 +11,10 @@ use crate::{
         access::shell,
         application::install_packages_on,
         lab::{Lab, wait_until},
-        members::Members,
         mirror::{CUT, private_mirror},
         releases::{VERSION, releases},
-        scenario::N1,
+        scenario::{N1, Scenario},
+        screen::DOWN,
         wizard::{self, CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, continue_to},
     },
 };
@@ -32,7 +32,6 @@ const PIN: &str = "Zq~pin";
 const WRONG_PASSWORD: &str = "Zq~wrong";
 
 const COMMIT_WARNING: &str = "do not commit";
-const DOWN: &str = "\x1b[B";
 
 pub(crate) fn promise_6_no_secret_reaches_an_output_a_file_or_a_command_line(lab: &Lab) {
     lab.run_on_all(&format!(
@@ -58,9 +57,9 @@ pub(crate) fn promise_6_no_secret_reaches_an_output_a_file_or_a_command_line(lab
 
 /// Writes `lab.toml`, whose logins ask nothing.
 fn write_file(audit: &Audit<'_>, source: &str) {
-    let file = Members::first(audit.lab, 3);
-    file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"{source}\""));
-    fs::copy(file.file(), audit.home().join("lab.toml")).expect("a copy");
+    let mut file = Scenario::file_only(audit.lab, 3);
+    file.add_line("etcd", &format!("version = \"{VERSION}\"\nsource = \"{source}\""));
+    fs::copy(file.save(), audit.home().join("lab.toml")).expect("a copy");
 }
 
 fn fail_to_download(audit: &mut Audit<'_>, source: &str) {
@@ -119,16 +118,14 @@ fn import_with_passwords(audit: &mut Audit<'_>) {
 fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
     let lab = audit.lab;
     let mut session = audit.quorate("");
-    session.wait_for("Set up your own servers");
-    session.press("own");
+    session.answer("Set up your own servers", "own");
     session.wait_for("▸ Set up your own servers");
     continue_to(&mut session, NODES_PAGE);
     let rows = lab.nodes().into_iter().map(|node| format!("{node} ops@{}\r", lab.address(node)));
-    wizard::paste(&mut session, &rows.collect::<String>());
+    session.paste(&rows.collect::<String>());
 
     continue_to(&mut session, LOGIN_PAGE);
-    session.wait_for("▸ Password");
-    session.press(WRONG_PASSWORD);
+    session.answer("▸ Password", WRONG_PASSWORD);
     continue_to(&mut session, "refused");
     session.press(LOGIN_PASSWORD);
     continue_to(&mut session, CERTIFICATES_PAGE);
@@ -154,8 +151,7 @@ fn set_up_in_the_wizard(audit: &mut Audit<'_>, source: &str) {
     let mut session = walk_to_etcd_page(audit, source);
     continue_to(&mut session, "▸ Run all steps");
     continue_to(&mut session, "Change them");
-    session.choose(DOWN, "▸ Change them");
-    session.press("\r");
+    session.pick(DOWN, "Change them");
     session.wait_longer("Your cluster is up.", 12);
     session.press("q");
     audit.wait(session, 0);

@@ -4,9 +4,9 @@ use std::{fs::File, thread};
 
 use crate::support::{
     lab::{Lab, wait_until},
-    members::Members,
     mirror::private_mirror,
     releases::{VERSION, releases},
+    scenario::Scenario,
 };
 
 /// The exit codes of `puppet apply --detailed-exitcodes`.
@@ -15,8 +15,8 @@ const CHANGED: i32 = 2;
 const FAILED: i32 = 4;
 const NODE: &str = "icc-etcd-1";
 
-fn export(lab: &Lab, file: &Members) -> String {
-    let plan = lab.quorate(&["plan", file.file(), "--as", "puppet"]);
+fn export(lab: &Lab, file: &Scenario<'_>) -> String {
+    let plan = lab.quorate(&["plan", file.save(), "--as", "puppet"]);
     let manifest = plan.assert_exit(0).stdout.clone();
     assert!(lab.key_lines().iter().all(|line| !manifest.contains(line)), "it contains a key");
     lab.run_on_all(&format!("cat >/srv/etcd.pp <<'MANIFEST'\n{manifest}MANIFEST\n"));
@@ -44,8 +44,8 @@ fn apply(lab: &Lab, node: &str, expected: i32) -> String {
     log
 }
 
-fn assert_sets_up_the_planned_cluster(lab: &Lab, file: &Members) {
-    let plan = lab.quorate(&["plan", file.file()]);
+fn assert_sets_up_the_planned_cluster(lab: &Lab, file: &Scenario<'_>) {
+    let plan = lab.quorate(&["plan", file.save()]);
     // The first machine does not wait for the others.
     apply(lab, NODE, CHANGED);
     thread::scope(|scope| {
@@ -53,24 +53,24 @@ fn assert_sets_up_the_planned_cluster(lab: &Lab, file: &Members) {
             scope.spawn(move || apply(lab, node, CHANGED));
         }
     });
-    wait_until("the cluster is healthy", || lab.quorate(&["status", file.file()]).code == 0);
+    wait_until("the cluster is healthy", || lab.quorate(&["status", file.save()]).code == 0);
     let members = lab.run_on(NODE, "etcdctl member list\n");
     assert_eq!(members.lines().count(), 3, "{members}");
     for member in members.lines() {
         plan.assert_prints(member.split(',').next().expect("an ID"));
     }
-    file.check(lab).assert_healthy();
+    file.run(&["check"]).assert_healthy();
     apply(lab, NODE, UNCHANGED);
-    file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    file.assert_no_changes();
 }
 
 pub(crate) fn the_manifest_sets_up_the_package_and_never_resets_a_member(lab: &Lab) {
-    let file = Members::first(lab, 3);
+    let file = Scenario::file_only(lab, 3);
     let manifest = export(lab, &file);
     assert!(apply(lab, NODE, FAILED).contains("kubernetes-key.pem is missing"));
     copy_files(lab, &manifest);
     assert_sets_up_the_planned_cluster(lab, &file);
-    lab.quorate(&["plan", file.file(), "--as", "puppet"])
+    lab.quorate(&["plan", file.save(), "--as", "puppet"])
         .assert_exit(3)
         .assert_prints("already exists");
 
@@ -83,12 +83,8 @@ pub(crate) fn the_manifest_sets_up_the_package_and_never_resets_a_member(lab: &L
 }
 
 pub(crate) fn the_manifest_sets_up_a_release(lab: &Lab) {
-    let file = Members::first(lab, 3);
-    let source = releases().join(format!("v{VERSION}"));
-    file.set_etcd_options(&format!(
-        "version = \"{VERSION}\"\nsource = \"{}\"\n[etcd.settings]\nsnapshot-count = 7777\n",
-        source.display()
-    ));
+    let mut file = Scenario::file_only(lab, 3);
+    (file.version, file.settings) = (Some(VERSION), "snapshot-count = 7777");
     copy_files(lab, &export(lab, &file));
     assert_sets_up_the_planned_cluster(lab, &file);
     assert!(lab.run_on(NODE, "etcd --version\n").contains(VERSION));
@@ -97,13 +93,14 @@ pub(crate) fn the_manifest_sets_up_a_release(lab: &Lab) {
 pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     const LOGIN_FILE: &str = "/root/etcd-mirror-login";
     let mirror = private_mirror(lab.own_address(), releases(), "jo:sesame");
-    let file = Members::first(lab, 3);
-    file.set_etcd_options(&format!(
-        "version = \"{VERSION}\"\nsource = \"http://jo:sesame@{mirror}/v{VERSION}\"\n"
-    ));
+    let mut file = Scenario::file_only(lab, 3);
+    file.add_line(
+        "etcd",
+        &format!("version = \"{VERSION}\"\nsource = \"http://jo:sesame@{mirror}/v{VERSION}\"\n"),
+    );
     let manifest = export(lab, &file);
     assert!(manifest.contains(&format!("# {LOGIN_FILE}")) && !manifest.contains("sesame"));
-    let note = lab.quorate(&["plan", file.file(), "--as", "puppet"]).stderr;
+    let note = lab.quorate(&["plan", file.save(), "--as", "puppet"]).stderr;
     assert!(note.contains(LOGIN_FILE), "{note}");
 
     copy_files(lab, &manifest);

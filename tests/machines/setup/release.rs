@@ -6,7 +6,6 @@ use tempfile::TempDir;
 
 use crate::support::{
     lab::{Lab, NODES, program, wait_until},
-    members::Members,
     mirror::{CUT, mirror},
     releases::{self, PREVIOUS, VERSION, releases},
     scenario::{N1, N2, N3, Scenario},
@@ -112,7 +111,7 @@ pub(crate) fn a_release_replaces_a_freshly_installed_package_in_one_run(lab: &La
 
     lab.run_on_all(IS_REPLACED);
     cluster.run(&["check"]).assert_healthy();
-    cluster.run(&["up"]).assert_exit(0).assert_prints("No changes");
+    cluster.assert_no_changes();
 }
 
 pub(crate) fn a_held_or_removed_package_and_that_of_a_new_member_are_replaced(lab: &Lab) {
@@ -164,11 +163,11 @@ pub(crate) fn nodes_without_a_ca_bundle_are_upgraded_from_the_default_source(lab
     fs::set_permissions(&curl, fs::Permissions::from_mode(0o755)).expect("a mode");
     let path = format!("{}:{}", bin.path().display(), env::var("PATH").expect("PATH"));
 
-    let file = Members::prepared(lab);
-    file.set_etcd_options(&format!("version = \"{PREVIOUS}\"\n"));
+    let mut file = Scenario::prepared(lab);
+    file.add_line("etcd", &format!("version = \"{PREVIOUS}\"\n"));
     let upgrade_from = |release_page| {
         let mut up = lab.isolated_command();
-        up.arg(program()).args(["up", file.file(), "--plain", "--yes"]);
+        up.arg(program()).args(["up", file.save(), "--plain", "--yes"]);
         output_of(up.env("PATH", &path).env("RELEASE_PAGE", release_page))
     };
 
@@ -184,8 +183,8 @@ pub(crate) fn nodes_without_a_ca_bundle_are_upgraded_from_the_default_source(lab
 }
 
 pub(crate) fn the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it(lab: &Lab) {
-    let file = Members::first(lab, 3);
-    file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"https://127.0.0.1:9\"\n"));
+    let mut file = Scenario::file_only(lab, 3);
+    file.add_line("etcd", &format!("version = \"{VERSION}\"\nsource = \"https://127.0.0.1:9\"\n"));
     // This computer cannot download either, so the nodes need the bundle.
     lab.run_on_all(OFFER_CA_BUNDLE);
     // Another `apt-get update` holds the lock on the lists until quorate has run into it.
@@ -196,7 +195,7 @@ pub(crate) fn the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it(lab: &Lab)
          until [ -e /run/held ]; do sleep 0.1; done\n",
     );
     // The machines' package source lacks the bundle's file, so the task fails after the wait.
-    let up = file.up(lab, &[]);
+    let up = file.run(&["up"]);
     up.assert_exit(1).assert_prints("icc-etcd-3 cannot reach its package mirror");
     assert!(!up.output().contains("is busy"), "{}", up.output());
     lab.run_on(NODES[2], "test ! -e /run/held\n");

@@ -10,6 +10,7 @@ use crate::{
     support::{
         cgroup,
         lab::{Lab, program, wait_until},
+        screen::{DOWN, LEFT, RIGHT},
         user::{User, output_of},
     },
     tui::{exercises, guided},
@@ -18,9 +19,6 @@ use crate::{
 /// Longer than it takes to build an image on a slow computer.
 const BUILDING: u32 = 30;
 const OWN_DIR: &str = ".local/share/quorate/practice";
-const DOWN: &str = "\x1b[B";
-const LEFT: &str = "\x1b[D";
-const RIGHT: &str = "\x1b[C";
 
 pub(crate) fn a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster(lab: &Lab) {
     let user = User::create(lab);
@@ -35,7 +33,7 @@ pub(crate) fn a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster(la
     let network = |process: &str| fs::read_link(format!("/proc/{process}/ns/net")).expect("a link");
     assert_eq!(network(&session.pid.to_string()), network("self"), "real servers are in reach");
     inject(&mut session, "Lose a member's data");
-    session.wait_longer("is down. Writes still work", 3);
+    session.wait_for("is down. Writes still work");
     quit(session);
 
     let mut session = user.terminal("quorate");
@@ -124,23 +122,19 @@ pub(super) const SHUTDOWN_WITNESS: &str =
     "systemd-run -q --remain-after-exit -p ExecStop='/bin/touch /root/shut-down' true";
 
 fn set_up_cluster(session: &mut Session) {
-    session.wait_for("Enter practice");
-    session.press("\r");
-    session.wait_for("Build practice machines?");
-    session.press("\r");
-    session.wait_for("Enter continue without a name");
-    session.press("\r");
+    session.answer("Enter practice", "\r");
+    session.answer("Build practice machines?", "\r");
+    session.answer("Enter continue without a name", "\r");
     session.wait_longer("Ready. Press Enter", BUILDING);
     session.press("\r");
-    session.wait_longer("Enter guided", 3);
+    session.wait_for("Enter guided");
     session.choose(LEFT, "Enter run all");
     session.press("\r");
     session.wait_longer("Your cluster is up.", 9);
 }
 
 fn inject(session: &mut Session, fault: &str) {
-    session.choose(RIGHT, "▸ Break something");
-    session.press("\r");
+    session.pick(RIGHT, "Break something");
     session.wait_for(fault);
     assert!(!session.text().contains("Fill a disk"), "it needs root:\n{}", session.text());
     session.choose(DOWN, &format!("▸ {fault}"));
@@ -300,8 +294,7 @@ pub(crate) fn a_user_is_told_that_machines_belong_to_root(lab: &Lab) {
 
     let mut session = user.terminal(&format!("env QUORATE_PRACTICE_DIR={dir} quorate"));
     session.wait_for("machines without a cluster");
-    session.choose(DOWN, "▸ practice");
-    session.press("\r");
+    session.pick(DOWN, "practice");
     session.wait_for(&sentence);
 }
 

@@ -1,12 +1,6 @@
-//! A cluster in a folder of its own, and a reader who follows `docs/access.md` on it.
+//! A reader who follows `docs/access.md`.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-    process::Command,
-};
-
-use tempfile::TempDir;
+use std::{path::Path, process::Command};
 
 use super::{
     lab::Lab,
@@ -62,68 +56,10 @@ pub(crate) fn shell(dir: &Path, script: &str) {
     assert!(output.status.success(), "{script}: {output:?}");
 }
 
-/// The cluster file, its lock and its certificates.
-pub(crate) struct Folder<'a> {
-    pub(crate) lab: &'a Lab,
-    dir: TempDir,
-}
-
-impl<'a> Folder<'a> {
-    /// Has only the scenario's file, which names certificates in the new folder.
-    pub(crate) fn new(cluster: &Scenario<'a>) -> Self {
-        let folder = Self { lab: cluster.lab(), dir: TempDir::new().expect("a directory") };
-        fs::create_dir(folder.path("")).expect("a directory");
-        folder.take_file(cluster);
-        folder
-    }
-
-    /// For the scenario's running cluster.
-    pub(crate) fn of_running(cluster: &Scenario<'a>) -> Self {
-        let folder = Self::with_certificates(cluster);
-        fs::copy(cluster.lock(), folder.path("cluster.lock")).expect("a copy");
-        folder
-    }
-
-    pub(crate) fn with_certificates(cluster: &Scenario<'a>) -> Self {
-        let folder = Self::new(cluster);
-        for name in ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"] {
-            fs::copy(cluster.certificates.join(name), folder.path(name)).expect("a copy");
-        }
-        folder
-    }
-
-    /// Replaces the cluster file with the scenario's.
-    pub(crate) fn take_file(&self, cluster: &Scenario<'_>) {
-        let mut text = fs::read_to_string(cluster.save()).expect("the cluster file");
-        for name in ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"] {
-            text = text.replace(&cluster.certificates.join(name).display().to_string(), name);
-        }
-        fs::write(self.path("cluster.toml"), text).expect("a file");
-    }
-
-    /// The directory in which the folder has the manual's name.
-    pub(crate) fn parent(&self) -> &Path {
-        self.dir.path()
-    }
-
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.parent().join("icc-etcd").join(name)
-    }
-
-    #[track_caller]
-    pub(crate) fn edit(&self, old: &str, new: &str) {
-        let text = fs::read_to_string(self.path("cluster.toml")).expect("the cluster file");
-        assert!(text.contains(old), "{old}: {text}");
-        fs::write(self.path("cluster.toml"), text.replace(old, new)).expect("a file");
-    }
-
-    pub(crate) fn run(&self, args: &[&str]) -> RunOutput {
-        let folder = self.path("").display().to_string();
-        self.lab.quorate(&[args, &[&folder, "--plain", "--yes"]].concat())
-    }
-
+/// These need a folder from [`Scenario::copy_with_certificates`].
+impl Scenario<'_> {
     /// Creates the certificates that are missing.
-    pub(crate) fn issue(&self) {
+    pub(crate) fn issue_missing(&self) {
         self.run(&["certs", "issue", "--into", &self.path("").display().to_string()])
             .assert_exit(0);
     }
@@ -132,6 +68,7 @@ impl<'a> Folder<'a> {
     #[track_caller]
     pub(crate) fn follow(&self, commands: &[impl AsRef<str>]) {
         assert!(!commands.is_empty(), "nothing to follow");
+        self.save();
         for command in commands {
             let command = command.as_ref().replace("SCOPE", SCOPE);
             println!("$ {command}");
@@ -139,11 +76,12 @@ impl<'a> Folder<'a> {
                 let folder = self.path("").display().to_string();
                 let args = args.replace("icc-etcd/", &folder);
                 let args = args.split(' ').chain(["--plain", "--yes"]);
-                self.lab.quorate(&args.collect::<Vec<_>>()).assert_exit(0);
+                self.lab().quorate(&args.collect::<Vec<_>>()).assert_exit(0);
             } else if command.contains("user add") && !command.contains("--no-password") {
-                self.lab.run_on(N1, &format!("echo {PASSWORD} | {command} --interactive=false\n"));
+                self.lab()
+                    .run_on(N1, &format!("echo {PASSWORD} | {command} --interactive=false\n"));
             } else {
-                self.lab.run_on(N1, &format!("set -e; {command}\n"));
+                self.lab().run_on(N1, &format!("set -e; {command}\n"));
             }
         }
     }
@@ -172,7 +110,7 @@ impl<'a> Folder<'a> {
     pub(crate) fn assert_backups_work(&self, members: &[&str]) {
         for node in members {
             let script = "systemctl start quorate-backup; cat /var/lib/quorate-node/backup\n";
-            let state = self.lab.run_on(node, script);
+            let state = self.lab().run_on(node, script);
             assert!(state.ends_with(" ok"), "{node}: {state}");
         }
         self.run(&["backup"]).assert_exit(0);

@@ -1,10 +1,10 @@
-//! A run of quorate in the background, followed through its run log.
+//! A run of quorate in the background, followed through its events.
 
 use std::{
     fs::{self, File},
     io::{BufRead, BufReader},
     path::PathBuf,
-    process::{Child, Output},
+    process::{Child, Command, Output},
     thread,
     time::{Duration, SystemTime},
 };
@@ -20,7 +20,7 @@ pub(crate) const SWITCH: &str = "start.started";
 pub(crate) const REHEARSAL: &str = "configure.rehearse";
 
 const TIMEOUT: Duration = Duration::from_mins(10);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 pub(crate) struct TaskStart {
     pub(crate) node: String,
@@ -37,6 +37,8 @@ pub(crate) struct BackgroundRun {
     log: Option<BufReader<File>>,
     partial_line: Vec<u8>,
     pub(crate) tasks: Vec<TaskStart>,
+    /// The events that have been read so far.
+    pub(crate) seen: Vec<RunEvent>,
 }
 
 impl Drop for BackgroundRun {
@@ -55,22 +57,69 @@ impl BackgroundRun {
         Self::start_with(lab, &[command, &[file, "--plain", "--yes"]].concat())
     }
 
+    /// The run gets an empty state directory, and its events come from the only run log there.
     pub(crate) fn start_with(lab: &Lab, arguments: &[&str]) -> Self {
         let state = TempDir::new().expect("a directory");
         let output = File::create(state.path().join("output")).expect("a file");
         let mut command = lab.program(arguments);
-        command.env("QUORATE_STATE", state.path());
-        command.stderr(output.try_clone().expect("a file")).stdout(output);
+        command.env("QUORATE_STATE", state.path()).stderr(output.try_clone().expect("a file"));
+        Self::new(command.stdout(output), state, None)
+    }
+
+    /// Runs `up --json` with the lab's own file and state directory.
+    pub(crate) fn up_with_json(lab: &Lab) -> Self {
+        Self::spawn(&mut lab.program(&["up", &lab.file(), "--json", "--yes"]))
+    }
+
+    /// The command needs `--json`, because the events come from its output.
+    pub(crate) fn spawn(command: &mut Command) -> Self {
+        let dir = TempDir::new().expect("a directory");
+        let output = dir.path().join("output");
+        command.stdout(File::create(&output).expect("a file"));
+        Self::new(command, dir, Some(BufReader::new(File::open(output).expect("the output"))))
+    }
+
+    fn new(command: &mut Command, state: TempDir, log: Option<BufReader<File>>) -> Self {
         let spawned_at = SystemTime::now();
         let child = command.spawn().expect("quorate starts");
-        Self { child, state, spawned_at, log: None, partial_line: Vec::new(), tasks: Vec::new() }
+        Self { child, state, spawned_at, log, partial_line: vec![], tasks: vec![], seen: vec![] }
+    }
+
+    /// Reads events until one matches. Panics if the run ends first.
+    #[track_caller]
+    pub(crate) fn wait_for_event(
+        &mut self,
+        what: &str,
+        mut matches: impl FnMut(&RunEvent) -> bool,
+    ) {
+        loop {
+            let has_ended = self.has_ended();
+            while let Some(event) = self.read_event() {
+                if matches(event) {
+                    return;
+                }
+            }
+            assert!(!has_ended && self.elapsed() < TIMEOUT, "{what}: {:?}", self.recent_events());
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    /// Reads up to the run's last event, and returns the exit code.
+    pub(crate) fn wait_for_exit(&mut self) -> i32 {
+        self.wait_for_event("its end", |event| matches!(event, RunEvent::RunEnded { .. }));
+        self.finish().code
+    }
+
+    /// The last 20 events, for failure messages.
+    pub(crate) fn recent_events(&self) -> &[RunEvent] {
+        &self.seen[self.seen.len().saturating_sub(20)..]
     }
 
     /// Waits for a condition on the tasks started so far. Returns false if the run ends first.
     pub(crate) fn wait_until(&mut self, condition: impl Fn(&[TaskStart]) -> bool) -> bool {
         loop {
-            let has_ended = self.child.try_wait().expect("a status").is_some();
-            self.read_log();
+            let has_ended = self.has_ended();
+            while self.read_event().is_some() {}
             if has_ended || condition(&self.tasks) {
                 return !has_ended;
             }
@@ -87,17 +136,28 @@ impl BackgroundRun {
 
     /// Suspends quorate while `action` runs, so that the two cannot race.
     pub(crate) fn suspend_during(&self, action: impl FnOnce()) {
-        let pid = Pid::from_child(&self.child);
-        kill_process(pid, Signal::STOP).expect("a signal");
+        self.signal(Signal::STOP);
         action();
-        kill_process(pid, Signal::CONT).expect("a signal");
+        self.signal(Signal::CONT);
     }
 
     /// Sends SIGINT, as Ctrl-C does.
     pub(crate) fn interrupt(&mut self) {
-        if self.child.try_wait().expect("a status").is_none() {
-            kill_process(Pid::from_child(&self.child), Signal::INT).expect("a signal");
+        if !self.has_ended() {
+            self.signal(Signal::INT);
         }
+    }
+
+    pub(crate) fn signal(&self, signal: Signal) {
+        kill_process(self.pid(), signal).expect("a signal");
+    }
+
+    pub(crate) fn pid(&self) -> Pid {
+        Pid::from_child(&self.child)
+    }
+
+    fn has_ended(&mut self) -> bool {
+        self.child.try_wait().expect("a status").is_some()
     }
 
     /// Waits until `task` has started on that many nodes.
@@ -147,20 +207,19 @@ impl BackgroundRun {
         File::open(self.log_path()?).ok().map(BufReader::new)
     }
 
-    fn read_log(&mut self) {
+    /// `None` if the next event has not been written yet.
+    fn read_event(&mut self) -> Option<&RunEvent> {
         self.log = self.log.take().or_else(|| self.open_log());
-        let Some(log) = &mut self.log else { return };
-        loop {
-            log.read_until(b'\n', &mut self.partial_line).expect("the run log");
-            if !self.partial_line.ends_with(b"\n") {
-                return;
-            }
-            let stamped: Stamped = serde_json::from_slice(&self.partial_line).expect("an event");
-            self.partial_line.clear();
-            if let RunEvent::TaskStarted { node, task } = stamped.event {
-                let at = self.spawned_at + Duration::from_millis(stamped.ms);
-                self.tasks.push(TaskStart { node: node.to_string(), task: task.to_string(), at });
-            }
+        self.log.as_mut()?.read_until(b'\n', &mut self.partial_line).expect("the run log");
+        let line = self.partial_line.strip_suffix(b"\n")?;
+        let stamped: Stamped = serde_json::from_slice(line).expect("an event");
+        self.partial_line.clear();
+
+        if let RunEvent::TaskStarted { node, task } = &stamped.event {
+            let at = self.spawned_at + Duration::from_millis(stamped.ms);
+            self.tasks.push(TaskStart { node: node.to_string(), task: task.to_string(), at });
         }
+        self.seen.push(stamped.event);
+        self.seen.last()
     }
 }

@@ -30,6 +30,8 @@ pub(crate) enum Role {
 pub(crate) struct Fixture {
     pub(crate) stage: Stage,
     pub(crate) release: Release,
+    /// The release of etcd, instead of Debian's package.
+    pub(crate) etcd: Option<&'static str>,
     /// 3, 5 or 7.
     pub(crate) machines: usize,
     pub(crate) alone: bool,
@@ -103,6 +105,7 @@ impl Fixture {
         Self {
             stage,
             release: Release::default(),
+            etcd: None,
             machines,
             alone: false,
             is_long: false,
@@ -118,11 +121,21 @@ impl Fixture {
             Stage::Installed => 0,
             Stage::Nothing | Stage::Image | Stage::Bare | Stage::Custom(_) => return None,
         };
-        Some(format!("{}-{members}-of-{}", self.release, self.machines))
+        Some(format!(
+            "{}-{members}-of-{}-{}",
+            self.release,
+            self.machines,
+            self.etcd.unwrap_or("package")
+        ))
     }
 
     pub(crate) fn on(self, release: Release) -> Self {
         Self { release, ..self }
+    }
+
+    /// The cluster runs this release, on machines that have never had Debian's package.
+    pub(crate) fn etcd(self, version: &'static str) -> Self {
+        Self { etcd: Some(version), ..self }
     }
 
     /// Adds spare machines, up to this total.

@@ -5,7 +5,7 @@ use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 use serde_json::Value;
 
 use super::{
-    lab::{Lab, program},
+    lab::Lab,
     releases::PREVIOUS,
     run::RunOutput,
     scenario::{N1, Scenario},
@@ -97,15 +97,12 @@ pub(crate) fn assert_imports(cluster: &Scenario<'_>, keys: &[&str]) {
         plan.assert_prints(&format!("Take over {node}"));
     }
 
-    let mut session =
-        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
-    session.wait_longer("3 of 3 up", 3);
-    session.wait_for("▸ prod");
-    session.press("\r");
-    session.wait_longer("All three members are up.", 6);
-    session.wait_for("▸ Take over");
-    session.press("\r");
-    session.wait_longer("▸ Run all steps", 6);
+    let mut session = Session::open(lab, &[], (80, 24));
+    session.wait_for("3 of 3 up");
+    session.answer("▸ prod", "\r");
+    session.wait_for("All three members are up.");
+    session.answer("▸ Take over", "\r");
+    session.wait_for("▸ Run all steps");
     assert!(session.text().contains("Take over icc-etcd-"), "{}", session.text());
     session.press("q");
     session.wait_for_exit();

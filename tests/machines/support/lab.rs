@@ -15,11 +15,7 @@ use std::{
 use quorate::cluster::Release;
 use tempfile::TempDir;
 
-use super::{
-    fixture::Fixture,
-    password,
-    run::{RunOutput, UpProcess},
-};
+use super::{fixture::Fixture, password, run::RunOutput};
 
 const MACHINES: [&str; 7] = [
     "icc-etcd-1",
@@ -178,20 +174,7 @@ impl Lab {
         RunOutput::new(&output, started_at.elapsed())
     }
 
-    /// Starts `up --json` in the background.
-    pub(crate) fn spawn_up(&self) -> UpProcess {
-        let mut program = self.program(&["up", &self.file(), "--json", "--yes"]);
-        UpProcess::new(program.stdout(Stdio::piped()).spawn().expect("quorate starts"))
-    }
-
-    /// Starts `up --json` as if on another computer, with its own state, user and cluster file.
-    pub(crate) fn spawn_up_as(&self, state: &Path, user: &str, file: &str) -> UpProcess {
-        let mut program = self.program(&["up", file, "--json", "--yes"]);
-        program.env("QUORATE_STATE", state).env("USER", user).stdout(Stdio::piped());
-        UpProcess::new(program.spawn().expect("quorate starts"))
-    }
-
-    pub(super) fn program(&self, args: &[&str]) -> Command {
+    pub(crate) fn program(&self, args: &[&str]) -> Command {
         let mut program = self.isolated_command();
         program.arg(self::program()).args(args);
         program

@@ -55,6 +55,7 @@ impl Reader {
         ];
         let mut session =
             Session::start_with_env(Path::new("dash"), &[], (COLUMNS, ROWS), &environment);
+        session.timeout *= TIMEOUT_FACTOR;
         session.wait_for_raw(EXIT_MARK, 1);
         let commands = blocks(page, "sh").concat().lines().map(str::to_owned).collect();
         Self { session, page, commands, prompts: 1, home }
@@ -115,34 +116,18 @@ impl Reader {
 
     fn await_success(&mut self) {
         self.prompts += 1;
-        let timeout = self.session.timeout;
-        self.session.timeout *= TIMEOUT_FACTOR;
         self.session.wait_for_raw(EXIT_MARK, self.prompts);
-        self.session.timeout = timeout;
         let raw = self.session.raw_text();
         let (_, code) = raw.rsplit_once(EXIT_MARK).expect("a prompt");
         assert!(code.starts_with("0\x07"), "exit {code:?}:\n{}", self.screen().screen().contents());
-    }
-
-    #[track_caller]
-    pub(crate) fn wait_for(&mut self, text: &str) {
-        self.session.wait_longer(text, TIMEOUT_FACTOR);
-    }
-
-    /// Waits for `text`, and presses `keys`.
-    #[track_caller]
-    pub(crate) fn answer(&mut self, text: &str, keys: &str) {
-        self.wait_for(text);
-        self.session.press(keys);
     }
 
     /// Selects an entry that the page names, and presses Enter.
     #[track_caller]
     pub(crate) fn choose(&mut self, arrow: &str, entry: &str) {
         assert!(text(self.page).contains(&format!("*{entry}*")), "{} lacks {entry}", self.page);
-        self.wait_for(entry);
-        self.session.choose(arrow, &format!("▸ {entry}"));
-        self.session.press("\r");
+        self.session.wait_for(entry);
+        self.session.pick(arrow, entry);
     }
 
     /// The terminal with its colors, without a frame that is only half drawn.
@@ -157,7 +142,7 @@ impl Reader {
     /// Draws the screen, which has to show `text`.
     #[track_caller]
     pub(crate) fn draw(&mut self, name: &str, text: &str) {
-        self.wait_for(text);
+        self.session.wait_for(text);
         let parser = self.screen();
         let screen = parser.screen();
         let rows = if screen.alternate_screen() { ROWS } else { screen.cursor_position().0 };

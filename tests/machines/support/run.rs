@@ -1,23 +1,11 @@
-//! Finished and running quorate processes, and their events.
+//! Finished quorate processes, and their events.
 
-use std::{
-    fs,
-    io::{BufRead, BufReader},
-    os::unix::process::ExitStatusExt,
-    path::Path,
-    process::{Child, Command, Output},
-    sync::mpsc::{self, Receiver},
-    thread,
-    time::Duration,
-};
+use std::{fs, os::unix::process::ExitStatusExt, path::Path, process::Output, time::Duration};
 
 use quorate::{
     event::{RunEvent, Step, TaskOutcome},
     logic::record::Record,
 };
-
-/// Longer than any run takes on a busy computer.
-const EVENT_TIMEOUT: Duration = Duration::from_mins(4);
 
 const SLOW_DISK: &str = "writes to the log takes longer than";
 
@@ -135,71 +123,4 @@ pub(crate) fn task_outcomes(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
 /// Whether `event` is the end of the given task, on any node.
 pub(crate) fn is_task_end(event: &RunEvent, step: Step, name: &str) -> bool {
     matches!(event, RunEvent::TaskEnded { task, .. } if task.step == step && task.name == name)
-}
-
-/// A running `up --json`. Killed when dropped.
-pub(crate) struct UpProcess {
-    child: Child,
-    events: Receiver<String>,
-    pub(crate) seen: Vec<RunEvent>,
-}
-
-impl Drop for UpProcess {
-    fn drop(&mut self) {
-        // The process may have exited already.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-impl UpProcess {
-    pub(crate) fn new(mut child: Child) -> Self {
-        let out = BufReader::new(child.stdout.take().expect("its output"));
-        let (tx, events) = mpsc::channel();
-        thread::spawn(move || out.lines().map_while(Result::ok).try_for_each(|l| tx.send(l)));
-        Self { child, events, seen: Vec::new() }
-    }
-
-    /// Reads events until one matches. Panics if the run ends first.
-    #[track_caller]
-    pub(crate) fn wait_for_event(&mut self, what: &str, predicate: impl Fn(&RunEvent) -> bool) {
-        loop {
-            let line = self.events.recv_timeout(EVENT_TIMEOUT);
-            let Ok(line) = line else { panic!("{what}: {line:?}, after {:?}", self.seen.last()) };
-            let stamped: Record = serde_json::from_str(&line).expect("an event");
-            let found = predicate(&stamped.event);
-            self.seen.push(stamped.event);
-            if found {
-                return;
-            }
-        }
-    }
-
-    /// Sends SIGKILL, and waits for the process to exit.
-    pub(crate) fn kill(mut self) {
-        self.child.kill().expect("a kill");
-        self.child.wait().expect("its end");
-    }
-
-    /// Sends SIGINT, as Ctrl-C does.
-    pub(crate) fn interrupt(&self) {
-        self.signal("-INT");
-    }
-
-    pub(crate) fn signal(&self, signal: &str) {
-        let pid = self.child.id().to_string();
-        assert!(Command::new("kill").args([signal, &pid]).status().is_ok_and(|s| s.success()));
-    }
-
-    /// Reads the remaining events, and returns the exit code.
-    pub(crate) fn wait_for_exit(&mut self) -> i32 {
-        self.wait_for_event("its end", |event| matches!(event, RunEvent::RunEnded { .. }));
-        let status = self.child.wait().expect("its end");
-        status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or_default())
-    }
-
-    /// The last 20 events, for failure messages.
-    pub(crate) fn recent_events(&self) -> &[RunEvent] {
-        &self.seen[self.seen.len().saturating_sub(20)..]
-    }
 }

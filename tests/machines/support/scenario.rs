@@ -4,6 +4,7 @@ use std::{
     fs,
     net::{IpAddr, SocketAddr, TcpStream},
     path::{Path, PathBuf},
+    sync::Arc,
     thread,
     time::Duration,
 };
@@ -19,7 +20,6 @@ use super::{
     client::Client,
     fixture::Stage,
     lab::{Lab, wait_until},
-    members::Members,
     releases::releases,
     run::RunOutput,
 };
@@ -28,12 +28,17 @@ pub(crate) const N1: &str = "icc-etcd-1";
 pub(crate) const N2: &str = "icc-etcd-2";
 pub(crate) const N3: &str = "icc-etcd-3";
 
+/// Allows applying a cluster file that reverts a newer file's changes.
+pub(crate) const ACCEPT_OLDER_FILE: &str = "--accept-older-file";
+
 /// A harmless setting, and the environment variable that it becomes.
 pub(crate) const SETTING: &str = "snapshot-count = 5000";
 pub(crate) const VARIABLE: &str = "ETCD_SNAPSHOT_COUNT=5000";
 /// Passes the rehearsal, but fails on the node: the port is etcd's own client port.
 pub(crate) const PORT_IN_USE: &str = "listen-metrics-urls = \"http://127.0.0.1:2379\"";
 
+const CERTIFICATE_FILES: [&str; 4] =
+    ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"];
 const PIDS_SCRIPT: &str = "pgrep -x etcd || :\n";
 /// The files that decide how etcd starts.
 const FILES_SCRIPT: &str = "sha256sum /etc/default/etcd /etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
@@ -42,6 +47,7 @@ const FILES_SCRIPT: &str = "sha256sum /etc/default/etcd /etc/etcd/ca.pem /etc/et
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The public fields are the cluster file, which is written before each command.
+#[derive(Clone)]
 pub(crate) struct Scenario<'a> {
     pub(crate) nodes: Vec<&'static str>,
     pub(crate) version: Option<&'static str>,
@@ -61,17 +67,22 @@ pub(crate) struct Scenario<'a> {
     pub(crate) data_dir: &'static str,
     /// Returns a node's `client_address`.
     pub(crate) client_address: Option<fn(&Lab, &str) -> String>,
+    /// Replacements in the file's text, for whatever has no field above.
+    edits: Vec<(String, String)>,
     lab: &'a Lab,
-    file: Members,
+    file: String,
+    dir: Arc<TempDir>,
 }
 
 impl<'a> Scenario<'a> {
-    /// The cluster of the test's fixture, from Debian's package.
+    /// The cluster of the test's fixture, with its `cluster.lock`.
     pub(crate) fn prepared(lab: &'a Lab) -> Self {
         let Stage::Cluster { members } = lab.fixture().stage else {
             panic!("this test does not start with a cluster")
         };
-        Self { file: Members::prepared(lab), ..Self::file_only(lab, members) }
+        let cluster = Self::file_only(lab, members);
+        fs::copy(lab.dir().join("cluster.lock"), cluster.lock()).expect("cluster.lock");
+        cluster
     }
 
     /// Sets up a release on bare machines.
@@ -82,9 +93,10 @@ impl<'a> Scenario<'a> {
     }
 
     pub(crate) fn file_only(lab: &'a Lab, members: usize) -> Self {
+        let dir = TempDir::new().expect("a directory");
         Self {
             nodes: lab.nodes()[..members].to_vec(),
-            version: None,
+            version: lab.fixture().etcd,
             settings: "",
             backup: None,
             firewall_clients: None,
@@ -95,8 +107,10 @@ impl<'a> Scenario<'a> {
             certificates: lab.dir().to_owned(),
             data_dir: "/var/lib/etcd",
             client_address: None,
+            edits: Vec::new(),
             lab,
-            file: Members::first(lab, members),
+            file: dir.path().join("cluster.toml").display().to_string(),
+            dir: Arc::new(dir),
         }
     }
 
@@ -104,8 +118,64 @@ impl<'a> Scenario<'a> {
         self.lab
     }
 
+    /// From now on, the file has `new` wherever it would have `old`.
+    pub(crate) fn edit(&mut self, old: &str, new: &str) {
+        self.edits.push((old.to_owned(), new.to_owned()));
+    }
+
+    pub(crate) fn add_line(&mut self, table: &str, line: &str) {
+        self.edit(&format!("\n[{table}]\n"), &format!("\n[{table}]\n{line}\n"));
+    }
+
+    /// Undoes [`Self::edit`] and [`Self::add_line`].
+    pub(crate) fn undo_edits(&mut self) {
+        self.edits.clear();
+    }
+
     /// Writes the cluster file, and returns its path.
     pub(crate) fn save(&self) -> &str {
+        let original = fs::read_to_string(self.lab.file()).expect("the lab's cluster file");
+        let mut parts = original.split("[[members]]");
+        let mut text = self.head(parts.next().expect("a head")) + &self.optional_tables();
+        text.extend(parts.filter_map(|table| self.member_table(table)));
+
+        for (old, new) in &self.edits {
+            assert!(text.contains(old), "{old}: {text}");
+            text = text.replace(old, new);
+        }
+        fs::write(&self.file, text).expect("a file");
+        &self.file
+    }
+
+    /// Adapts the part of the lab's file that comes before the members.
+    fn head(&self, original: &str) -> String {
+        let data_dir = original.lines().find(|line| line.starts_with("data_dir")).expect("a line");
+        let mut head = original.replace(data_dir, &format!("data_dir = \"{}\"", self.data_dir));
+        let folder = self.certificates.strip_prefix(self.path("")).unwrap_or(&self.certificates);
+        for name in CERTIFICATE_FILES {
+            let [old, new] =
+                [self.lab.dir(), folder].map(|dir| dir.join(name).display().to_string());
+            head = head.replace(&old, &new);
+        }
+        head.replace("user = \"root\"", &format!("user = \"{}\"", self.ssh_user))
+    }
+
+    /// Adapts a member's table in the lab's file. `None` if this file lacks the member.
+    fn member_table(&self, original: &str) -> Option<String> {
+        let node = self.nodes.iter().find(|node| original.contains(&format!("\"{node}\"")))?;
+        let mut table = format!("[[members]]{original}");
+        if self.moved.contains(node) {
+            table = table.replace(&self.lab.address(node), &self.lab.other_address(node));
+        }
+        if let Some(address) = self.client_address.map(|address| address(self.lab, node)) {
+            let name = format!("name = \"{node}\"\n");
+            table = table.replace(&name, &format!("{name}client_address = \"{address}\"\n"));
+        }
+        Some(table)
+    }
+
+    /// The end of `[etcd]`, and the tables after it.
+    fn optional_tables(&self) -> String {
         let release = self.version.map(|version| {
             let source = self
                 .mirror
@@ -119,25 +189,25 @@ impl<'a> Scenario<'a> {
             format!("[firewall]\nclients = {clients:?}\n")
         });
         let firewall: String = firewall.chain([self.firewall_table.clone()]).collect();
-        let lines = format!("{release}[etcd.settings]\n{}\n{backup}{firewall}", self.settings);
-        let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
-        self.file.write(self.lab, &nodes, &lines);
-        self.file.use_certificates(self.lab, &self.certificates);
-        for node in &self.moved {
-            self.file.set_address(self.lab, node, &self.lab.other_address(node));
-        }
-        self.file.set_data_dir(self.data_dir);
-        self.file.set_ssh_user(self.ssh_user);
-        if let Some(address) = self.client_address {
-            for node in &self.nodes {
-                self.file.add_client_address(node, &address(self.lab, node));
-            }
-        }
-        self.file.file()
+        format!("{release}[etcd.settings]\n{}\n{backup}{firewall}\n", self.settings)
     }
 
     pub(crate) fn run(&self, args: &[&str]) -> RunOutput {
         self.lab.quorate(&[args, &[self.save(), "--plain", "--yes"]].concat())
+    }
+
+    /// Asserts that `up` has nothing to do.
+    #[track_caller]
+    pub(crate) fn assert_no_changes(&self) {
+        self.run(&["up"]).assert_exit(0).assert_prints("No changes");
+    }
+
+    /// Stops the members, and moves their data aside.
+    #[track_caller]
+    pub(crate) fn reset(&self) {
+        self.lab
+            .quorate(&["reset", self.save(), "--plain", "--confirm", "practice"])
+            .assert_exit(0);
     }
 
     /// Runs quorate, and asserts that etcd's process and files on `nodes` are unchanged.
@@ -189,28 +259,53 @@ impl<'a> Scenario<'a> {
 
     /// A copy of the cluster file and its lock as they are now, in another folder.
     pub(crate) fn copy(&self) -> Self {
-        let file = Members::first(self.lab, self.nodes.len());
-        fs::copy(self.lock(), file.lock()).expect("cluster.lock");
-        let (nodes, backup) = (self.nodes.clone(), self.backup.clone());
-        let (certificates, firewall_clients) =
-            (self.certificates.clone(), self.firewall_clients.clone());
-        let (firewall_table, moved) = (self.firewall_table.clone(), self.moved.clone());
-        Self { nodes, backup, firewall_clients, firewall_table, moved, certificates, file, ..*self }
+        let Self { file, dir, .. } = Self::file_only(self.lab, 0);
+        let copy = Self { file, dir, ..self.clone() };
+        if self.lock().exists() {
+            fs::copy(self.lock(), copy.lock()).expect("cluster.lock");
+        }
+        copy
+    }
+
+    /// A copy as the manual has it: in the folder `icc-etcd`, together with its certificates.
+    pub(crate) fn copy_with_certificates(&self) -> Self {
+        let mut copy = self.copy();
+        let folder = copy.path("icc-etcd");
+        fs::create_dir(&folder).expect("a directory");
+        if copy.lock().exists() {
+            fs::rename(copy.lock(), folder.join("cluster.lock")).expect("cluster.lock");
+        }
+        copy.file = folder.join("cluster.toml").display().to_string();
+        copy.copy_certificates_to(&folder);
+        copy
+    }
+
+    /// The directory that contains the `icc-etcd` of [`Self::copy_with_certificates`].
+    pub(crate) fn parent(&self) -> &Path {
+        self.dir.path()
+    }
+
+    /// A file beside the cluster file.
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        Path::new(&self.file).with_file_name(name)
     }
 
     pub(crate) fn lock(&self) -> PathBuf {
-        self.file.lock()
+        self.path("cluster.lock")
     }
 
     /// Continues with a copy of the certificates, which the test may change.
     pub(crate) fn copy_certificates(&mut self) -> TempDir {
         let folder = TempDir::new().expect("a directory");
-        let copy = |name: &str, to: &Path| fs::copy(self.certificates.join(name), to.join(name));
-        for name in ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"] {
-            copy(name, folder.path()).expect("a copy");
-        }
-        folder.path().clone_into(&mut self.certificates);
+        self.copy_certificates_to(folder.path());
         folder
+    }
+
+    fn copy_certificates_to(&mut self, folder: &Path) {
+        for name in CERTIFICATE_FILES {
+            fs::copy(self.certificates.join(name), folder.join(name)).expect("a copy");
+        }
+        self.certificates = folder.into();
     }
 
     /// Renews the certificates from the same CA, into a new folder.
@@ -228,8 +323,16 @@ impl<'a> Scenario<'a> {
 
     /// Issues certificates for the members from a new CA.
     pub(crate) fn new_ca(&self) -> TempDir {
-        self.save();
-        self.file.issue(self.lab, &["--new-ca"])
+        self.issue(&["--new-ca"])
+    }
+
+    /// Issues certificates for the members into a new directory.
+    pub(crate) fn issue(&self, options: &[&str]) -> TempDir {
+        let folder = TempDir::new().expect("a directory");
+        let into = folder.path().display().to_string();
+        let args = [&["certs", "issue", self.save(), "--into", &into], options].concat();
+        self.lab.quorate(&args).assert_exit(0);
+        folder
     }
 
     /// Starts a client with the lab's and the file's certificates, and waits for its first writes.

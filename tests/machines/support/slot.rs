@@ -14,7 +14,7 @@ use super::{
     fixture::{Fixture, Stage, nothing},
     image::{self, Content},
     lab::{Lab, wait_until},
-    members::Members,
+    scenario::Scenario,
 };
 
 /// Followed by the slot's network.
@@ -91,9 +91,9 @@ impl Slot {
             }
         }
         if matches!(fixture.stage, Stage::Cluster { .. }) {
-            let members = Members::prepared(&lab);
+            let members = Scenario::prepared(&lab);
             wait_until("the prepared cluster is healthy", || {
-                lab.quorate(&["status", members.file()]).code == 0
+                lab.quorate(&["status", members.save()]).code == 0
             });
         }
         lab
@@ -107,12 +107,14 @@ impl Slot {
             return snapshot;
         }
         let lab = self.lab(fixture);
-        image::link(fixture.release, Content::DebianWithEtcd, lab.dir());
+        let content =
+            if fixture.etcd.is_some() { Content::Debian } else { Content::DebianWithEtcd };
+        image::link(fixture.release, content, lab.dir());
         lab.up();
         let members =
             if let Stage::Cluster { members } = fixture.stage { members } else { fixture.machines };
-        let file = Members::first(&lab, members);
-        file.up(&lab, &[]).assert_exit(0);
+        let file = Scenario::file_only(&lab, members);
+        file.run(&["up"]).assert_exit(0);
         fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
         if fixture.stage == Stage::Installed {
             lab.reset(false);

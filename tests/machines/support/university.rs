@@ -12,7 +12,8 @@ use tempfile::TempDir;
 
 use super::{
     lab::{Lab, program},
-    wizard::{HOST_KEYS_PAGE, LOGIN_PAGE, NODES_PAGE, paste},
+    screen::{DOWN, ENTER},
+    wizard::{HOST_KEYS_PAGE, LOGIN_PAGE, NODES_PAGE},
 };
 use crate::shared::session::Session;
 
@@ -21,8 +22,6 @@ pub(crate) const USER: &str = "stud";
 pub(crate) const PASSWORD: &str = "winter-term";
 
 const FILES: [&str; 3] = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"];
-const ENTER: &str = "\r";
-const DOWN: &str = "\x1b[B";
 
 /// As cfssl makes them: RSA keys in PKCS#1, and one certificate for the names in `$NAMES`.
 const ISSUE: &str = r#"set -e
@@ -110,24 +109,24 @@ impl<'a> University<'a> {
     /// typed and pasted values.
     pub(crate) fn walk_to_certificates(&self, session: &mut Session) -> usize {
         let mut keys =
-            press_each(session, &[("Enter practice", DOWN), ("▸ Set up your own servers", ENTER)]);
+            session.answer_each(&[("Enter practice", DOWN), ("▸ Set up your own servers", ENTER)]);
 
         let nodes = self.lab.nodes();
         let rows = nodes.iter().map(|node| format!("{node} {USER}@{}\r", self.lab.address(node)));
         session.wait_for(NODES_PAGE);
-        paste(session, &rows.collect::<String>());
-        keys += press_each(session, &[("Enter on the empty line", ENTER)]);
+        session.paste(&rows.collect::<String>());
+        keys += session.answer_each(&[("Enter on the empty line", ENTER)]);
 
         session.wait_for(HOST_KEYS_PAGE);
-        paste(session, &self.fingerprints);
+        session.paste(&self.fingerprints);
         keys + log_in(session)
     }
 
     /// From Welcome to Review, with everything that the wizard proposes. Returns the number of keys.
     pub(crate) fn walk_to_review(&self, session: &mut Session) -> usize {
         let keys = self.walk_to_certificates(session)
-            + press_each(session, &[("▸ Use them", ENTER), ("▸ The lab", ENTER)]);
-        session.wait_longer("Enter guided", 6);
+            + session.answer_each(&[("▸ Use them", ENTER), ("▸ The lab", ENTER)]);
+        session.wait_for("Enter guided");
         keys
     }
 
@@ -154,16 +153,7 @@ impl<'a> University<'a> {
 /// Keeps the proposed user, and types the password. Returns the number of other keys.
 pub(crate) fn log_in(session: &mut Session) -> usize {
     let password = format!("{PASSWORD}{ENTER}");
-    let keys = press_each(session, &[(LOGIN_PAGE, ENTER), ("▸ Password", &password)]);
+    let keys = session.answer_each(&[(LOGIN_PAGE, ENTER), ("▸ Password", &password)]);
     session.wait_for("Your machines already have certificates.");
     keys
-}
-
-/// Waits for each text, and presses its key. Returns the number of keys.
-pub(crate) fn press_each(session: &mut Session, steps: &[(&str, &str)]) -> usize {
-    for (text, key) in steps {
-        session.wait_for(text);
-        session.press(key);
-    }
-    steps.len()
 }

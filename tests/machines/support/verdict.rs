@@ -124,8 +124,7 @@ impl Observer<'_> {
 
         let environment = [("QUORATE_STATE", self.home), ("cd", self.home)];
         let mut session = Session::start_with_env(&program(), &[], (120, 40), &environment);
-        session.wait_for("Enter open");
-        session.press("\r");
+        session.answer("Enter open", "\r");
         session
             .wait_until("a verdict", 9, |screen| STATES.iter().any(|any| has_badge(screen, any)));
 

@@ -1,6 +1,9 @@
 //! The way through the wizard's pages, for the user's own servers.
 
-use super::releases::{VERSION, releases};
+use super::{
+    releases::{VERSION, releases},
+    screen::DOWN,
+};
 use crate::shared::session::Session;
 
 /// A text on each page.
@@ -11,17 +14,11 @@ pub(crate) const CERTIFICATES_PAGE: &str = "Where do the members' certificates c
 pub(crate) const ETCD_PAGE: &str = "What is the cluster for?";
 pub(crate) const SETTINGS_PAGE: &str = "Which settings do you want to change?";
 
-const DOWN: &str = "\x1b[B";
-
-pub(crate) fn paste(session: &mut Session, text: &str) {
-    session.press(&format!("\x1b[200~{text}\x1b[201~"));
-}
-
 /// Presses Enter, and waits for the text `page`.
 #[track_caller]
 pub(crate) fn continue_to(session: &mut Session, page: &str) {
     session.press("\r");
-    session.wait_longer(page, 3);
+    session.wait_for(page);
 }
 
 /// From Welcome to the etcd page, with a new CA, for machines whose logins ask nothing.
@@ -29,7 +26,7 @@ pub(crate) fn walk_to_etcd_page(session: &mut Session, machines: &str) {
     session.wait_for("Set up your own servers");
     session.choose(DOWN, "▸ Set up your own servers");
     continue_to(session, NODES_PAGE);
-    paste(session, machines);
+    session.paste(machines);
     continue_to(session, CERTIFICATES_PAGE);
     continue_to(session, ETCD_PAGE);
 }

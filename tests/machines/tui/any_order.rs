@@ -7,7 +7,7 @@ use quorate::{cluster::quorum, event::Step};
 use super::{
     by_hand::{F2, STEP_TIMEOUT_FACTOR, select},
     common_mistakes::lab_commands,
-    lab_student::{ENTER, SIZE, Student, has_prompt, list_command, report, settings_command},
+    lab_student::{SIZE, has_prompt, list_command, report, settings_command},
 };
 use crate::{
     shared::session::Session,
@@ -16,7 +16,8 @@ use crate::{
         fixture::bare,
         lab::{Lab, wait_until},
         pool::Test,
-        university::{PASSWORD, University, press_each},
+        screen::ENTER,
+        university::{PASSWORD, University},
     },
 };
 
@@ -49,7 +50,7 @@ fn in_quorates_shells(lab: &Lab, order: impl Iterator<Item = usize>) {
     }
 
     setup.list_members();
-    assert_eq!(setup.student.sudo_prompts, lab.nodes().len());
+    assert_eq!(setup.student.sudo_prompts(), lab.nodes().len());
     assert_complete(&setup.finish());
 }
 
@@ -62,26 +63,26 @@ pub(crate) fn the_handout_in_the_students_own_terminals(lab: &Lab) {
         }
     }
 
-    setup.student.read("quorate cannot see a list in another terminal");
+    setup.student.wait_for_prose("quorate cannot see a list in another terminal");
     setup.list_members();
     assert_complete(&setup.finish());
 }
 
 pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab: &Lab) {
     let university = University::prepare(lab);
-    let mut student = Student::begin(&university);
+    let mut student = Session::begin_lab(&university);
     student.open_shell();
-    student.run("sudo apt-get update; sudo apt-get install -y etcd-server etcd-client");
+    student.run_command("sudo apt-get update; sudo apt-get install -y etcd-server etcd-client");
     student.wait_for_marks(0, "·✓··");
     type_step(&mut student, lab, Step::Certificates);
     // The student overlooks this, which has an effect in Start.
-    student.read("The package has started its own etcd");
+    student.wait_for_prose("The package has started its own etcd");
     type_step(&mut student, lab, Step::Configure);
-    student.read("etcd starts at boot");
+    student.wait_for_prose("etcd starts at boot");
 
-    student.run(&settings_command(lab));
-    student.run("sudo mv etcd.default /etc/default/etcd");
-    student.read("is a tag for Puppet");
+    student.run_command(&settings_command(lab));
+    student.run_command("sudo mv etcd.default /etc/default/etcd");
+    student.wait_for_prose("is a tag for Puppet");
     student.wait_for_marks(0, "✓✓··");
 
     type_step(&mut student, lab, Step::Configure);
@@ -109,8 +110,8 @@ pub(crate) fn quorate_finishes_a_setup_that_reached_its_quorum_between_two_visit
     let mut session = setup.open_review();
     select(&mut session, "Run all steps");
     session.press(ENTER);
-    press_each(&mut session, &[("▸ Cancel", "y\r")]);
-    Student::new(session).read_table(lab);
+    session.answer_each(&[("▸ Cancel", "y\r")]);
+    session.read_table(lab);
 
     assert_eq!(process(), started);
     assert_credits(lab, &report(&setup.university), &setup.credits);
@@ -131,7 +132,7 @@ fn play_random_order(lab: &Lab, mut random: Random) {
     let nodes = lab.nodes().len();
     let university = University::prepare(lab);
     let early = random.below(nodes);
-    type_step(&mut Student::in_own_terminal(lab, lab.nodes()[early]), lab, Step::Certificates);
+    type_step(&mut Session::in_own_terminal(lab, lab.nodes()[early]), lab, Step::Certificates);
     let mut setup = Setup::begin(lab, university);
     setup.credits[early].push(IN_PLACE);
     setup.wait_for_progress();
@@ -167,7 +168,7 @@ fn play_random_order(lab: &Lab, mut random: Random) {
 struct Setup<'a> {
     lab: &'a Lab,
     university: University<'a>,
-    student: Student,
+    student: Session,
     /// For each node: how the report has to credit the steps that are done.
     credits: Vec<Vec<&'static str>>,
     /// The nodes whose shell is busy with `systemctl start`.
@@ -176,7 +177,7 @@ struct Setup<'a> {
 
 impl<'a> Setup<'a> {
     fn begin(lab: &'a Lab, university: University<'a>) -> Self {
-        let mut student = Student::begin(&university);
+        let mut student = Session::begin_lab(&university);
         student.open_shell();
         let credits = vec![Vec::new(); lab.nodes().len()];
         Self { lab, university, student, credits, waiting_shells: Vec::new() }
@@ -198,7 +199,7 @@ impl<'a> Setup<'a> {
     fn work_in_shell(&mut self, node: usize) {
         let step = self.take_step(node, BY_STUDENT);
         self.student.switch_to(node);
-        self.student.session.wait_longer(&format!("╭ {} ─", step.title()), STEP_TIMEOUT_FACTOR);
+        self.student.wait_longer(&format!("╭ {} ─", step.title()), STEP_TIMEOUT_FACTOR);
         type_step(&mut self.student, self.lab, step);
         self.wait_for_progress();
 
@@ -208,8 +209,8 @@ impl<'a> Setup<'a> {
                 self.student.wait_for_prompt();
             }
         } else if step == Step::Start {
-            self.student.read("waits for a quorum");
-            let screen = self.student.session.text();
+            self.student.wait_for_prose("waits for a quorum");
+            let screen = self.student.text();
             assert!(!has_prompt(&screen), "{screen}");
             self.waiting_shells.push(node);
         }
@@ -218,7 +219,7 @@ impl<'a> Setup<'a> {
     fn work_in_own_terminal(&mut self, node: usize) {
         let step = self.take_step(node, BY_STUDENT);
         let name = self.lab.nodes()[node];
-        let mut terminal = Student::in_own_terminal(self.lab, name);
+        let mut terminal = Session::in_own_terminal(self.lab, name);
         type_step(&mut terminal, self.lab, step);
         if step == Step::Start {
             wait_until("etcd", || self.lab.try_run_on(name, "pgrep -x etcd\n").status.success());
@@ -235,7 +236,7 @@ impl<'a> Setup<'a> {
     /// A tab has the same symbol while quorate works, and while the member waits.
     fn wait_for_lone_start(&mut self, node: usize) {
         if self.credits[node].len() == STEPS.len() && !self.has_quorum() {
-            self.student.read("waits for a quorum");
+            self.student.wait_for_prose("waits for a quorum");
         }
     }
 
@@ -251,14 +252,14 @@ impl<'a> Setup<'a> {
 
     fn quit(&mut self) {
         println!("a break");
-        self.student.session.press(&format!("{F2}q"));
-        self.student.session.wait_for_exit();
+        self.student.press(&format!("{F2}q"));
+        self.student.wait_for_exit();
         self.waiting_shells.clear();
     }
 
     fn open_review(&self) -> Session {
         let mut session = self.university.start(&["up", &self.university.file()], SIZE);
-        press_each(&mut session, &[("assword", &format!("{PASSWORD}{ENTER}"))]);
+        session.answer_each(&[("assword", &format!("{PASSWORD}{ENTER}"))]);
         session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
         session
     }
@@ -271,12 +272,12 @@ impl<'a> Setup<'a> {
         }
 
         let mut session = self.open_review();
-        press_each(&mut session, &[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
+        session.answer_each(&[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
         session.wait_until("the lab", STEP_TIMEOUT_FACTOR, |screen| {
             screen.contains(" BY HAND ") || screen.contains("▸ Do it by hand")
         });
-        self.student = Student::new(session);
-        if !self.student.session.text().contains(" BY HAND ") {
+        self.student = session;
+        if !self.student.text().contains(" BY HAND ") {
             self.student.open_shell();
         }
         self.wait_for_progress();
@@ -296,17 +297,17 @@ impl<'a> Setup<'a> {
 
     fn list_members(&mut self) {
         let command = list_command(self.lab).replace("--ca-file", "--cacert").replace("-file", "");
-        self.student.read("the cluster answers you");
-        self.student.run(&command.replace("etcd/etcd", "etcd/kubernetes"));
+        self.student.wait_for_prose("the cluster answers you");
+        self.student.run_command(&command.replace("etcd/etcd", "etcd/kubernetes"));
         for node in self.lab.nodes() {
-            self.student.read(&format!("| started | {node} |"));
+            self.student.wait_for_prose(&format!("| started | {node} |"));
         }
-        self.student.read("All done.");
+        self.student.wait_for_prose("All done.");
     }
 
     /// Lets quorate check the cluster, and returns the report.
     fn finish(mut self) -> String {
-        self.student.session.press(ENTER);
+        self.student.press(ENTER);
         self.student.read_table(self.lab);
         self.university.assert_serves_with_own_ca();
 
@@ -324,26 +325,28 @@ impl<'a> Setup<'a> {
 
 /// Types the handout's commands for `step`, with their corrections. Start is left running.
 #[track_caller]
-fn type_step(student: &mut Student, lab: &Lab, step: Step) {
+fn type_step(student: &mut Session, lab: &Lab, step: Step) {
     match step {
         Step::Install => {
-            student.run("sudo apt-get update");
-            student.run("sudo apt-get install -y etcd-server etcd-client");
-            student.run("sudo systemctl stop etcd");
+            student.run_command("sudo apt-get update");
+            student.run_command("sudo apt-get install -y etcd-server etcd-client");
+            student.run_command("sudo systemctl stop etcd");
         }
         Step::Configure => {
             let settings = settings_command(lab).replace("<%= $internal_ip %>", "$INTERNAL_IP");
-            student.run("INTERNAL_IP=$(hostname -I | cut -d' ' -f1)");
-            student.run(&settings.replace(":2380", "2380").replace("2380", ":2380"));
-            student.run("sudo mv etcd.default /etc/default/etcd");
-            student.run("sudo chgrp etcd /etc/etcd/*key.pem; sudo chmod 640 /etc/etcd/*key.pem");
+            student.run_command("INTERNAL_IP=$(hostname -I | cut -d' ' -f1)");
+            student.run_command(&settings.replace(":2380", "2380").replace("2380", ":2380"));
+            student.run_command("sudo mv etcd.default /etc/default/etcd");
+            student.run_command(
+                "sudo chgrp etcd /etc/etcd/*key.pem; sudo chmod 640 /etc/etcd/*key.pem",
+            );
         }
         Step::Start => {
-            student.run("sudo systemctl daemon-reload");
-            student.run("sudo systemctl enable etcd");
-            student.start("sudo systemctl start etcd");
+            student.run_command("sudo systemctl daemon-reload");
+            student.run_command("sudo systemctl enable etcd");
+            student.start_command("sudo systemctl start etcd");
         }
-        _ => lab_commands(step).split(ENTER).for_each(|command| student.run(command)),
+        _ => lab_commands(step).split(ENTER).for_each(|command| student.run_command(command)),
     }
 }
 

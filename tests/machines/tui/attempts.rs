@@ -11,12 +11,10 @@ use crate::{
         foreign::unpack_release,
         lab::{Lab, wait_until},
         releases::PREVIOUS,
+        screen::{DOWN, RIGHT},
         wizard::{choose_local_release, continue_to, walk_to_etcd_page},
     },
 };
-
-const DOWN: &str = "\x1b[B";
-const RIGHT: &str = "\x1b[C";
 
 /// Prints the processes that are not etcd's, and have to survive.
 const OTHER_SERVICES: &str = "systemctl show -p MainPID ssh cron supervisor\n\
@@ -253,7 +251,7 @@ impl Row {
     }
 
     fn read_page(&self, session: &mut Session) {
-        session.wait_longer("Try again", 6);
+        session.wait_for("Try again");
         session.wait_for(match self.state {
             State::NoQuorum | State::BehindFirewall => "An earlier attempt on icc-etcd-1",
             State::Empty => "An empty cluster is already on icc-etcd-1",
@@ -295,7 +293,7 @@ impl Row {
     fn confirm(&self, lab: &Lab, session: &mut Session) {
         session.choose(DOWN, if self.keeps { "▸ Keep it" } else { "▸ Start over" });
         session.press("\r");
-        session.wait_longer("▸ Run all steps", 6);
+        session.wait_for("▸ Run all steps");
 
         let plan = unwrapped(&session.text());
         for (node, start) in self.nodes(lab).into_iter().filter(|_| !self.keeps) {
@@ -309,11 +307,9 @@ impl Row {
 
         session.press("\r");
         if self.state == State::OneKey {
-            session.wait_for("To confirm, type icc-etcd:");
-            session.press("icc-etcd\r");
+            session.answer("To confirm, type icc-etcd:", "icc-etcd\r");
         } else {
-            session.wait_for("Change these machines now?");
-            session.press(&format!("{DOWN}\r"));
+            session.answer("Change these machines now?", &format!("{DOWN}\r"));
         }
     }
 

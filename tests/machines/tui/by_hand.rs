@@ -18,6 +18,7 @@ use crate::{
     support::{
         lab::{Lab, program},
         run::read_run_log,
+        screen::{DOWN, ESC, LEFT, RIGHT},
     },
 };
 
@@ -26,9 +27,6 @@ pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
 const STEPS: [&str; 5] = ["Certificates", "Install", "Configure", "Start", "Verify"];
-const LEFT: &str = "\x1b[D";
-const RIGHT: &str = "\x1b[C";
-pub(super) const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
 pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
@@ -38,8 +36,7 @@ pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session
     let mut session = Session::start_with_env(program, &args, size, &[("QUORATE_STATE", &state)]);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_for("▸ Next: Certificates");
-    session.press("\r");
+    session.answer("▸ Next: Certificates", "\r");
     session
 }
 
@@ -103,8 +100,7 @@ pub(super) fn press_enter_and_confirm(session: &mut Session) {
     let is_asked = session.text().contains("This skips");
     session.press("\r");
     if is_asked {
-        session.wait_for("Skip required work?");
-        session.press("y\r");
+        session.answer("Skip required work?", "y\r");
         session.wait_until_gone("Skip required work?");
     }
 }
@@ -125,8 +121,7 @@ pub(super) fn select(session: &mut Session, label: &str) {
 /// Gives the first answer to a question that is open.
 pub(super) fn answer_if_asked(session: &mut Session) {
     if session.text().contains("Predict first") {
-        session.wait_for("PREDICT");
-        session.press("1");
+        session.answer("PREDICT", "1");
         session.wait_until_gone("Predict first");
     }
 }
@@ -186,8 +181,7 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     use_hints_and_undo(&mut session);
     // Input at a password prompt must not be logged.
     session.press("stty -echo; echo go''on; read secret; stty echo\r");
-    session.wait_for("goon");
-    session.press("hunter2-is-typed\r");
+    session.answer("goon", "hunter2-is-typed\r");
     wait_for_prompt(&mut session);
     assert_eq!(do_step(lab, &mut session).len(), 3, "the undo has left the directory");
     run_step(&mut session, "Install");
@@ -268,26 +262,20 @@ pub(crate) fn f3_and_enter_complete_every_step_and_repair_every_fault(lab: &Lab)
 /// Uses both levels of help once, undoes the step, and inspects the checks.
 fn use_hints_and_undo(session: &mut Session) {
     choose_in_menu(session, "Hint");
-    session.wait_for("Hint: mkdir creates a directory");
-    session.press(F2);
-    session.wait_for("h do it for you");
-    session.press("h");
+    session.answer("Hint: mkdir creates a directory", F2);
+    session.answer("h do it for you", "h");
     wait_for_step(session, "Install");
 
     session.wait_longer("systemctl mask", STEP_TIMEOUT_FACTOR);
     session.press(&format!("{F2}u"));
-    session.wait_for("This undoes Certificates on icc-etcd-1");
-    session.press("y\r");
+    session.answer("This undoes Certificates on icc-etcd-1", "y\r");
     session.wait_longer("· ca.pem copied   install", STEP_TIMEOUT_FACTOR);
 
     session.press("v");
     session.wait_for("exit 0: yes");
-    session.wait_for("| [ -d /etc/etcd ]");
-    session.press(&DOWN.repeat(12));
-    session.wait_for("exit 1: no");
-    session.press("\x1b");
-    session.wait_for("h hint");
-    session.press(F2);
+    session.answer("| [ -d /etc/etcd ]", &DOWN.repeat(12));
+    session.answer("exit 1: no", ESC);
+    session.answer("h hint", F2);
     wait_for_prompt(session);
 }
 
@@ -302,8 +290,7 @@ fn edit_starter_file(session: &mut Session) {
     session.press("nano etcd.default\r");
     session.wait_for(r#"ETCD_NAME="__NAME__""#);
     session.wait_for("# STATE: new if all members start together");
-    session.wait_for(r#"ETCD_INITIAL_CLUSTER_STATE="__STATE__""#);
-    session.press("\x18");
+    session.answer(r#"ETCD_INITIAL_CLUSTER_STATE="__STATE__""#, "\x18");
     session.wait_until_gone("GNU nano");
     wait_for_prompt(session);
 }

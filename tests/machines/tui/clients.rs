@@ -13,13 +13,11 @@ use crate::{
         firewall::start_firewalld,
         lab::Lab,
         scenario::{N1, N2, N3, Scenario},
+        screen::{DOWN, ESC, RIGHT},
         wizard::{choose_local_release, continue_to, walk_to_etcd_page},
     },
 };
 
-const DOWN: &str = "\x1b[B";
-const RIGHT: &str = "\x1b[C";
-const ESC: &str = "\x1b";
 const MONITOR: &str = "icc-etcd-5";
 const FILTERED: [&str; 2] = [N1, N2];
 
@@ -38,10 +36,8 @@ fn reaches(lab: &Lab, from: &str, port: u16) -> [bool; 2] {
 
 /// Starts the plan on the screen, and waits for the cluster page.
 fn run(session: &mut Session) {
-    session.wait_longer("▸ Run all steps", 6);
-    session.press("\r");
-    session.wait_for("Change these machines now?");
-    session.press(&format!("{DOWN}\r"));
+    session.answer("▸ Run all steps", "\r");
+    session.answer("Change these machines now?", &format!("{DOWN}\r"));
     session.wait_longer("Your cluster is up.", 18);
 }
 
@@ -53,12 +49,13 @@ fn set_up(lab: &Lab, session: &mut Session) {
     for firewall in ["ufw", "firewalld"] {
         session.wait_for(firewall);
     }
-    session.wait_for(&format!("the nodes see it as {}", lab.own_address()));
-    session.press(&format!("{}\r{RIGHT}", lab.address(SPARE)));
+    session.answer(
+        &format!("the nodes see it as {}", lab.own_address()),
+        &format!("{}\r{RIGHT}", lab.address(SPARE)),
+    );
     session.wait_for(&format!("{}, {} may connect", lab.own_address(), lab.address(SPARE)));
-    session.choose(DOWN, "▸ Continue");
-    session.press("\r");
-    session.wait_longer("daily; the last", 6);
+    session.pick(DOWN, "Continue");
+    session.wait_for("daily; the last");
     run(session);
 }
 
@@ -76,9 +73,8 @@ fn install_script(folder: &Path) -> String {
 }
 
 fn open_connect(session: &mut Session) {
-    session.choose(RIGHT, "▸ Connect Patroni");
-    session.press("\r");
-    session.wait_longer("Press a to add the machines that run Patroni.", 3);
+    session.pick(RIGHT, "Connect Patroni");
+    session.wait_for("Press a to add the machines that run Patroni.");
 }
 
 pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_alone(lab: &Lab) {
@@ -94,10 +90,8 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     set_up(lab, &mut session);
     open_connect(&mut session);
     session.press("\r");
-    session.wait_for("Connect this application?");
-    session.press("y\r");
-    session.wait_longer("all three members served a read", 3);
-    session.press(ESC);
+    session.answer("Connect this application?", "y\r");
+    session.answer("all three members served a read", ESC);
     session.wait_for("Which application do you want to connect?");
 
     install_packages(lab, &["patroni", "python3-etcd", "postgresql"]);
@@ -110,22 +104,17 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     assert_eq!(reaches(lab, MONITOR, 2381), [false; 2]);
 
     session.press(&DOWN.repeat(2));
-    session.wait_for("▸ Prometheus");
-    session.press("a");
-    session.wait_for("The plan comes first.");
-    session.press(&lab.address(MONITOR));
-    session.wait_for(&format!("+ metrics = [\"{}\"]", lab.address(MONITOR)));
-    session.press("\r\r");
+    session.answer("▸ Prometheus", "a");
+    session.answer("The plan comes first.", &lab.address(MONITOR));
+    session.answer(&format!("+ metrics = [\"{}\"]", lab.address(MONITOR)), "\r\r");
     run(&mut session);
     assert_eq!(reaches(lab, MONITOR, 2381), [true; 2]);
     assert_eq!(reaches(lab, MONITOR, 2379), [false; 2]);
 
     open_connect(&mut session);
     session.press("a");
-    session.wait_for("The plan comes first.");
-    session.press(&lab.address(MONITOR));
-    session.wait_for("+ clients = ");
-    session.press("\r\r");
+    session.answer("The plan comes first.", &lab.address(MONITOR));
+    session.answer("+ clients = ", "\r\r");
     run(&mut session);
     for machine in [SPARE, MONITOR] {
         assert_eq!(reaches(lab, machine, 2379), [true; 2], "{machine}");

@@ -28,16 +28,14 @@ pub(crate) fn a_clone_without_keys_opens_from_welcome_and_by_its_folder(lab: &La
     };
 
     let mut session = start(&clone, &[]);
-    session.wait_for("not checked from this folder yet");
-    session.press("\r");
-    session.wait_for("This computer lacks a key");
-    session.press("\r");
-    session.wait_longer("HEALTHY", 3);
+    session.answer("not checked from this folder yet", "\r");
+    session.answer("This computer lacks a key", "\r");
+    session.wait_for("HEALTHY");
     session.close();
     assert!(clone.join("kubernetes-key.pem").exists());
 
     let mut session = start(home.path(), &["pg-etcd"]);
-    session.wait_longer("HEALTHY", 3);
+    session.wait_for("HEALTHY");
     session.close();
     assert_eq!(cluster.fingerprints(&cluster.nodes), before);
 }

@@ -267,8 +267,7 @@ fn assert_f3_waits_for_the_prompt(session: &mut Session) {
     ] {
         enter(session, program, output);
         session.press(F3);
-        session.wait_for(reason);
-        session.press(exit);
+        session.answer(reason, exit);
         session.wait_until_gone(reason);
     }
 }
@@ -287,8 +286,7 @@ fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
 
     lab.run_on("icc-etcd-1", "rm /etc/etcd\n");
     choose_in_menu(session, "Continue");
-    session.wait_for("▸ Try again");
-    session.press("\r");
+    session.answer("▸ Try again", "\r");
     session.wait_longer("Let quorate do it", STEP_TIMEOUT_FACTOR);
 }
 

@@ -7,26 +7,21 @@ use openssl::x509::X509;
 
 use crate::{
     shared::session::Session,
-    support::{
-        lab::{Lab, program},
-        scenario::Scenario,
-    },
+    support::{lab::Lab, scenario::Scenario, screen::LEFT},
 };
 
-const LEFT: &str = "\x1b[D";
 const INSTRUCTION: &str = "To confirm, type practice:";
 
 fn up(lab: &Lab, file: &str, flags: &[&str]) -> Session {
     let arguments = [&["up", file], flags].concat();
-    Session::start_with_env(&program(), &arguments, (120, 40), &[("QUORATE_STATE", lab.state())])
+    Session::open(lab, &arguments, (120, 40))
 }
 
 /// Opens the plan on the screen, and chooses to run it.
 fn run_on_the_screen(lab: &Lab, file: &str) -> Session {
     let mut session = up(lab, file, &[]);
-    session.wait_longer("Run all steps", 3);
-    session.choose(LEFT, "▸ Run all steps");
-    session.press("\r");
+    session.wait_for("Run all steps");
+    session.pick(LEFT, "Run all steps");
     session
 }
 
@@ -54,13 +49,12 @@ pub(crate) fn a_dangerous_plan_gets_the_same_question_on_the_screen_and_in_lines
     let before = cluster.fingerprints(&cluster.nodes);
 
     let mut lines = up(lab, cluster.save(), &["--plain"]);
-    lines.wait_longer(INSTRUCTION, 3);
+    lines.wait_for(INSTRUCTION);
     let text = lines.text();
     let question: Vec<_> = text.trim_end().lines().rev().take(3).collect();
     let question: Vec<_> = question.into_iter().rev().flat_map(words).collect();
     lines.press("go\r");
-    lines.wait_for("Type practice to continue, or no to stop:");
-    lines.press("no\r");
+    lines.answer("Type practice to continue, or no to stop:", "no\r");
     assert_eq!(lines.wait_for_exit().0, 130);
 
     let mut screen = run_on_the_screen(lab, cluster.save());
@@ -91,16 +85,13 @@ pub(crate) fn a_failed_write_is_in_the_log_of_every_front_end(lab: &Lab) {
     assert_eq!(logs_with_the_failure(lab.state()), 1);
 
     let mut lines = up(lab, file, &["--plain"]);
-    lines.wait_longer("Type go to start:", 3);
-    lines.press("yes\r");
-    lines.wait_for("Type go to continue, or no to stop:");
-    lines.press("go\r");
+    lines.answer("Type go to start:", "yes\r");
+    lines.answer("Type go to continue, or no to stop:", "go\r");
     assert_eq!(lines.wait_for_exit().0, 3);
     assert_eq!(logs_with_the_failure(lab.state()), 2);
 
     let mut screen = run_on_the_screen(lab, file);
-    screen.wait_for("Change these machines now?");
-    screen.press("\x1b[B\r");
+    screen.answer("Change these machines now?", "\x1b[B\r");
     screen.wait_for("The new certificates could not be written");
     screen.close();
     assert_eq!(logs_with_the_failure(lab.state()), 3);

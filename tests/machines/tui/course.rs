@@ -7,15 +7,16 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
     by_hand::{STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, open_shell},
-    exercises::{RIGHT, shell_node},
+    exercises::shell_node,
     guided::open,
 };
 use crate::{
     shared::session::Session,
     support::{
         lab::{Lab, program, wait_until},
-        members::Members,
         run::RunOutput,
+        scenario::Scenario,
+        screen::RIGHT,
     },
 };
 
@@ -143,22 +144,20 @@ pub(crate) fn disposable_machines_host_a_course_until_they_are_other_machines(la
     // A course's own machines do not have the lab's files.
     lab.run_on_all("rm /root/*.pem\n");
     let course = new_course(lab, &[("exercises/1-greet/exercise.toml", GREETING)]);
-    let members = Members::first(lab, 3);
-    let text = format!("disposable = true\n{}", fs::read_to_string(members.file()).expect("read"));
-    fs::write(members.file(), &text).expect("written");
+    let cluster = Scenario::file_only(lab, 3);
+    let file = cluster.save();
+    let text = format!("disposable = true\n{}", fs::read_to_string(file).expect("read"));
+    fs::write(file, &text).expect("written");
     let up = |file: &str| lab.quorate(&["up", file, "--yes", "--json"]);
-    up(members.file()).assert_exit(3).assert_prints("use --disposable practice");
+    up(file).assert_exit(3).assert_prints("use --disposable practice");
 
-    let mut session = open(lab, &["up", members.file(), "--course", &course]);
+    let mut session = open(lab, &["up", file, "--course", &course]);
     session.wait_for("Are these machines disposable?");
-    session.wait_for(&lab.address("icc-etcd-3"));
-    session.press("\r");
-    session.wait_for("To confirm, type practice");
-    session.press("practice\r");
+    session.answer(&lab.address("icc-etcd-3"), "\r");
+    session.answer("To confirm, type practice", "practice\r");
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_for("▸ Next: Certificates");
-    session.press("\r");
+    session.answer("▸ Next: Certificates", "\r");
     session.wait_longer("PREDICT", STEP_TIMEOUT_FACTOR);
     open_shell(&mut session);
     wait_until("the files are supplied", || {
@@ -167,28 +166,30 @@ pub(crate) fn disposable_machines_host_a_course_until_they_are_other_machines(la
     copy_certificates_with_f3(&mut session);
     session.close();
 
-    up(members.file()).assert_exit(0).assert_prints("\"practice\":true");
+    up(file).assert_exit(0).assert_prints("\"practice\":true");
     let mut session = open(lab, &[]);
     session.wait_longer("Enter open", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     do_greeting(&mut session);
     session.close();
 
-    let copy = Members::first(lab, 3);
-    fs::write(copy.file(), &text).expect("written");
-    up(copy.file()).assert_exit(3).assert_prints("use --disposable practice");
+    let copy = Scenario::file_only(lab, 3);
+    let other_file = copy.save();
+    fs::write(other_file, &text).expect("written");
+    up(other_file).assert_exit(3).assert_prints("use --disposable practice");
     // `practice new` also updates known_hosts, so only the confirmation can tell.
     lab.practice(&["new", "icc-etcd-2"]).assert_exit(0);
-    up(members.file()).assert_exit(3).assert_prints("not those that you confirmed as disposable");
-    up(members.file()).assert_exit(3).assert_prints("use --disposable practice");
+    up(file).assert_exit(3).assert_prints("not those that you confirmed as disposable");
+    up(file).assert_exit(3).assert_prints("use --disposable practice");
 }
 
 pub(crate) fn a_begun_lab_keeps_its_course_and_a_new_one_requires_only_the_handout(lab: &Lab) {
-    let members = Members::first(lab, 3);
-    let text = fs::read_to_string(members.file()).expect("the cluster file");
-    fs::write(members.file(), format!("used_for = \"lab\"\n{text}")).expect("written");
+    let cluster = Scenario::file_only(lab, 3);
+    let file = cluster.save();
+    let text = fs::read_to_string(file).expect("the cluster file");
+    fs::write(file, format!("used_for = \"lab\"\n{text}")).expect("written");
     let up = |more: &[&str]| {
-        lab.quorate(&[&["up", members.file(), "--yes"], more].concat()).assert_exit(0);
+        lab.quorate(&[&["up", file, "--yes"], more].concat()).assert_exit(0);
         lab.quorate(&["report"])
     };
 
@@ -197,7 +198,7 @@ pub(crate) fn a_begun_lab_keeps_its_course_and_a_new_one_requires_only_the_hando
     fs::remove_dir_all(lab.state().join("labs")).expect("removed");
     up(&[]).assert_prints("; Store and watch a key; Make your own certificates |");
 
-    lab.quorate(&["reset", members.file(), "--packages", "--confirm", "practice"]).assert_exit(0);
+    lab.quorate(&["reset", file, "--packages", "--confirm", "practice"]).assert_exit(0);
     let mut session = open(lab, &[]);
     session.wait_longer("· reset", STEP_TIMEOUT_FACTOR);
     session.press("\r");

@@ -10,7 +10,10 @@ use super::by_hand::STEP_TIMEOUT_FACTOR;
 use crate::{
     shared::session::Session,
     speed,
-    support::lab::{Lab, program},
+    support::{
+        lab::{Lab, program},
+        screen::{LEFT, RIGHT},
+    },
 };
 
 const OBSERVED: Duration = Duration::from_secs(21);
@@ -57,13 +60,12 @@ pub(crate) fn a_release_builds_dashboard_is_cheap(lab: &Lab) {
 pub(crate) fn the_dashboard_follows_the_journal_and_offers_only_real_repairs(lab: &Lab) {
     let mut session = open_dashboard(lab, &program());
     session.wait_for("✓ their data is equal");
-    session.choose("\x1b[C", "▸ Vital signs");
-    session.press("\r");
+    session.pick(RIGHT, "Vital signs");
     observe(&mut session);
     assert!(session.text().contains("peak 0/s "), "polls write nothing\n{}", session.text());
     session.press("\r");
     session.wait_for("╭ What happened");
-    session.choose("\x1b[D", "▸ Drill");
+    session.choose(LEFT, "▸ Drill");
 
     session.press("l");
     lab.run_on("icc-etcd-1", "printf 'a new \\033[2Jentry\\n' | systemd-cat -t etcd\necho another one | systemd-cat -t etcd\n");

@@ -19,22 +19,20 @@ use crate::{
     support::{
         lab::{Lab, NODES, program, wait_within},
         run::{parse_log, read_run_log},
+        screen::{ESC, LEFT, RIGHT},
     },
 };
 
 /// The timeout factor for an election, a start or a timer on a busy computer.
 const STEP_TIMEOUT_FACTOR: u32 = 12;
-const RIGHT: &str = "\x1b[C";
 const ACTIVE: &str = "systemctl is-active etcd || :\n";
 const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
 
 /// Asserts that the drill has lost no write, and quits from the healthy cluster's page.
 fn leave_without_loss(session: &mut Session) {
     session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
-    session.wait_for("Esc back");
-    session.press("\x1b");
-    session.wait_for("Your cluster is up.");
-    session.press("q");
+    session.answer("Esc back", ESC);
+    session.answer("Your cluster is up.", "q");
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0, "{screen}");
 }
@@ -54,10 +52,8 @@ fn open_cluster(lab: &Lab, state: &Path) -> Session {
 
 /// Opens the drill, and stops the first member.
 fn first_stop(session: &mut Session) {
-    session.wait_for("Enter drill");
-    session.press("\r");
-    session.wait_for("Enter stop it");
-    session.press("\r");
+    session.answer("Enter drill", "\r");
+    session.answer("Enter stop it", "\r");
     session.wait_longer("1 stopped by you", STEP_TIMEOUT_FACTOR);
     session.wait_longer("without a leader:", STEP_TIMEOUT_FACTOR);
 }
@@ -100,7 +96,7 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     let gone: Vec<_> = NODES.iter().filter(stopped).collect();
     let [gone] = gone.as_slice() else { panic!("one is stopped: {gone:?}") };
     assert_eq!(lab.run_on(gone, TIMER), "active");
-    session.choose("\x1b[D", "Enter restart");
+    session.choose(LEFT, "Enter restart");
     session.press("\r");
     session.wait_longer("back, caught up", STEP_TIMEOUT_FACTOR);
     session.choose(RIGHT, "Enter end the drill");
@@ -193,10 +189,8 @@ pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
     let mut session = open_cluster(lab, state.path());
     session.choose(RIGHT, "Enter break it");
     session.press("\r");
-    session.wait_for("▸ Stop members one by one");
-    session.press("\r");
-    session.wait_for("Enter stop it");
-    session.press("\r");
+    session.answer("▸ Stop members one by one", "\r");
+    session.answer("Enter stop it", "\r");
     for (gone, nth) in [(1, "second"), (2, "third")] {
         session.wait_longer(&format!("{gone} stopped by you"), STEP_TIMEOUT_FACTOR);
         session.wait_longer(&format!("Stop a {nth} member"), STEP_TIMEOUT_FACTOR);
@@ -218,7 +212,7 @@ pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
         output.and_then(|s| s.split(' ').next()?.parse::<u32>().ok()).is_some_and(|n| n >= 10)
     });
     session.wait_longer("no majority, so no leader", STEP_TIMEOUT_FACTOR);
-    session.choose("\x1b[D", "Enter restart");
+    session.choose(LEFT, "Enter restart");
     session.press("\r");
     // All members are back, with or without a prompt.
     session.wait_longer("Enter end the drill", STEP_TIMEOUT_FACTOR);

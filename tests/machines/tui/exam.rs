@@ -4,13 +4,16 @@
 use quorate::logic::training::course::Course;
 
 use super::{
-    by_hand::{DOWN, STEP_TIMEOUT_FACTOR},
-    exercises::{ESC, cluster_in, leave_shell, open_cluster, open_known, open_page, shell_node},
+    by_hand::STEP_TIMEOUT_FACTOR,
+    exercises::{cluster_in, leave_shell, open_cluster, open_known, open_page, shell_node},
     guided::open,
 };
 use crate::{
     shared::session::Session,
-    support::lab::{Lab, wait_until},
+    support::{
+        lab::{Lab, wait_until},
+        screen::{DOWN, ESC},
+    },
 };
 
 /// Handing in restarts three members, and then installs the lab's packages.

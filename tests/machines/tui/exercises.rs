@@ -8,15 +8,14 @@ use quorate::logic::training::{
     exercise::{Exercise, Repair},
 };
 
-use super::by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, run_with_f3};
+use super::by_hand::{F2, STEP_TIMEOUT_FACTOR, run_with_f3};
 use crate::{
     shared::session::Session,
-    support::lab::{Lab, program},
+    support::{
+        lab::{Lab, program},
+        screen::{DOWN, ESC, LEFT, RIGHT, UP},
+    },
 };
-
-pub(super) const ESC: &str = "\x1b";
-const LEFT: &str = "\x1b[D";
-pub(super) const RIGHT: &str = "\x1b[C";
 
 pub(super) fn cluster_in(dir: &std::path::Path) -> quorate::cluster::Cluster {
     let text = std::fs::read_to_string(dir.join("cluster.toml")).expect("the cluster file");
@@ -79,7 +78,7 @@ pub(super) fn open_page(session: &mut Session) {
 
 /// Moves the pointer until the page shows `text`. It begins on required work, which can be below.
 pub(super) fn select_entry(session: &mut Session, text: &str) {
-    session.choose("\x1b[A", "├ Certificates");
+    session.choose(UP, "├ Certificates");
     session.choose(DOWN, text);
 }
 
@@ -99,8 +98,7 @@ pub(super) fn shell_node(session: &mut Session) -> String {
 
 pub(super) fn leave_shell(session: &mut Session) {
     session.press(F2);
-    session.wait_for("F2 shell");
-    session.press("\r");
+    session.answer("F2 shell", "\r");
     session.wait_until_gone("root@");
 }
 
@@ -111,8 +109,7 @@ fn do_tutorial(session: &mut Session, open: &dyn Fn() -> Session, exercise: &Exe
             leave_shell(session);
             reopen(session, open);
             open_page(session);
-            session.wait_for(&format!("1 of {total} steps done"));
-            session.press("\r");
+            session.answer(&format!("1 of {total} steps done"), "\r");
             assert_eq!(shell_node(session), node);
         }
         session.wait_longer(&format!("▸ {}", step.goal), STEP_TIMEOUT_FACTOR);
@@ -130,8 +127,7 @@ fn do_fault(session: &mut Session, open: &dyn Fn() -> Session, exercise: &Exerci
     session.wait_longer("Find out what is wrong", STEP_TIMEOUT_FACTOR);
     reopen(session, open);
     session.wait_longer("Find out what is wrong", STEP_TIMEOUT_FACTOR);
-    session.wait_for("▸ Shell");
-    session.press("h");
+    session.answer("▸ Shell", "h");
     session.wait_for("Hint: On ");
     let hint = session.text();
     session.press("s");
@@ -188,8 +184,7 @@ pub(super) fn repair_by_quorate(session: &mut Session, fault: &Exercise) {
         session.wait_longer("all members at once", STEP_TIMEOUT_FACTOR);
         session.choose(LEFT, "Enter run all");
         session.press("\r");
-        session.wait_for("To confirm, type practice");
-        session.press("practice\r");
+        session.answer("To confirm, type practice", "practice\r");
     } else {
         session.wait_longer("Guided, step by step", STEP_TIMEOUT_FACTOR);
         session.choose(LEFT, "Enter run all");

@@ -16,13 +16,12 @@ use crate::{
         lab::{Lab, program},
         proxy::{MIRROR, Proxy},
         run::{events, read_run_log, task_outcomes},
+        screen::{DOWN, LEFT},
     },
 };
 
 /// The timeout factor for a whole step on a busy computer.
 const STEP_TIMEOUT_FACTOR: u32 = 12;
-const DOWN: &str = "\x1b[B";
-const LEFT: &str = "\x1b[D";
 /// The node that the tests break.
 const BROKEN_NODE: &str = "icc-etcd-3";
 
@@ -44,8 +43,7 @@ fn run_until_failure(lab: &Lab, folder: &Path) -> Session {
         Session::start_with_env(program, &["up", &lab.file()], (80, 24), &environment);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press(LEFT);
-    session.wait_for("▸ Run all steps");
-    session.press("\r");
+    session.answer("▸ Run all steps", "\r");
     session.wait_longer("Enter try again", STEP_TIMEOUT_FACTOR);
     session
 }
@@ -100,8 +98,7 @@ pub(crate) fn packages_are_copied_from_another_node_and_the_cluster_is_up(lab: &
     session.wait_for("13 MB over SSH, checked against apt");
     let copied = session.text().matches("Copy ").count();
     assert_eq!(copied, 1, "no file is lacked: {}", session.text());
-    session.choose(DOWN, "▸ Copy packages from icc-etcd-");
-    session.press("\r");
+    session.pick(DOWN, "Copy packages from icc-etcd-");
     let events = wait_for_success(session, folder.path());
     let changed: Vec<_> = task_outcomes(&events)
         .into_iter()
@@ -164,14 +161,12 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
     let folder = TempDir::new().expect("a folder");
     let mut session = run_until_failure(lab, folder.path());
     assert!(session.text().contains("95proxy"), "it is named: {}", session.text());
-    session.choose(DOWN, "▸ Copy 95proxy from icc-etcd-");
-    session.press("\r");
+    session.pick(DOWN, "Copy 95proxy from icc-etcd-");
     session.wait_for("Write this file?");
     let shown = session.text();
     assert!(shown.contains(&format!("http://…@{}/", proxy.address)), "{shown}");
     assert!(shown.contains("root:adm 640"), "{shown}");
-    session.choose(DOWN, "▸ Write it and try again");
-    session.press("\r");
+    session.pick(DOWN, "Write it and try again");
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     let raw = session.raw_text();
     wait_for_success(session, folder.path());
@@ -209,12 +204,9 @@ pub(crate) fn a_failed_setup_is_undone_and_its_support_bundle_has_no_key(lab: &L
     assert!(events.iter().any(|event| matches!(event, RunEvent::Judged { .. })), "to its verdict");
     assert_no_key_in(lab, bundle);
 
-    session.choose(DOWN, "▸ Undo everything");
-    session.press("\r");
-    session.wait_for("To confirm, type practice");
-    session.press("practise\r");
-    session.wait_for("That is not practice.");
-    session.press("\x7f\x7fce\r");
+    session.pick(DOWN, "Undo everything");
+    session.answer("To confirm, type practice", "practise\r");
+    session.answer("That is not practice.", "\x7f\x7fce\r");
     // After the undo, the review opens again.
     session.wait_longer("READY  no changes yet", STEP_TIMEOUT_FACTOR);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);

@@ -11,16 +11,11 @@ use crate::{
     support::{
         lab::{Lab, program},
         releases::{VERSION, releases},
-        university::{University, press_each},
+        screen::{DOWN, ENTER, LEFT, RIGHT, UP},
+        university::University,
         wizard::choose_local_release,
     },
 };
-
-const ENTER: &str = "\r";
-const UP: &str = "\x1b[A";
-const DOWN: &str = "\x1b[B";
-const RIGHT: &str = "\x1b[C";
-const LEFT: &str = "\x1b[D";
 
 /// Large enough for every panel.
 const SIZE: (u16, u16) = (120, 40);
@@ -92,19 +87,18 @@ fn build_practice_machines(lab: &Lab, options: &[&str]) -> Session {
         "continue without a name",
         "Ready. Press Enter",
     ];
-    press_each(&mut session, &pages.map(|page| (page, ENTER)));
+    session.answer_each(&pages.map(|page| (page, ENTER)));
     session.wait_for("Enter guided");
     session
 }
 
 fn run_all_steps(session: &mut Session) {
     session.wait_for("Run all steps");
-    session.choose(LEFT, "▸ Run all steps");
-    session.press(ENTER);
+    session.pick(LEFT, "Run all steps");
 }
 
 fn confirm(session: &mut Session) {
-    press_each(session, &[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);
+    session.answer_each(&[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);
 }
 
 /// In guided mode, as a student does it.
@@ -140,8 +134,7 @@ pub(crate) fn own_servers_with_a_release(lab: &Lab) {
     let university = University::prepare(lab);
     let mut session = university.start(&[], SIZE);
     university.walk_to_certificates(&mut session);
-    session.choose(RIGHT, "▸ Create a new CA");
-    session.press(ENTER);
+    session.pick(RIGHT, "Create a new CA");
 
     session.wait_for("▸ The lab");
     session.choose(UP, "▸ Patroni");

@@ -23,14 +23,15 @@ use quorate::{
 };
 
 use super::{
-    by_hand::{DOWN, STEP_TIMEOUT_FACTOR},
-    exercises::{RIGHT, open_cluster, repair_by_hand, repair_by_quorate},
+    by_hand::STEP_TIMEOUT_FACTOR,
+    exercises::{open_cluster, repair_by_hand, repair_by_quorate},
 };
 use crate::{
     shared::session::Session,
     support::{
         lab::{Lab, wait_until},
         run::parse_log,
+        screen::{DOWN, RIGHT},
         verdict::assert_agreement,
     },
 };
@@ -150,8 +151,7 @@ pub(super) fn every_fault_is_repaired_and_reported(lab: &Lab, state: &Path) {
     let earlier_logs = logs();
     session.choose(RIGHT, "Enter start over");
     session.press("\r");
-    session.wait_for("To confirm, type practice");
-    session.press("practice\r");
+    session.answer("To confirm, type practice", "practice\r");
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     assert_eq!(lab.run_on("icc-etcd-1", "command -v etcd || :\n"), "");
     assert_eq!(logs(), earlier_logs + 1, "the new lab has its own log");

@@ -11,19 +11,15 @@ use super::{
 };
 use crate::{
     shared::session::Session,
-    support::{
-        lab::{Lab, program},
-        run::RunOutput,
-    },
+    support::{lab::Lab, run::RunOutput, screen::RIGHT},
 };
 
-const RIGHT: &str = "\x1b[C";
 const FIRST: &str = "icc-etcd-1";
 const LOST: &str = "icc-etcd-3";
 pub(crate) const LOSE_DATA: &str = "systemctl stop etcd; rm -r /var/lib/etcd/member\n";
 
 pub(super) fn open(lab: &Lab, args: &[&str]) -> Session {
-    Session::start_with_env(&program(), args, (80, 24), &[("QUORATE_STATE", lab.state())])
+    Session::open(lab, args, (80, 24))
 }
 
 pub(super) fn choose_guided(session: &mut Session) {
@@ -86,10 +82,8 @@ pub(crate) fn each_enter_of_a_guided_repair_changes_only_what_its_label_names(la
     let mut session = open(lab, &["up", &lab.file()]);
     choose_guided(&mut session);
     wait_for_step(&mut session, "1 of 4");
-    session.wait_for("must not return under its old ID");
-    session.press("w");
-    session.wait_for("forgotten which votes it cast");
-    session.press("w");
+    session.answer("must not return under its old ID", "w");
+    session.answer("forgotten which votes it cast", "w");
     assert_eq!(observe(lab), (list.clone(), nodes.clone()));
 
     take(&mut session, "Remove icc-etcd-3's old entry");
@@ -176,8 +170,7 @@ pub(crate) fn rejoin_by_hand(session: &mut Session, inspect: Inspect<'_>) {
 /// Starts at the review of a restore. The snapshot has `kept-value`, and not `lost-value`.
 pub(crate) fn restore_by_hand(session: &mut Session, inspect: Inspect<'_>) {
     choose_guided(session);
-    session.wait_for("To confirm, type practice");
-    session.press("practice\r");
+    session.answer("To confirm, type practice", "practice\r");
     take(session, "Do it by hand");
     do_by_hand(session, FIRST, inspect, &["snapshot restored", "etcd owns the new data"]);
     take(session, "Run it on the other two");
@@ -197,8 +190,7 @@ pub(crate) fn restore_by_hand(session: &mut Session, inspect: Inspect<'_>) {
     session.press("\r");
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     follow_checklist(session, FIRST, inspect);
-    session.wait_for("Enter continue");
-    session.press("\r");
+    session.answer("Enter continue", "\r");
     take(session, "Finish the restore");
     verify(session);
     let read = format!("{ETCDCTL}[ \"$(ctl get note --print-value-only)\" = kept-value ]\n");
@@ -226,18 +218,15 @@ pub(crate) fn lost_data_is_repaired_by_hand_from_the_faults_shell(lab: &Lab) {
         .expect("a fault");
     break_with(&mut session, fault);
     session.press("hh");
-    session.wait_for("Answer: ");
-    session.press("s");
+    session.answer("Answer: ", "s");
     let node = shell_node(&mut session);
     session.wait_longer("✗ no stale member entry", STEP_TIMEOUT_FACTOR);
     session.press(&format!(
         "etcdctl member remove $(etcdctl member list | grep {node} | cut -d, -f1)\r"
     ));
     session.wait_longer("✓ no stale member entry", STEP_TIMEOUT_FACTOR);
-    session.wait_for("✗ ready to join");
-    session.press(&format!("{F2}w"));
-    session.wait_for("forgotten which votes it cast");
-    session.press("wg");
+    session.answer("✗ ready to join", &format!("{F2}w"));
+    session.answer("forgotten which votes it cast", "wg");
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     // The plan continues after the student's own command.

@@ -3,19 +3,23 @@
 use quorate::event::Step;
 
 use super::{
-    by_hand::{DOWN, STEP_TIMEOUT_FACTOR, open_next_step, run_step},
+    by_hand::{STEP_TIMEOUT_FACTOR, open_next_step, run_step},
     checklist::rows,
     common_mistakes::lab_commands,
-    lab_student::{ENTER, SIZE, Student, list_command, report, settings_command},
+    lab_student::{SIZE, list_command, report, settings_command},
 };
-use crate::support::{
-    lab::Lab,
-    university::{University, press_each},
+use crate::{
+    shared::session::Session,
+    support::{
+        lab::Lab,
+        screen::{DOWN, ENTER},
+        university::University,
+    },
 };
 
 pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machines(lab: &Lab) {
     let university = University::prepare(lab);
-    let mut student = Student::begin(&university);
+    let mut student = Session::begin_lab(&university);
     copy_certificates(&mut student);
     install(&mut student);
     configure(&mut student, lab);
@@ -32,30 +36,30 @@ pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machine
 
 pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     let university = University::prepare(lab);
-    let mut student = Student::begin(&university);
-    run_step(&mut student.session, "Install");
-    run_step(&mut student.session, "Configure");
+    let mut student = Session::begin_lab(&university);
+    run_step(&mut student, "Install");
+    run_step(&mut student, "Configure");
 
     student.open_shell();
     let settings = settings_command(lab).replace("<%= $internal_ip %>", &lab.address("icc-etcd-1"));
-    student.run(&settings.replace("etcd-cluster-0", "etcd-cluster-1"));
-    student.run("sudo mv etcd.default /etc/default/etcd; sudo systemctl start etcd");
-    student.read("etcd needs everything on this checklist");
+    student.run_command(&settings.replace("etcd-cluster-0", "etcd-cluster-1"));
+    student.run_command("sudo mv etcd.default /etc/default/etcd; sudo systemctl start etcd");
+    student.wait_for_prose("etcd needs everything on this checklist");
 
-    student.run("sudo chown etcd /etc/etcd/*; sudo systemctl restart --no-block etcd");
+    student.run_command("sudo chown etcd /etc/etcd/*; sudo systemctl restart --no-block etcd");
     student.correct("first started with a wrong token");
     correct_setting(&mut student, "should be etcd-cluster-0");
     student.wait_for_marks(0, "✓✓✓·");
     student.hand_over("do Start on all machines");
 
-    student.read("the cluster answers you");
+    student.wait_for_prose("the cluster answers you");
     let list = "sudo -i etcdctl member list --endpoints";
-    student.run(&format!("{list} {}", lab.address("icc-etcd-2")));
-    student.read("That endpoint has no port");
-    student.run(&format!("{list} localhost:2379"));
+    student.run_command(&format!("{list} {}", lab.address("icc-etcd-2")));
+    student.wait_for_prose("That endpoint has no port");
+    student.run_command(&format!("{list} localhost:2379"));
     student.correct("only if the certificate lists it");
-    student.read("All done.");
-    student.session.press(ENTER);
+    student.wait_for_prose("All done.");
+    student.press(ENTER);
     student.read_table(lab);
 }
 
@@ -65,99 +69,99 @@ pub(crate) fn after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson(lab
     let mut session = university.start(&[], SIZE);
     university.walk_to_certificates(&mut session);
     for choice in ["▸ Use them", "▸ The lab", "▸ Start over", "Enter guided"] {
-        press_each(&mut session, &[(choice, ENTER)]);
+        session.answer_each(&[(choice, ENTER)]);
     }
-    press_each(&mut session, &[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);
+    session.answer_each(&[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);
 
     open_next_step(&mut session, "Certificates");
     session.wait_for("PREDICT");
     lab.run_on_all("! pgrep -x etcd && test ! -e /etc/etcd/ca.pem\n");
 
-    let mut student = Student::new(session);
+    let mut student = session;
     copy_certificates(&mut student);
     student.hand_over("do the rest");
     student.read_table(lab);
 }
 
-fn copy_certificates(student: &mut Student) {
+fn copy_certificates(student: &mut Session) {
     student.open_shell();
     for command in lab_commands(Step::Certificates).split(ENTER) {
-        student.run(command);
+        student.run_command(command);
     }
-    student.read("etcd is installed");
+    student.wait_for_prose("etcd is installed");
 }
 
-fn install(student: &mut Student) {
-    student.run(&lab_commands(Step::Install));
-    student.read("apt needs root");
-    student.run("sudo apt-get install etcd");
-    student.read("Fetch the lists first");
-    student.run("sudo apt-get update");
-    student.run("sudo apt-get install etcd");
-    student.read("split it into etcd-server and etcd-client");
-    student.run("sudo apt-get install -y etcd-server etcd-client");
+fn install(student: &mut Session) {
+    student.run_command(&lab_commands(Step::Install));
+    student.wait_for_prose("apt needs root");
+    student.run_command("sudo apt-get install etcd");
+    student.wait_for_prose("Fetch the lists first");
+    student.run_command("sudo apt-get update");
+    student.run_command("sudo apt-get install etcd");
+    student.wait_for_prose("split it into etcd-server and etcd-client");
+    student.run_command("sudo apt-get install -y etcd-server etcd-client");
 
-    student.read("sudo systemctl stop etcd");
+    student.wait_for_prose("sudo systemctl stop etcd");
     student.wait_for_marks(0, "✓·");
     student.correct("The package has started its own etcd");
-    student.read("etcd.default has __IP__");
+    student.wait_for_prose("etcd.default has __IP__");
 }
 
-fn configure(student: &mut Student, lab: &Lab) {
-    student.run("INTERNAL_IP=$(facter networking.ip)");
+fn configure(student: &mut Session, lab: &Lab) {
+    student.run_command("INTERNAL_IP=$(facter networking.ip)");
     student.correct("facter is not installed");
-    student.run(&settings_command(lab).replace(r#""new""#, r#""new"#));
-    student.run("sudo mv etcd.default /etc/default/");
+    student.run_command(&settings_command(lab).replace(r#""new""#, r#""new"#));
+    student.run_command("sudo mv etcd.default /etc/default/");
     student.correct("Your settings are in /etc/default/etcd.default");
 
-    student.read("Write $INTERNAL_IP there");
+    student.wait_for_prose("Write $INTERNAL_IP there");
     let tag = "is a tag for Puppet";
     for _ in 0..3 {
         correct_setting(student, tag);
     }
-    student.read("The colon before the port is missing");
-    let (_, _, member) = wrong_setting(&student.session.text()).expect("a setting");
+    student.wait_for_prose("The colon before the port is missing");
+    let (_, _, member) = wrong_setting(&student.text()).expect("a setting");
     assert_eq!(member, format!("icc-etcd-4=https://{}:2380", lab.address("icc-etcd-4")));
     for cause in ["The colon before the port is missing", "The closing quote is missing", tag] {
         correct_setting(student, cause);
     }
 
-    student.read("✓ the settings are right");
+    student.wait_for_prose("✓ the settings are right");
     student.correct("it runs as the user etcd");
-    student.read("systemd has reloaded");
+    student.wait_for_prose("systemd has reloaded");
 }
 
-fn start(student: &mut Student) {
-    student.start(&lab_commands(Step::Start).replace(ENTER, "; "));
-    student.read("Three of five are a quorum, so start two more");
+fn start(student: &mut Session) {
+    student.start_command(&lab_commands(Step::Start).replace(ENTER, "; "));
+    student.wait_for_prose("Three of five are a quorum, so start two more");
     student.hand_over("do Start on all machines");
-    student.read("the cluster answers you");
+    student.wait_for_prose("the cluster answers you");
 }
 
-fn verify(student: &mut Student, lab: &Lab) {
+fn verify(student: &mut Session, lab: &Lab) {
     let mut command = list_command(lab);
-    student.run(&command);
-    student.read("The flags are now --cacert, --cert and --key");
+    student.run_command(&command);
+    student.wait_for_prose("The flags are now --cacert, --cert and --key");
     command = command.replace("--ca-file", "--cacert").replace("-file", "");
-    student.run(&command);
-    student.read("cannot find etcd.pem. The file is kubernetes.pem.");
-    student.run(&command.replace("etcd/etcd", "etcd/kubernetes"));
+    student.run_command(&command);
+    student.wait_for_prose("cannot find etcd.pem. The file is kubernetes.pem.");
+    student.run_command(&command.replace("etcd/etcd", "etcd/kubernetes"));
 
-    student.read("All done.");
-    assert!(!student.session.text().contains("cannot find"), "{}", student.session.text());
-    student.session.press(ENTER);
+    student.wait_for_prose("All done.");
+    assert!(!student.text().contains("cannot find"), "{}", student.text());
+    student.press(ENTER);
 }
 
 /// Replaces the text that the screen shows as wrong with the one below it.
 #[track_caller]
-fn correct_setting(student: &mut Student, cause: &str) {
-    student.read(cause);
-    let screen = student.session.text();
+fn correct_setting(student: &mut Session, cause: &str) {
+    student.wait_for_prose(cause);
+    let screen = student.text();
     let shown = wrong_setting(&screen).unwrap_or_else(|| panic!("no setting on\n{screen}"));
 
     let (line, wrong, right) = &shown;
-    student.run(&format!("sudo sed -i '{line}s|{wrong}|{right}|' /etc/default/etcd"));
-    student.session.wait_until("the next line", STEP_TIMEOUT_FACTOR, |now| {
+    student.run_command(&format!("sudo sed -i '{line}s|{wrong}|{right}|' /etc/default/etcd"));
+    student.wait_until("the next line", STEP_TIMEOUT_FACTOR, |now| {
         wrong_setting(now).as_ref() != Some(&shown)
     });
 }

@@ -13,11 +13,11 @@ use crate::{
     shared::session::Session,
     support::{
         lab::Lab,
-        university::{PASSWORD, USER, University, press_each},
+        screen::ENTER,
+        university::{PASSWORD, USER, University},
     },
 };
 
-pub(super) const ENTER: &str = "\r";
 pub(super) const SIZE: (u16, u16) = (80, 24);
 
 /// The handout's settings, without the list of members.
@@ -40,23 +40,13 @@ const SETTINGS: [(&str, &str); 16] = [
     ("PEER_TRUSTED_CA_FILE", "/etc/etcd/ca.pem"),
 ];
 
-/// quorate's screen, or a terminal with plain ssh.
-pub(super) struct Student {
-    pub(super) session: Session,
-    /// How often sudo has asked for the password.
-    pub(super) sudo_prompts: usize,
-}
-
-impl Student {
-    pub(super) fn new(session: Session) -> Self {
-        Self { session, sudo_prompts: 0 }
-    }
-
+/// The session is quorate's screen, or a terminal with plain ssh.
+impl Session {
     /// Goes through the wizard, to the lesson of Certificates.
-    pub(super) fn begin(university: &University<'_>) -> Self {
+    pub(super) fn begin_lab(university: &University<'_>) -> Self {
         let mut session = university.start(&[], SIZE);
         university.walk_to_review(&mut session);
-        press_each(&mut session, &[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
+        session.answer_each(&[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
 
         // A setup that has begun skips the lesson of Preflight.
         session.wait_until("a lesson", STEP_TIMEOUT_FACTOR, |screen| {
@@ -65,106 +55,108 @@ impl Student {
         if session.text().contains("▸ Next: Certificates") {
             session.press(ENTER);
         }
-        Self::new(session)
+        session
     }
 
     pub(super) fn in_own_terminal(lab: &Lab, node: &str) -> Self {
         let known_hosts = format!("-oUserKnownHostsFile={}/known_hosts", lab.dir().display());
         let host = format!("{USER}@{}", lab.address(node));
         let arguments = ["-Fnone", "-oPubkeyAuthentication=no", &known_hosts, &host];
-        let mut session = Session::start(Path::new("/usr/bin/ssh"), &arguments, SIZE);
-        press_each(&mut session, &[("password:", &format!("{PASSWORD}{ENTER}"))]);
-        Self::new(session)
+        let mut session = Self::start(Path::new("/usr/bin/ssh"), &arguments, SIZE);
+        session.answer_each(&[("password:", &format!("{PASSWORD}{ENTER}"))]);
+        session
     }
 
     pub(super) fn open_shell(&mut self) {
-        select(&mut self.session, "Do it by hand");
-        answer_if_asked(&mut self.session);
-        self.session.press(ENTER);
-        self.session.wait_longer(":~$", STEP_TIMEOUT_FACTOR);
+        select(self, "Do it by hand");
+        answer_if_asked(self);
+        self.press(ENTER);
+        self.wait_longer(":~$", STEP_TIMEOUT_FACTOR);
     }
 
     /// Nodes count from 0.
     pub(super) fn switch_to(&mut self, node: usize) {
-        switch_to(&mut self.session, node + 1);
+        switch_to(self, node + 1);
     }
 
     /// Takes the menu's entry "Let quorate `work`".
     pub(super) fn hand_over(&mut self, work: &str) {
-        hand_over(&mut self.session, work);
+        hand_over(self, work);
     }
 
     /// Runs a command on a cleared screen, and gives sudo the password.
     #[track_caller]
-    pub(super) fn run(&mut self, command: &str) {
-        let asks_password =
-            |screen: &str| shell_rows(screen).last().is_some_and(|row| row.starts_with("[sudo]"));
-
-        self.start(command);
-        self.session.wait_until(command, STEP_TIMEOUT_FACTOR, |screen| {
+    pub(super) fn run_command(&mut self, command: &str) {
+        self.start_command(command);
+        self.wait_until(command, STEP_TIMEOUT_FACTOR, |screen| {
             asks_password(screen) || (has_prompt(screen) && shell_rows(screen).len() > 1)
         });
-        if asks_password(&self.session.text()) {
-            self.sudo_prompts += 1;
-            self.session.press(&format!("{PASSWORD}{ENTER}"));
+        if asks_password(&self.text()) {
+            self.press(&format!("{PASSWORD}{ENTER}"));
             self.wait_for_prompt();
         }
     }
 
+    /// How often sudo has asked for the password.
+    pub(super) fn sudo_prompts(&self) -> usize {
+        let asking: Vec<_> = self.frames().iter().map(|frame| asks_password(frame)).collect();
+        asking.windows(2).filter(|pair| *pair == [false, true]).count()
+    }
+
     /// Types a command on a cleared screen, and does not wait for its end.
     #[track_caller]
-    pub(super) fn start(&mut self, command: &str) {
+    pub(super) fn start_command(&mut self, command: &str) {
         self.wait_for_prompt();
-        self.session.press("\x0c");
-        self.session.wait_until("a cleared shell", 1, |screen| {
+        self.press("\x0c");
+        self.wait_until("a cleared shell", 1, |screen| {
             has_prompt(screen) && shell_rows(screen).len() == 1
         });
-        self.session.press(&format!("{command}{ENTER}"));
+        self.press(&format!("{command}{ENTER}"));
     }
 
     #[track_caller]
     pub(super) fn wait_for_prompt(&mut self) {
-        self.session.wait_until("a prompt", STEP_TIMEOUT_FACTOR, has_prompt);
+        self.wait_until("a prompt", STEP_TIMEOUT_FACTOR, has_prompt);
     }
 
     /// Waits until the node's tab begins with `marks`, which has one symbol for each step.
     #[track_caller]
     pub(super) fn wait_for_marks(&mut self, node: usize, marks: &str) {
         let tab = format!("{} {marks}", node + 1);
-        self.session.wait_until(&tab, STEP_TIMEOUT_FACTOR, |screen| {
+        self.wait_until(&tab, STEP_TIMEOUT_FACTOR, |screen| {
             screen.lines().nth(1).is_some_and(|tabs| tabs.contains(&tab))
         });
     }
 
     #[track_caller]
-    pub(super) fn read(&mut self, text: &str) {
-        self.session.wait_until(text, STEP_TIMEOUT_FACTOR, |screen| prose(screen).contains(text));
+    pub(super) fn wait_for_prose(&mut self, text: &str) {
+        self.wait_until(text, STEP_TIMEOUT_FACTOR, |screen| prose(screen).contains(text));
     }
 
     /// Runs the command that is shown with `complaint`, which has to go away.
     #[track_caller]
     pub(super) fn correct(&mut self, complaint: &str) {
-        self.read(complaint);
-        let screen = self.session.text();
+        self.wait_for_prose(complaint);
+        let screen = self.text();
         let command = shown_command(&screen).unwrap_or_else(|| panic!("no command on\n{screen}"));
-        self.run(&command.join(ENTER));
-        self.session.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| {
+        self.run_command(&command.join(ENTER));
+        self.wait_until("no complaint", STEP_TIMEOUT_FACTOR, |screen| {
             !prose(screen).contains(complaint)
         });
     }
 
     /// Reads the member table on the cluster's page, and quits.
     pub(super) fn read_table(mut self, lab: &Lab) {
-        self.session.wait_longer("✓ Your cluster is up.", STEP_TIMEOUT_FACTOR);
+        self.wait_longer("✓ Your cluster is up.", STEP_TIMEOUT_FACTOR);
         for node in lab.nodes() {
             let row = format!("started {node} {}:2380", lab.address(node));
             // With longer addresses, the table has no room for the scheme.
-            self.session.wait_until(&row, STEP_TIMEOUT_FACTOR, |screen| {
+            self.wait_until(&row, STEP_TIMEOUT_FACTOR, |screen| {
                 prose(screen).replace("https://", "").contains(&row)
             });
         }
-        self.session.press("q");
-        let (code, farewell) = self.session.wait_for_exit();
+        self.press("q");
+        let (code, farewell) = self.wait_for_exit();
         assert_eq!(code, 0, "{farewell}");
     }
 }
@@ -204,6 +196,10 @@ fn shell_rows(screen: &str) -> Vec<&str> {
     };
     let trimmed = all.into_iter().map(|row| row.trim_end_matches([' ', '█']));
     trimmed.filter(|row| !row.is_empty()).collect()
+}
+
+fn asks_password(screen: &str) -> bool {
+    shell_rows(screen).last().is_some_and(|row| row.starts_with("[sudo]"))
 }
 
 pub(super) fn has_prompt(screen: &str) -> bool {

@@ -15,21 +15,17 @@ use crate::{
     support::{
         foreign::{Foreign, PASSWORD},
         import::assert_status_and_backup,
-        lab::{Lab, program},
+        lab::Lab,
         releases::{PREVIOUS, VERSION, releases},
         scenario::{N1, Scenario, VARIABLE},
+        screen::{DOWN, ESC, RIGHT, UP},
     },
 };
 
-const UP: &str = "\x1b[A";
-const DOWN: &str = "\x1b[B";
-const RIGHT: &str = "\x1b[C";
-const ESC: &str = "\x1b";
 const CLUSTER_PAGE: &str = "Make changes";
 
 fn open_form(session: &mut Session, change: &str) {
-    session.choose(RIGHT, "▸ Make changes");
-    session.press("\r");
+    session.pick(RIGHT, "Make changes");
     session.wait_for("Apply the cluster file");
     session.choose(DOWN, &format!("▸ {change}"));
     session.press("\r");
@@ -39,25 +35,22 @@ fn open_form(session: &mut Session, change: &str) {
 /// Goes back from a form to the cluster page.
 fn leave_form(session: &mut Session) {
     session.press(ESC);
-    session.wait_for("What do you want to change?");
-    session.press(ESC);
-    session.wait_longer(CLUSTER_PAGE, 3);
+    session.answer("What do you want to change?", ESC);
+    session.wait_for(CLUSTER_PAGE);
 }
 
 /// Answers the questions of a change, and waits for its plan.
 fn plan(session: &mut Session, change: &str, answers: &[&str], edit: &str, planned: &str) {
     open_form(session, change);
     session.press(&answers.join("\r"));
-    session.wait_for(edit);
-    session.press("\r");
-    session.wait_longer("▸ Run all steps", 6);
+    session.answer(edit, "\r");
+    session.wait_for("▸ Run all steps");
     assert!(session.text().contains(planned), "{planned}\n{}", session.text());
 }
 
 fn run(session: &mut Session, members: usize) {
     session.press("\r");
-    session.wait_for("Change these machines now?");
-    session.press(&format!("{DOWN}\r"));
+    session.answer("Change these machines now?", &format!("{DOWN}\r"));
     session.wait_longer("Your cluster is up.", 12);
     session.wait_for(&format!("{members} members"));
 }
@@ -77,11 +70,9 @@ pub(crate) fn a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard(l
         || fs::read_to_string(certificates.path().join("kubernetes.pem")).expect("a file");
     let (client, first_certificate) = (cluster.client(), certificate());
 
-    let mut session =
-        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
-    session.wait_for("Enter open");
-    session.press("\r");
-    session.wait_longer(CLUSTER_PAGE, 3);
+    let mut session = Session::open(lab, &[], (80, 24));
+    session.answer("Enter open", "\r");
+    session.wait_for(CLUSTER_PAGE);
 
     let add = |session: &mut Session, node: &str| {
         let address = lab.address(node);
@@ -98,7 +89,7 @@ pub(crate) fn a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard(l
     session.wait_for("Correct the file, then press Enter.");
     fs::write(&file, &commented).expect("a file");
     session.press("\r");
-    session.wait_longer(CLUSTER_PAGE, 3);
+    session.wait_for(CLUSTER_PAGE);
 
     for node in ["icc-etcd-4", "icc-etcd-5"] {
         add(&mut session, node);
@@ -159,13 +150,11 @@ pub(crate) fn promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard(l
     let files = || contents([file.parent().expect("a folder"), certificates.path()]);
     let (before, machines) = (files(), lab.fingerprints());
     let plan_new_member = || {
-        let state = [("QUORATE_STATE", lab.state())];
         let args = ["up", file.to_str().expect("a path")];
-        let mut session = Session::start_with_env(&program(), &args, (80, 24), &state);
-        session.wait_longer("Nothing to do", 3);
-        session.wait_for("▸ Verify the cluster");
-        session.press("\r");
-        session.wait_longer(CLUSTER_PAGE, 3);
+        let mut session = Session::open(lab, &args, (80, 24));
+        session.wait_for("Nothing to do");
+        session.answer("▸ Verify the cluster", "\r");
+        session.wait_for(CLUSTER_PAGE);
         let address = lab.address("icc-etcd-3");
         plan(&mut session, "Add a member", &[&address], &address, "Add icc-etcd-3");
         session
@@ -181,8 +170,7 @@ pub(crate) fn promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard(l
     fs::write(&file, &own_edit).expect("a file");
     let edited = files();
     session.press("\r");
-    session.wait_for("Change these machines now?");
-    session.press(&format!("{DOWN}\r"));
+    session.answer("Change these machines now?", &format!("{DOWN}\r"));
     session.wait_for("The edit could not be saved");
     drop(session);
     assert!(files() == edited, "a file was written");
@@ -213,15 +201,12 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
 
     let mut session = wizard(home.path());
     session.wait_for("Enter practice");
-    session.choose(DOWN, "▸ Open an existing cluster");
-    session.press("\r");
-    session.wait_for("Where does the cluster run?");
-    session.press(&format!("{N1}:22\rlab\r"));
-    session.wait_longer("▸ Copy the keys and open", 3);
+    session.pick(DOWN, "Open an existing cluster");
+    session.answer("Where does the cluster run?", &format!("{N1}:22\rlab\r"));
+    session.wait_for("▸ Copy the keys and open");
     assert!(!dir.exists());
     session.press("\r");
-    session.wait_longer("All three members are up.", 3);
-    session.press(&format!("{UP}{UP}s"));
+    session.answer("All three members are up.", &format!("{UP}{UP}s"));
     session.wait_for("root@icc-etcd-2");
     drop(session);
 
@@ -230,9 +215,8 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
     session.wait_for("3 of 3 up");
     session.choose(UP, "▸ Open an existing cluster");
     session.press(&format!("\r{N1}:9\rlab\r"));
-    session.wait_for("This folder already has the cluster lab.");
-    session.press("\r");
-    session.wait_longer("All three members are up.", 3);
+    session.answer("This folder already has the cluster lab.", "\r");
+    session.wait_for("All three members are up.");
     drop(session);
 
     // The commands must not depend on the wizard's home directory.
@@ -254,10 +238,8 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
 
 /// Opens `up` on the cluster, and waits for `text`.
 fn open_up(cluster: &Scenario<'_>, text: &str) -> Session {
-    let state = [("QUORATE_STATE", cluster.lab().state())];
-    let mut session =
-        Session::start_with_env(&program(), &["up", cluster.save()], (80, 24), &state);
-    session.wait_longer(text, 3);
+    let mut session = Session::open(cluster.lab(), &["up", cluster.save()], (80, 24));
+    session.wait_for(text);
     session
 }
 
@@ -286,13 +268,11 @@ pub(crate) fn a_changed_host_key_is_shown_as_a_failed_login_with_its_replacement
     session.wait_for("icc-etcd-2 cannot be used");
     assert!(!session.text().contains("3 of 3"), "{}", session.text());
     session.press("\r");
-    session.wait_longer("Try again", 6);
-    session.choose(DOWN, "▸ Replace icc-etcd-2");
-    session.press("\r");
-    session.wait_longer("SHA256:", 3);
-    session.wait_for("▸ Cancel");
-    session.press(&format!("{DOWN}\r"));
-    session.wait_longer("▸ Run all steps", 6);
+    session.wait_for("Try again");
+    session.pick(DOWN, "Replace icc-etcd-2");
+    session.wait_for("SHA256:");
+    session.answer("▸ Cancel", &format!("{DOWN}\r"));
+    session.wait_for("▸ Run all steps");
     run(&mut session, 3);
 }
 
@@ -303,14 +283,13 @@ pub(crate) fn a_declined_host_key_ends_the_change_and_an_open_page_locks_nothing
     forget_host_key(lab, new);
     let mut session = open_up(&cluster, "▸ Verify the cluster");
     session.press("\r");
-    session.wait_longer(CLUSTER_PAGE, 3);
+    session.wait_for(CLUSTER_PAGE);
     let file = cluster.save().to_owned();
     lab.quorate(&["up", &file, "--plain", "--yes"]).assert_exit(0);
 
     open_form(&mut session, "Add a member");
     session.press(&format!("root@{}:22\r", lab.address(new)));
-    session.wait_longer("SHA256:", 3);
-    session.press(ESC);
+    session.answer("SHA256:", ESC);
     session.wait_for(&format!("The host key of {} was not accepted", lab.address(new)));
     leave_form(&mut session);
     assert!(!session.text().contains(new), "{}", session.text());
@@ -326,16 +305,13 @@ pub(crate) fn a_cluster_without_tls_is_moved_to_it_in_the_wizard(lab: &Lab) {
     let (cluster, _) = Foreign::without_tls(lab);
     cluster.import().assert_exit(0);
     let before = cluster.pids();
-    let mut session =
-        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
-    session.wait_for("Enter open");
-    session.press("\r");
-    session.wait_longer("▸ Move to TLS", 3);
+    let mut session = Session::open(lab, &[], (80, 24));
+    session.answer("Enter open", "\r");
+    session.wait_for("▸ Move to TLS");
     assert!(!session.text().contains("Repair"), "{}", session.text());
     session.press("\r");
-    session.wait_longer("▸ Run all steps", 3);
-    session.wait_for("Outage");
-    session.press("\r");
+    session.wait_for("▸ Run all steps");
+    session.answer("Outage", "\r");
     session.wait_for("To confirm, type prod");
     assert!(!cluster.dir().join("ca.pem").exists() && cluster.pids() == before);
     session.press("prod\r");
@@ -354,17 +330,12 @@ pub(crate) fn etcds_password_is_not_asked_for_again_after_the_import(lab: &Lab) 
     let home = home(lab);
     let mut session = wizard(home.path());
     session.wait_for("Enter practice");
-    session.choose(DOWN, "▸ Open an existing cluster");
-    session.press("\r");
-    session.wait_for("Where does the cluster run?");
-    session.press(&format!("{N1}\rprod\r"));
-    session.wait_longer("Log in to etcd", 3);
-    session.press(&format!("root:{PASSWORD}\r"));
-    session.wait_longer("Enter save", 3);
-    session.press("\r");
-    session.wait_longer("▸ Move to TLS", 3);
-    session.press("\r");
-    session.wait_longer("▸ Run all steps", 3);
+    session.pick(DOWN, "Open an existing cluster");
+    session.answer("Where does the cluster run?", &format!("{N1}\rprod\r"));
+    session.answer("Log in to etcd", &format!("root:{PASSWORD}\r"));
+    session.answer("Enter save", "\r");
+    session.answer("▸ Move to TLS", "\r");
+    session.wait_for("▸ Run all steps");
 }
 
 pub(crate) fn a_rejected_answer_and_back_from_the_plan_return_to_the_form(lab: &Lab) {
@@ -373,22 +344,19 @@ pub(crate) fn a_rejected_answer_and_back_from_the_plan_return_to_the_form(lab: &
     let file = cluster.save().to_owned();
     let before = fs::read_to_string(&file).expect("the file");
     session.press("\r");
-    session.wait_longer(CLUSTER_PAGE, 3);
+    session.wait_for(CLUSTER_PAGE);
 
     open_form(&mut session, "Change a setting");
     session.press("heartbeat-interval=200ms\r\r");
-    session.wait_longer("milliseconds", 3);
-    session.wait_for("▸ Value          200ms");
-    session.press("\x7f\x7f\r");
-    session.wait_longer("▸ Run all steps", 6);
-    session.press(ESC);
+    session.wait_for("milliseconds");
+    session.answer("▸ Value          200ms", "\x7f\x7f\r");
+    session.answer("▸ Run all steps", ESC);
     session.wait_for("+ heartbeat-interval = 200");
     assert_eq!(fs::read_to_string(&file).expect("the file"), before);
 
     session.press(&format!("{UP}\x15quota-backend-bytes=4G\r\r"));
-    session.wait_longer("4294967296", 3);
-    session.press("\x154294967296\r");
-    session.wait_longer("▸ Run all steps", 6);
+    session.answer("4294967296", "\x154294967296\r");
+    session.wait_for("▸ Run all steps");
     run(&mut session, 3);
     let after = fs::read_to_string(&file).expect("the file");
     assert_eq!(after.replace("quota-backend-bytes = 4294967296\n", ""), before);

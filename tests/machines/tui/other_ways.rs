@@ -311,8 +311,7 @@ pub(crate) fn a_restore_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
     let snapshot = backup_path(&lab.quorate(&["backup", &lab.file(), "--json"]));
     let mut session = open(lab, &["restore", &snapshot, &lab.file()]);
     choose_guided(&mut session);
-    session.wait_for("To confirm, type practice");
-    session.press("practice\r");
+    session.answer("To confirm, type practice", "practice\r");
     let shown = |session: &mut Session| {
         session.wait_longer("snapshot restore /root", STEP_TIMEOUT_FACTOR);
         assert!(session.text().contains("\n╭ Restore ─"), "{}", session.text());

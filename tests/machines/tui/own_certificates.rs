@@ -5,14 +5,11 @@ use std::{fs, process::Command};
 use super::by_hand::{answer_if_asked, select};
 use crate::support::{
     lab::Lab,
-    university::{PASSWORD, University, log_in, press_each},
+    screen::{DOWN, ENTER, LEFT, RIGHT},
+    university::{PASSWORD, University, log_in},
 };
 
-const ENTER: &str = "\r";
 const CTRL_U: &str = "\x15";
-const DOWN: &str = "\x1b[B";
-const RIGHT: &str = "\x1b[C";
-const LEFT: &str = "\x1b[D";
 
 /// From the review, where guided mode is selected.
 const RUN_ALL: [(&str, &str); 4] = [
@@ -52,7 +49,7 @@ fn assert_key_is_kept_private(university: &University<'_>) {
 pub(crate) fn twenty_keys_lead_from_a_students_files_to_the_member_table(lab: &Lab) {
     let university = University::prepare(lab);
     let mut session = university.start(&[], (80, 24));
-    let keys = university.walk_to_review(&mut session) + press_each(&mut session, &RUN_ALL);
+    let keys = university.walk_to_review(&mut session) + session.answer_each(&RUN_ALL);
     session.wait_longer("Your cluster is up.", 18);
     for node in lab.nodes() {
         let is_its_row = |row: &str| row.contains(node) && row.contains(&lab.address(node));
@@ -87,39 +84,38 @@ pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {
     // The draft has no passwords, so it leads through Access.
     let mut session = university.start(&[], (80, 24));
     session.wait_for("Continue icc-etcd");
-    session.choose(DOWN, "▸ Continue icc-etcd");
-    session.press(ENTER);
+    session.pick(DOWN, "Continue icc-etcd");
     log_in(&mut session);
     for (folder, title) in
         [("icc-etcd-2:~", "on icc-etcd-2"), ("/home/stud", "the same on all three")]
     {
         let typed = format!("{CTRL_U}{folder}{ENTER}");
-        press_each(
-            &mut session,
-            &[("▸ Use them", RIGHT), ("▸ Choose a folder", ENTER), ("▸ Folder", &typed)],
-        );
+        session.answer_each(&[
+            ("▸ Use them", RIGHT),
+            ("▸ Choose a folder", ENTER),
+            ("▸ Folder", &typed),
+        ]);
         session.wait_for(&format!("/home/stud · {title}"));
     }
-    session.choose(RIGHT, "▸ Create a new CA");
-    session.press(ENTER);
-    session.wait_for("▸ The lab");
-    session.press(ENTER);
+    session.pick(RIGHT, "Create a new CA");
+    session.answer("▸ The lab", ENTER);
 
-    press_each(
-        &mut session,
-        &[("Enter guided", ENTER), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", ENTER)],
-    );
+    session.answer_each(&[
+        ("Enter guided", ENTER),
+        ("▸ Cancel", "y\r"),
+        ("▸ Next: Certificates", ENTER),
+    ]);
     select(&mut session, "Do it by hand");
     answer_if_asked(&mut session);
     session.press(ENTER);
     let copy = "sudo mkdir -p /etc/etcd && sudo cp ca.pem kubernetes*.pem /etc/etcd/\r";
     let password = format!("{PASSWORD}{ENTER}");
-    press_each(&mut session, &[(":~$", copy), ("password for", &password)]);
+    session.answer_each(&[(":~$", copy), ("password for", &password)]);
     session.wait_for("These are from another CA. Use them?");
     assert_eq!(files_with_key(&university), "");
 
-    press_each(&mut session, &[("▸ Cancel", DOWN), ("▸ Use them", ENTER)]);
-    press_each(&mut session, &RUN_ALL);
+    session.answer_each(&[("▸ Cancel", DOWN), ("▸ Use them", ENTER)]);
+    session.answer_each(&RUN_ALL);
     session.wait_longer("Your cluster is up.", 18);
     university.assert_serves_with_own_ca();
     assert_key_is_kept_private(&university);

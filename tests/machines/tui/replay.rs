@@ -16,6 +16,7 @@ use crate::{
     support::{
         lab::{Lab, program},
         run::{parse_log, read_run_log},
+        screen::LEFT,
     },
 };
 
@@ -125,9 +126,8 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
         let state = TempDir::new().expect("a folder");
         let mut live_run = open(&["up", &lab.file()], state.path(), size);
         live_run.wait_longer("▸ Guided", RUN_TIMEOUT_FACTOR);
-        live_run.press("\x1b[D");
-        live_run.wait_for("Enter run all");
-        live_run.press("\r");
+        live_run.press(LEFT);
+        live_run.answer("Enter run all", "\r");
         live_run.wait_longer("Your cluster is up.", RUN_TIMEOUT_FACTOR);
         live_run.wait_for("Enter ");
         let (live_page, seen) = (page(&mut live_run, cells), text(&live_run));
@@ -149,8 +149,7 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
         let live_page = outside(unlogged, live_page);
 
         let mut replay = open(&["replay", "last"], state.path(), replay_size);
-        replay.wait_for("Space pause");
-        replay.press("\x1b[F");
+        replay.answer("Space pause", "\x1b[F");
         replay.wait_for("Your cluster is up.");
         replay.wait_for("The end.");
         let again = outside(unlogged, page(&mut replay, cells));
@@ -170,10 +169,8 @@ pub(crate) fn a_recorded_shell_is_replayed_without_the_key_that_it_showed(lab: &
     let mut session = start_guided(lab, state.path(), (80, 24));
     open_shell(&mut session);
     session.press(F2);
-    session.wait_for("Enter choose");
-    session.press("o");
-    session.wait_for("· recording");
-    session.press(F2);
+    session.answer("Enter choose", "o");
+    session.answer("· recording", F2);
     session.press("clear; cat kubernetes-key.pem; echo shown-$((6 * 7))\r");
     session.wait_for("shown-42");
     let key = std::fs::read_to_string(lab.dir().join("kubernetes-key.pem")).expect("the key");

@@ -8,14 +8,13 @@ use crate::{
     shared::session::Session,
     support::{
         lab::{Lab, NODES, program},
+        screen::{ESC, RIGHT},
         wizard::{
             CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, SETTINGS_PAGE, change_settings,
             continue_to, walk_to_etcd_page,
         },
     },
 };
-
-const RIGHT: &str = "\x1b[C";
 
 /// Creates a home directory whose ssh configuration has an alias for each machine.
 pub(super) fn home(lab: &Lab) -> TempDir {
@@ -66,8 +65,7 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     for (key, text) in [("x", "certificates.directory"), ("d", "+ ETCD_NAME"), ("t", "PEER ADDRS")]
     {
         session.press(key);
-        session.wait_for(text);
-        session.press("\x1b");
+        session.answer(text, ESC);
         session.wait_for("Nothing is in the way.");
     }
 
@@ -77,8 +75,7 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
         session.choose(RIGHT, button);
         session.press("\r");
         session.wait_for("Change these machines now?");
-        session.wait_for("▸ Cancel");
-        session.press(cancel_key);
+        session.answer("▸ Cancel", cancel_key);
         session.wait_until("the review again", 1, |screen| {
             screen.contains("▸ Run all steps") && !screen.contains("Change these machines now?")
         });
@@ -93,7 +90,7 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
         session.wait_for(value);
     }
     for page in [ETCD_PAGE, CERTIFICATES_PAGE, LOGIN_PAGE, "knows these host keys", NODES_PAGE] {
-        session.press("\x1b");
+        session.press(ESC);
         session.wait_for(page);
     }
     for node in NODES {

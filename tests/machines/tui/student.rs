@@ -15,7 +15,10 @@ use super::{
 use crate::{
     setup::baseline,
     shared::session::Session,
-    support::lab::{Lab, program},
+    support::{
+        lab::{Lab, program},
+        screen::ESC,
+    },
 };
 
 const BUILD_TIMEOUT_FACTOR: u32 = 30;
@@ -41,18 +44,14 @@ fn build_machines(lab: &Lab, state: &TempDir) -> Session {
     let state = state.path().display().to_string();
     let mut session =
         Session::start_with_env(&program(), &args, (80, 24), &[("QUORATE_STATE", &state)]);
-    session.wait_for("Enter practice");
-    session.press("\r");
-    session.wait_for("Build practice machines?");
-    session.press("\r");
-    session.wait_for("Your name");
-    session.press("Zoë O'Neil\r");
+    session.answer("Enter practice", "\r");
+    session.answer("Build practice machines?", "\r");
+    session.answer("Your name", "Zoë O'Neil\r");
     session.wait_longer("Ready. Press Enter", BUILD_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_for("▸ Next: Certificates");
-    session.press("\r");
+    session.answer("▸ Next: Certificates", "\r");
     session
 }
 
@@ -73,12 +72,11 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     choose_in_menu(&mut session, "Predict: yes");
     hand_over(&mut session, "do the rest");
     session.wait_longer("As you predicted: yes.", STEP_TIMEOUT_FACTOR);
-    session.wait_for("Enter drill");
-    session.press("\r");
+    session.answer("Enter drill", "\r");
     predict(&mut session, "The leader stops.", ("1", "yes"));
     session.press("\r");
     session.wait_longer("took over, and writes work", STEP_TIMEOUT_FACTOR);
-    session.press("\x1b");
+    session.press(ESC);
     session.wait_longer("▸ Back to the cluster", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
@@ -189,8 +187,7 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     let mut session = Session::start_with_env(&older, &["up", &lab.file()], (80, 24), &environment);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_for("▸ Next: Certificates");
-    session.press("\r");
+    session.answer("▸ Next: Certificates", "\r");
     predict(&mut session, "read the private key?", ("2", "no"));
     open_shell(&mut session);
     session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);

@@ -12,7 +12,7 @@ use crate::{
     shared::session::Session,
     support::{
         lab::Lab,
-        university::{PASSWORD, University, press_each},
+        university::{PASSWORD, University},
     },
 };
 
@@ -68,14 +68,12 @@ fn install_settings(lab: &Lab, session: &mut Session) {
     let block = super::lab_student::settings_command(lab);
     session.wait_until("the prompt", STEP_TIMEOUT_FACTOR, is_at_prompt);
     session.press(&format!("\x1b[200~{block}\x1b[201~"));
-    session.wait_for("> EOF");
-    session.press("\r");
+    session.answer("> EOF", "\r");
     session.wait_until("the prompt", 1, is_at_prompt);
     session.wait_for("│ > EOF  ");
 
     session.press("sudo mv etcd.default /etc/default/etcd\r");
-    session.wait_for("F3 types your password");
-    session.press(F3);
+    session.answer("F3 types your password", F3);
     session.wait_until("the prompt", 1, is_at_prompt);
 }
 
@@ -91,10 +89,11 @@ pub(crate) fn the_puppet_tags_are_replaced_with_nano_and_with_vi(lab: &Lab) {
     let university = University::prepare(lab);
     let mut session = university.start(&[], (80, 24));
     university.walk_to_review(&mut session);
-    press_each(
-        &mut session,
-        &[("Enter guided", "\r"), ("▸ Cancel", "y\r"), ("▸ Next: Certificates", "\r")],
-    );
+    session.answer_each(&[
+        ("Enter guided", "\r"),
+        ("▸ Cancel", "y\r"),
+        ("▸ Next: Certificates", "\r"),
+    ]);
     select(&mut session, "Do it by hand");
     answer_if_asked(&mut session);
     session.press("\r");
@@ -131,35 +130,28 @@ pub(crate) fn the_puppet_tags_are_replaced_with_nano_and_with_vi(lab: &Lab) {
 
 fn replace_in_nano(session: &mut Session, address: &str) {
     session.press("\x1c");
-    session.wait_for("Search (to replace)");
-    session.press(&format!("{TAG}\r"));
+    session.answer("Search (to replace)", &format!("{TAG}\r"));
     session.wait_for("Replace with");
     session.wait_until("bars without old text", 1, |screen| {
         !["Execute", "Go To Line", "Justify"].iter().any(|old| screen.contains(old))
     });
     session.press(&format!("{address}\r"));
-    press_each(
-        session,
-        &[
-            ("Replace this instance?", "a"),
-            ("Replaced 4", "\x0f"),
-            ("to Write", "\r"),
-            ("Wrote", "\x18"),
-        ],
-    );
+    session.answer_each(&[
+        ("Replace this instance?", "a"),
+        ("Replaced 4", "\x0f"),
+        ("to Write", "\r"),
+        ("Wrote", "\x18"),
+    ]);
 }
 
 fn scroll_and_page(session: &mut Session) {
     session.press("seq -f line-%g. 40\r");
-    session.wait_for("line-40.");
-    session.press(&PAGE_UP.repeat(4));
+    session.answer("line-40.", &PAGE_UP.repeat(4));
     session.wait_for("line-1.");
 
     // With these options, which are systemctl's, less stays on the main screen.
     session.press("seq -f page-%g. 99 | less -FRSXMK\r");
-    session.wait_for("lines 1-16");
-    session.press(PAGE_DOWN);
-    session.wait_for("lines 17-32");
-    session.press("q");
+    session.answer("lines 1-16", PAGE_DOWN);
+    session.answer("lines 17-32", "q");
     session.wait_for("PgUp scroll");
 }

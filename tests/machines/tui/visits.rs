@@ -9,14 +9,15 @@ use super::{
         F2, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, hand_over,
         press_enter_and_confirm, run_step, select, wait_for_step,
     },
-    exercises::{RIGHT, leave_shell, open_known, open_page, select_entry, shell_node},
+    exercises::{leave_shell, open_known, open_page, select_entry, shell_node},
     guided::{choose_guided, open},
 };
 use crate::{
     shared::session::Session,
     support::{
         lab::{Lab, wait_until},
-        members::Members,
+        scenario::Scenario,
+        screen::RIGHT,
     },
 };
 
@@ -176,10 +177,11 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
          echo 'stud ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/stud\n\
          mkdir /root/scratch; echo mine >/root/scratch/notes\n",
     );
-    let members = Members::first(lab, 3);
-    let text = fs::read_to_string(members.file()).expect("the cluster file");
+    let cluster = Scenario::file_only(lab, 3);
+    let file = cluster.save();
+    let text = fs::read_to_string(file).expect("the cluster file");
     let text = format!("used_for = \"lab\"\n{}", text.replace("\"root\"", "\"stud\""));
-    fs::write(members.file(), &text).expect("written");
+    fs::write(file, &text).expect("written");
 
     // The seventh question is about a stop that costs three members their quorum.
     let course = lab.state().join("course").display().to_string();
@@ -187,9 +189,9 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 7\n")
         .expect("written");
 
-    let visit = || open(lab, &["up", members.file(), "--course", &course]);
+    let visit = || open(lab, &["up", file, "--course", &course]);
     let resume = || {
-        let mut session = open(lab, &["up", members.file()]);
+        let mut session = open(lab, &["up", file]);
         choose_guided(&mut session);
         session
     };
@@ -207,8 +209,7 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     wait(&mut session, "PREDICT  The leader stops.");
     session.press("1");
     wait(&mut session, "▸ yes");
-    session.choose(RIGHT, "▸ Stop");
-    session.press("\r");
+    session.pick(RIGHT, "Stop");
     wait(&mut session, "As you predicted");
     session.close();
     lab.run_on_all("systemctl start etcd\n");
@@ -222,7 +223,7 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     quit(session, "q");
     assert!(!report(lab).contains("| missing |"), "{}", report(lab));
 
-    fs::write(members.file(), format!("disposable = true\n{text}")).expect("written");
+    fs::write(file, format!("disposable = true\n{text}")).expect("written");
     let mut session = open_known(open(lab, &[]));
     wait(&mut session, "Are these machines disposable?");
     session.press("\r");

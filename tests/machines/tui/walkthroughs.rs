@@ -11,41 +11,38 @@ use crate::support::{
     lab::Lab,
     reader::{Reader, save_picture},
     releases::{VERSION, releases},
+    screen::{DOWN, ESC, LEFT, RIGHT},
     wizard::{ETCD_PAGE, HOST_KEYS_PAGE, NODES_PAGE, change_settings},
 };
 
-const DOWN: &str = "\x1b[B";
-const RIGHT: &str = "\x1b[C";
-const LEFT: &str = "\x1b[D";
-const ESC: &str = "\x1b";
 const IS_UP: &str = "Your cluster is up.";
 
 /// `name` is `None` if the command has it.
 fn build_machines(reader: &mut Reader, name: Option<&str>) {
     reader.start();
-    reader.wait_for("Enter practice");
+    reader.session.wait_for("Enter practice");
     reader.choose(DOWN, "Practice on this computer");
     reader.choose(DOWN, "Build them");
     if let Some(name) = name {
-        reader.answer("Your name", &format!("{name}\r"));
+        reader.session.answer("Your name", &format!("{name}\r"));
     }
-    reader.answer("Ready. Press Enter", "\r");
-    reader.wait_for("Enter guided");
+    reader.session.answer("Ready. Press Enter", "\r");
+    reader.session.wait_for("Enter guided");
 }
 
 fn stop_the_leader(reader: &mut Reader) {
-    reader.wait_for(IS_UP);
+    reader.session.wait_for(IS_UP);
     reader.choose(RIGHT, "Drill");
-    reader.answer("The leader stops.", "1");
-    reader.answer("▸ Stop ", "\r");
-    reader.wait_for("took over, and writes work");
+    reader.session.answer("The leader stops.", "1");
+    reader.session.answer("▸ Stop ", "\r");
+    reader.session.wait_for("took over, and writes work");
 }
 
 fn end_the_drill_and_quit(reader: &mut Reader) {
     reader.session.press(ESC);
-    reader.wait_for("None was lost");
+    reader.session.wait_for("None was lost");
     reader.choose(RIGHT, "Back to the cluster");
-    reader.wait_for(IS_UP);
+    reader.session.wait_for(IS_UP);
     reader.quit();
 }
 
@@ -75,11 +72,11 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     reader.choose(RIGHT, "Next: Certificates");
     reader.draw("lab-predict.svg", "read the private key?");
     reader.session.press("2");
-    reader.wait_for("▸ no ");
+    reader.session.wait_for("▸ no ");
     reader.choose(RIGHT, "Do it by hand");
-    reader.wait_for(":~#");
+    reader.session.wait_for(":~#");
     copy_certificates_with_f3(&mut reader.session);
-    reader.wait_for("As you predicted");
+    reader.session.wait_for("As you predicted");
     switch_to(&mut reader.session, 2);
     wait_for_step(&mut reader.session, "Certificates");
     type_next_command(&mut reader.session);
@@ -89,8 +86,8 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     reader.session.press(F2);
     reader.draw("lab-menu.svg", "Back to the shell");
     reader.choose(DOWN, "Let quorate do the rest");
-    reader.answer("Skip required work?", "y\r");
-    reader.wait_for(IS_UP);
+    reader.session.answer("Skip required work?", "y\r");
+    reader.session.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
     stop_the_leader(&mut reader);
     reader.draw("lab-drill.svg", "took over");
@@ -99,7 +96,7 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     // A student who returns to the first step keeps the lab as it is.
     reader.commands.push_front("scripts/try".to_owned());
     reader.run(1);
-    reader.wait_for("You already have practice machines");
+    reader.session.wait_for("You already have practice machines");
 
     reader.finish();
     let report = fs::read_to_string(reader.path("report.md")).expect("a report");
@@ -114,7 +111,7 @@ pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
     image::link(lab.release(), Content::Debian, lab.dir());
     build_machines(&mut reader, None);
     reader.choose(LEFT, "Run all steps");
-    reader.wait_for(IS_UP);
+    reader.session.wait_for(IS_UP);
     reader.choose(RIGHT, "Exercises");
     reader.draw("teach-course.svg", "Operations 101");
     reader.quit();
@@ -135,17 +132,17 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
     reader.start();
     reader.choose(DOWN, "Set up your own servers");
     let lines: String = lab.nodes().iter().map(|node| lab.address(node) + "\r").collect();
-    reader.answer(NODES_PAGE, &lines);
+    reader.session.answer(NODES_PAGE, &lines);
     reader
         .session
         .wait_until("three keys", 1, |screen| screen.matches("new host key").count() == 3);
     reader.draw("cluster-nodes.svg", "Enter on the empty line");
     reader.session.press("\r");
-    reader.wait_for(HOST_KEYS_PAGE);
+    reader.session.wait_for(HOST_KEYS_PAGE);
     reader.choose(LEFT, "Accept all three");
     reader.choose(DOWN, "Create a new CA");
 
-    reader.wait_for(ETCD_PAGE);
+    reader.session.wait_for(ETCD_PAGE);
     reader.session.choose(DOWN, "▸ Patroni");
     reader.draw("cluster-settings.svg", "kept for one hour");
     change_settings(&mut reader.session, &[("Release from", "./releases")]);
@@ -154,7 +151,7 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
     reader.choose(RIGHT, "Run all steps");
     reader.choose(DOWN, "Change them");
     reader.draw("cluster-progress.svg", "▸ Start");
-    reader.wait_for(IS_UP);
+    reader.session.wait_for(IS_UP);
     reader.draw("cluster-result.svg", "Details");
     reader.quit();
     reader.clear();
@@ -169,14 +166,14 @@ pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
     reader.choose(LEFT, "Run all steps");
     stop_the_leader(&mut reader);
     reader.session.press("mNew leader\r");
-    reader.wait_for("New leader");
+    reader.session.wait_for("New leader");
     end_the_drill_and_quit(&mut reader);
     reader.run(1);
     reader.write_toml("talk.toml");
     reader.start();
     let bar = |screen: &str| screen.lines().find(|row| row.contains("× paused")).map(str::to_owned);
     loop {
-        reader.wait_for("× paused");
+        reader.session.wait_for("× paused");
         let stop = bar(&reader.session.text());
         if stop.as_ref().is_some_and(|bar| bar.contains("All at once")) {
             break;

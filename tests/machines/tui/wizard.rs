@@ -6,6 +6,7 @@ use crate::{
     support::{
         lab::{Lab, NODES, program},
         releases::VERSION,
+        screen::{DOWN, ENTER},
         university::{PASSWORD, USER, University},
         wizard::{
             CERTIFICATES_PAGE, ETCD_PAGE, HOST_KEYS_PAGE, LOGIN_PAGE, NODES_PAGE,
@@ -23,28 +24,23 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     let subnet = lab.subnet();
     let words = ["practice", "--dir", &dir, "--release", &release, "--subnet", &subnet];
     let mut session = Session::start(&program(), &words, (80, 24));
-    session.wait_for("Enter practice");
-    session.press("\r");
-    session.wait_for("Build practice machines?");
-    session.press("\r");
-    session.wait_for("Enter continue without a name");
-    session.press("\r");
+    session.answer("Enter practice", "\r");
+    session.answer("Build practice machines?", "\r");
+    session.answer("Enter continue without a name", "\r");
     session.wait_for("Building the machines");
     session.wait_longer("Ready. Press Enter", BUILDING);
     session.press("\r");
-    session.wait_longer("Enter guided", 3);
+    session.wait_for("Enter guided");
     assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
     session.press("\r");
-    session.wait_for("▸ Next: Certificates");
-    session.press("\r");
+    session.answer("▸ Next: Certificates", "\r");
     for next in ["Install", "Configure", "Start", "Verify"] {
         start_step(&mut session);
-        session.wait_longer(&format!("▸ Next: {next}"), 6);
-        session.wait_for("done and checked on all five nodes.");
-        session.press("\r");
+        session.wait_for(&format!("▸ Next: {next}"));
+        session.answer("done and checked on all five nodes.", "\r");
     }
     start_step(&mut session);
-    session.wait_longer("Your cluster is up.", 3);
+    session.wait_for("Your cluster is up.");
     assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
 
     // From here, the members cannot be reached any more: their answers to this computer are dropped.
@@ -53,13 +49,10 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
         lab.run_on(node, &format!("ip rule add to {here} ipproto 6 sport 2379 blackhole\n"));
     }
     lab.practice(&["new", "icc-etcd-4", "--yes"]).assert_exit(0);
-    session.wait_longer("icc-etcd-4 is down. Writes still work", 3);
-    session.wait_for("▸ Repair");
-    session.press("\r");
-    session.wait_longer("Enter run all", 3);
-    session.press("\r");
-    session.wait_longer("Your cluster is up.", 6);
-    session.press("q");
+    session.wait_for("icc-etcd-4 is down. Writes still work");
+    session.answer("▸ Repair", "\r");
+    session.answer("Enter run all", "\r");
+    session.answer("Your cluster is up.", "q");
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("healthy: 5 of 5 members up"), "{screen}");
@@ -68,36 +61,10 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     assert_eq!(opened, 1, "no shell shows between two pages");
 }
 
-/// Someone who reads only each new page's question, and then types without looking.
-struct Typist {
-    session: Session,
-    /// The keys so far, besides the typed values.
-    keys: usize,
-}
-
-impl Typist {
-    #[track_caller]
-    fn on(&mut self, page: &str) -> &mut Self {
-        self.session.wait_longer(page, 6);
-        self
-    }
-
-    fn press(&mut self, key: &str) -> &mut Self {
-        self.session.press(key);
-        self.keys += 1;
-        self
-    }
-
-    fn enter(&mut self) -> &mut Self {
-        self.press("\r")
-    }
-
-    fn type_value(&mut self, value: &str) -> &mut Self {
-        for character in value.chars() {
-            self.session.press(&character.to_string());
-        }
-        self
-    }
+/// Types one character at a time, and then Enter. Returns the number of keys besides the value.
+fn type_line(session: &mut Session, value: &str) -> usize {
+    value.chars().for_each(|character| session.press(&character.to_string()));
+    session.answer_each(&[("", ENTER)])
 }
 
 /// With new host keys, one password for SSH and sudo, and the package's own etcd on every machine.
@@ -105,22 +72,23 @@ pub(crate) fn sixteen_keys_lead_from_installed_packages_to_the_member_table(lab:
     let university = University::prepare(lab);
     lab.run_on_all(&format!("rm /home/{USER}/*.pem\n"));
     lab.run_on_all("apt update -q && apt install -y -q etcd-server </dev/null && pidof etcd\n");
-    let mut user = Typist { session: university.start(&[], (80, 24)), keys: 0 };
+    let mut session = university.start(&[], (80, 24));
 
-    user.on("Set up your own servers").press("\x1b[B").enter().on(NODES_PAGE);
+    // The user reads only each new page's question, and then types without looking.
+    let mut keys = session.answer_each(&[("Set up your own servers", DOWN), ("", ENTER)]);
+    session.wait_for(NODES_PAGE);
     for node in lab.nodes() {
-        user.type_value(&lab.address(node)).enter();
+        keys += type_line(&mut session, &lab.address(node));
     }
-    user.enter();
-    user.on(HOST_KEYS_PAGE).press("y").enter();
-    user.on(LOGIN_PAGE).type_value(USER).enter().type_value(PASSWORD).enter();
-    user.on(CERTIFICATES_PAGE).enter();
-    choose_local_release(&mut user.on(ETCD_PAGE).session);
-    user.enter();
-    user.on("Ready to set up").enter();
-    user.on("Change these machines now?").press("y").enter();
+    keys += session.answer_each(&[("", ENTER), (HOST_KEYS_PAGE, "y"), ("", ENTER)]);
+    session.wait_for(LOGIN_PAGE);
+    keys += type_line(&mut session, USER) + type_line(&mut session, PASSWORD);
+    keys += session.answer_each(&[(CERTIFICATES_PAGE, ENTER)]);
+    session.wait_for(ETCD_PAGE);
+    choose_local_release(&mut session);
+    keys += session.answer_each(&[("", ENTER), ("Ready to set up", ENTER)]);
+    keys += session.answer_each(&[("Change these machines now?", "y"), ("", ENTER)]);
 
-    let Typist { mut session, keys } = user;
     assert!(keys <= 16, "{keys} keys");
     session.wait_longer("Your cluster is up.", 18);
     for node in lab.nodes() {
