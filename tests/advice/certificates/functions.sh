@@ -1,4 +1,4 @@
-# Functions for the table of certificates that people bring. Each script makes them with the real program.
+# Most of these are for the certificates that people bring, which each script makes with the real program.
 
 # The names that a member's certificate gets in most tutorials.
 names_of() { echo "DNS:icc-etcd-$1,DNS:localhost,IP:$(address "$1"),IP:127.0.0.1"; }
@@ -56,4 +56,17 @@ renew_from() {
   on 3 cat /etc/etcd/kubernetes.pem >before.pem
   quorate certs sort "$1" icc-etcd/ --into icc-etcd
   apply_renewal
+}
+
+# Gives the members a pair from the same CA that lacks the name localhost, as many CA teams do.
+issue_without_localhost() {
+  cp icc-etcd/kubernetes.pem icc-etcd/kubernetes-key.pem .
+  sign icc-etcd/kubernetes /CN=kubernetes "subjectAltName=IP:$N1,IP:$N2,IP:$N3,IP:127.0.0.1" \
+    extendedKeyUsage=serverAuth,clientAuth
+}
+
+# Prints the members' certificate, signed again to end at once.
+expired_certificate() {
+  openssl x509 -in icc-etcd/kubernetes.pem -x509toreq -key icc-etcd/kubernetes-key.pem -copy_extensions copyall |
+    openssl x509 -req -copy_extensions copyall -CA icc-etcd/ca.pem -CAkey icc-etcd/ca-key.pem -days 0
 }

@@ -174,7 +174,7 @@ fn owner_of_remedy(wordings: &[Wording], key: &str) -> String {
 fn listed_in_files() -> Followers {
     let tests: Vec<_> = suite::tests().into_iter().map(|test| test.name).collect();
     let mut followers = Followers::new();
-    for path in script::files("toml") {
+    for path in script::files(&script::folder(), "toml") {
         let file: Table = fs::read_to_string(&path).expect("a file").parse().expect("TOML");
         let entries = |table| {
             let entries = file.get(table).and_then(|table| table.as_table()).into_iter().flatten();

@@ -1,5 +1,5 @@
 //! Generates the scripts for clusters that people have built by hand: as few as can cover every pair
-//! of the values below. Their text and their shell functions are in `tests/advice/hand_built`.
+//! of the values below. Their text and their shell functions are in `tests/advice/import/hand_built`.
 
 use std::{collections::BTreeSet, env, fs};
 
@@ -32,7 +32,7 @@ pub(crate) fn scripts() -> Vec<Script> {
 }
 
 fn script_of(case: &[&'static str]) -> Script {
-    let folder = script::folder().join("hand_built");
+    let folder = script::folder().join("import/hand_built");
     let read = |name: &str| fs::read_to_string(folder.join(name)).expect("a part of a script");
     let kind = if case.contains(&"package") { "installed" } else { "bare" };
     let gate = if IN_GATE.iter().any(|pair| has(case, *pair)) { " gate" } else { "" };

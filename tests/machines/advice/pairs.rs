@@ -18,7 +18,8 @@ const FEATURES: [&str; 9] = [
 
 pub(crate) fn every_pair_of_features_is_on_some_cluster() {
     let read = |path| fs::read_to_string(path).expect("a script");
-    let scripts: Vec<String> = script::files("test").into_iter().map(read).collect();
+    let scripts: Vec<String> =
+        script::files(&script::folder(), "test").into_iter().map(read).collect();
     let lines = scripts.iter().flat_map(|text| text.lines());
     let clusters: Vec<Vec<&str>> = lines
         .filter_map(|line| Some(line.strip_prefix("# features:")?.split_whitespace().collect()))

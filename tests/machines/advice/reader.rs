@@ -83,8 +83,8 @@ pub(crate) fn run_with(program: &Path, lab: &Lab, script: &Script) {
         transcript: Vec::new(),
     };
 
-    let compares_verdicts = std::env::var_os("QUORATE_VERDICTS").is_some()
-        || (!script.fixture.in_gate && script.name.starts_with("advice::diagnosis::"));
+    let compares_verdicts =
+        std::env::var_os("QUORATE_VERDICTS").is_some() || script.compares_verdicts();
 
     for statement in script.statements() {
         let result = panic::catch_unwind(AssertUnwindSafe(|| reader.perform(&statement)));

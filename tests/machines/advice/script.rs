@@ -17,7 +17,7 @@ use crate::{
 };
 
 pub(crate) struct Script {
-    /// `advice::TOPIC::NAME`
+    /// `advice::SUBJECT::NAME`
     pub(crate) name: String,
     pub(crate) path: PathBuf,
     pub(crate) fixture: Fixture,
@@ -68,24 +68,33 @@ pub(crate) fn folder() -> PathBuf {
     root().join("tests/advice")
 }
 
-/// The files of all topics that have this extension.
-pub(crate) fn files(extension: &str) -> Vec<PathBuf> {
-    let entries =
-        |dir: &Path| fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut paths: Vec<_> = entries(&folder()).flat_map(|topic| entries(&topic)).collect();
-    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
+/// The files in `dir` and below it that have this extension.
+pub(crate) fn files(dir: &Path, extension: &str) -> Vec<PathBuf> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(dir).expect("a folder") {
+        let path = entry.expect("an entry").path();
+        if path.is_dir() {
+            paths.extend(files(&path, extension));
+        } else if path.extension().is_some_and(|found| found == extension) {
+            paths.push(path);
+        }
+    }
     paths.sort();
     paths
 }
 
 impl Script {
     pub(crate) fn all() -> Vec<Self> {
-        files("test").into_iter().map(Self::read).collect()
+        files(&folder(), "test").into_iter().map(Self::read).collect()
     }
 
     /// Whether a `refused-by` line names this version of quorate.
     pub(crate) fn is_refused_by(&self, version: &str) -> bool {
         self.text.lines().any(|line| line.strip_prefix("refused-by ") == Some(version))
+    }
+
+    pub(crate) fn compares_verdicts(&self) -> bool {
+        self.text.lines().any(|line| line == "compares-verdicts")
     }
 
     /// Whether this computer has the programs that the script's `needs` lines name.
@@ -100,7 +109,7 @@ impl Script {
         Self::new(path, text)
     }
 
-    /// `path` gives the script its name and its topic. A generated script has no such file.
+    /// `path` gives the script its name and its functions. A generated script has no such file.
     pub(crate) fn new(path: PathBuf, text: String) -> Self {
         let relative = path.strip_prefix(folder()).expect("a path").with_extension("");
         let name = format!("advice::{}", relative.display()).replace('/', "::");
@@ -133,7 +142,7 @@ impl Script {
         let mut joined: Vec<(usize, String)> = Vec::new();
         for (line, number) in self.text.lines().zip(1..) {
             let is_skipped = line.is_empty()
-                || ["#", "fixture ", "needs ", "refused-by "]
+                || ["#", "fixture ", "needs ", "refused-by ", "compares-verdicts"]
                     .iter()
                     .any(|start| line.starts_with(start));
             if let (Some(rest), Some((_, text))) = (line.strip_prefix("  "), joined.last_mut()) {

@@ -49,8 +49,9 @@ impl<'a> Workplace<'a> {
             fs::write(lock, text.replace("\"practice\"", "\"icc-etcd\"")).expect("a file");
         }
 
-        let functions = |name: &str| {
-            let files = [script::folder().join(name), topic.join(name)];
+        let functions = |name: &str, shared| {
+            let files =
+                [vec![script::folder().join(name)], shared, vec![topic.join(name)]].concat();
             files.iter().filter_map(|file| fs::read_to_string(file).ok()).collect()
         };
         let text = |path: &Path| path.display().to_string();
@@ -68,8 +69,11 @@ impl<'a> Workplace<'a> {
         Self {
             lab,
             folder,
-            local_functions: functions("functions.sh"),
-            node_functions: functions("node.sh"),
+            local_functions: functions(
+                "functions.sh",
+                script::files(&script::folder().join("shared"), "sh"),
+            ),
+            node_functions: functions("node.sh", Vec::new()),
             variables: named.chain(addresses).collect(),
         }
     }

@@ -1,0 +1,19 @@
+# Opens the cluster page, checks again, and waits for several polls. Fails if etcd has warned meanwhile.
+watch_quietly() {
+  terminal new-session -d -x 120 -y 36 "$PROGRAM up icc-etcd/"
+  await 'Verify the cluster' 90
+  since=$(date +%s)
+  terminal send-keys Enter
+  await 'Make changes' 90
+  terminal send-keys r
+  await 'All three members are up' 90
+  # Five polls.
+  sleep 15
+  await 'HEALTHY  checked'
+  terminal capture-pane -p
+
+  for number in 1 2 3; do on "$number" "journalctl -u etcd -o cat --since @$since"; done >journal
+  terminal kill-server
+  # A busy computer makes etcd warn about its speed, whoever asks.
+  ! grep -vE '"level":"info"|took too long|slow fdatasync|heartbeat on time|likely overloaded' journal
+}
