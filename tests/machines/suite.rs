@@ -16,6 +16,7 @@ use super::{
         },
         lab::Lab,
         pool::Test,
+        releases::{VERSION, chosen_version},
     },
 };
 
@@ -107,7 +108,6 @@ fn reconcile() -> Vec<Test> {
         changes::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(release).timed(),
         data_safety::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(release).gate(),
         data_safety::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(release),
-        data_safety::newer_data_is_never_moved_aside => cluster(3).on(release),
         data_safety::a_machine_that_is_off_does_not_block_the_others => cluster(5).on(release),
         data_safety::members_with_names_in_their_urls_are_the_same_members => cluster(3).on(release),
         data_safety::a_copy_of_a_member_is_never_started => cluster(3).machines(5).on(release),
@@ -121,8 +121,6 @@ fn reconcile() -> Vec<Test> {
         membership::a_member_joins_and_the_leader_leaves_without_losing_a_write => cluster(3).machines(5).on(release).gate(),
         membership::a_machine_is_replaced_without_losing_a_write => cluster(3).on(release).gate(),
         model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(release),
-        outage::a_full_database_gets_a_larger_quota => installed(3).on(release),
-        outage::expired_certificates_are_renewed => installed(3).on(release),
         outage::an_expired_ca_is_named_and_its_advice_brings_the_cluster_back => cluster(3).on(release),
         outage::machines_that_have_all_moved_find_each_other_again => cluster(3).on(release),
     }
@@ -137,14 +135,13 @@ fn faults() -> Vec<Test> {
         recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5).on(release).gate(),
         recover::damaged_members_get_one_finding_whose_advice_works => bare(3).on(release),
         recover::with_all_members_damaged_the_newest_database_continues => cluster(3).on(release),
-        repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3).on(release),
+        repair::a_member_with_damaged_data_is_named_and_joins_again => cluster(3).etcd(VERSION).on(release),
         repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3).on(release).gate(),
         repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3).on(release).gate(),
         repair::a_member_with_a_host_name_that_has_lost_its_data_joins_again => cluster(3).on(release),
-        repair::a_corrupt_alarm_stays_while_a_member_cannot_be_compared => bare(3).on(release),
+        repair::a_corrupt_alarm_stays_while_a_member_cannot_be_compared => cluster(3).etcd(VERSION).on(release),
         repair::with_authentication_a_member_change_needs_the_root_role => cluster(3).on(release),
         rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3).on(release),
-        rollback::a_quota_below_the_size_of_the_database_is_refused => cluster(3).on(release),
         rollback::promise_13_a_setting_that_fails_on_the_node_is_rolled_back => cluster(3).on(release).gate(),
         rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3).on(release),
         rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3).on(release),
@@ -160,7 +157,6 @@ fn faults() -> Vec<Test> {
         upgrade::settings_that_the_new_version_rejects_stop_no_member => bare(3).on(release),
         upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3).on(release),
         upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3).on(release),
-        upgrade::a_downgrade_that_etcd_has_enabled_is_reported_and_finished => bare(3).on(release),
         upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
     }
 }
@@ -191,7 +187,7 @@ fn plan_rules() -> Vec<Test> {
         operations::a_killed_upgrade_is_reported => cluster(3),
         operations::a_member_that_leaves_is_disabled_if_its_machine_answers => cluster(5),
         data_dir::the_data_moves_one_member_at_a_time_and_back_if_that_fails => cluster(3),
-        data_dir::a_release_may_write_to_its_new_directory => bare(3),
+        data_dir::a_release_may_write_to_its_new_directory => cluster(3).etcd(VERSION),
     }
 }
 
@@ -199,7 +195,7 @@ fn backup() -> Vec<Test> {
     tests! { backup:
         restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
         restore::fresh_disks_get_every_key_with_the_package => cluster(3),
-        restore::fresh_disks_get_every_key_with_a_release => bare(3),
+        restore::fresh_disks_get_every_key_with_a_release => cluster(3).etcd(chosen_version()),
         restore::in_a_terminal_a_restore_has_the_screen_of_up => cluster(3),
         restore::a_restore_offers_to_go_on_without_a_machine_that_is_off => cluster(3),
         restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
@@ -469,7 +465,6 @@ fn connect() -> Vec<Test> {
         ways_in::a_new_ca_locks_no_application_out_if_the_advice_is_followed => cluster(3).gate(),
         ways_in::the_plan_and_status_name_an_application_that_is_left_behind => cluster(3),
         ways_in::an_application_moves_to_a_separate_client_ca_with_no_outage => cluster(3).on(Trixie),
-        ways_in::a_certificate_that_etcd_takes_no_user_from_is_a_problem => cluster(3),
     }
 }
 
@@ -485,10 +480,7 @@ fn health() -> Vec<Test> {
         check::a_broken_network_is_found_and_reported_once => cluster(5),
         check::a_members_name_cannot_reach_the_terminal => cluster(3),
         data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3).gate(),
-        data::a_member_with_writes_that_the_others_lost_can_be_the_one_to_keep => cluster(3),
         data::a_backup_over_the_quota_is_refused_before_any_member_stops => cluster(3),
-        data::a_long_history_that_was_never_compacted_is_noted => cluster(3),
-        data::a_nearly_full_database_is_a_warning_and_a_metric => cluster(3),
         diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3).gate(),
         diagnosis::what_surrounds_etcd_is_inspected_too => cluster(3),
         diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),
@@ -502,15 +494,12 @@ fn health() -> Vec<Test> {
         reach::ufw_firewalld_and_no_firewall_make_a_healthy_cluster => with_both_firewalls(3),
         reach::a_machine_that_answers_nothing_is_reported_before_ssh_gives_up => cluster(3),
         reach::a_schedule_behind_a_sudo_password_is_seen_or_reported => cluster(3),
-        status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
+        status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => cluster(3).etcd(VERSION),
         status::the_json_has_every_field_that_older_releases_printed => cluster(3).gate(),
-        status::a_learner_and_a_restart_of_all_members_are_named => cluster(3),
-        strain::a_bad_network_and_a_starved_cpu_are_told_apart => bare(3).alone(),
+        status::a_restart_of_all_members_is_named => cluster(3),
+        strain::a_bad_network_and_a_starved_cpu_are_told_apart => cluster(3).etcd(VERSION).alone(),
         strain::a_slow_disk_is_named => cluster(3),
-        writes::a_log_behind_the_database_is_named_and_a_restore_repairs_it => cluster(3),
-        writes::a_log_behind_the_database_is_named_and_the_old_wal_dir_repairs_it => bare(3),
         writes::an_idle_cluster_whose_disks_hang_is_not_healthy => cluster(3),
-        writes::one_member_without_its_log_is_not_said_to_have_lost_its_data => cluster(3),
     }
 }
 

@@ -43,19 +43,11 @@ serves_current_certificates() {
   done
 }
 
-# What a run could change on the machines.
+# Here, `harmless` also watches the firewall, the backup timer and the fourth machine.
 node_state() {
   for n in 1 2 3 4; do
     on $n 'pgrep -x etcd; ufw show added; cat /etc/default/etcd /etc/etcd/*.pem /etc/systemd/system/quorate-backup.* 2>&1 | cksum'
   done
-}
-
-# harmless COMMAND…: has the command's exit code, or 99 if it has changed a node.
-harmless() {
-  before=$(node_state) code=0
-  "$@" || code=$?
-  [ "$(node_state)" = "$before" ] || return 99
-  return $code
 }
 
 # is_refused_as_older COPY

@@ -5,3 +5,5 @@ force_new_cluster() {
   sed -i /FORCE_NEW/d /etc/default/etcd
   systemctl restart etcd
 }
+
+hash_data() { find /var/lib/etcd/member -type f | sort | xargs sha256sum; }

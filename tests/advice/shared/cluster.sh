@@ -23,3 +23,19 @@ save() {
   quorate backup icc-etcd/ --into saved
   mv saved/*.db "$1"
 }
+
+# etcd's process on each member, and the files that decide how it starts.
+node_state() {
+  for n in 1 2 3; do
+    on $n 'pgrep -x etcd; readlink /opt/etcd/current
+      { ls /usr/bin/etcd; sha256sum /etc/default/etcd /etc/etcd/*.pem /etc/systemd/system/etcd.service; } 2>&1 || :'
+  done
+}
+
+# harmless COMMAND…: has the command's exit code, or 99 if it has changed a node.
+harmless() {
+  before=$(node_state) code=0
+  "$@" || code=$?
+  [ "$(node_state)" = "$before" ] || return 99
+  return $code
+}

@@ -127,28 +127,33 @@ impl Coverage {
         let mut followed = Vec::new();
         let mut open = Vec::<OpenAdvice>::new();
         let mut passages = Vec::<OpenPassage>::new();
-        let mut is_in_passage = false;
+        // Where the current advice begins in the two lists.
+        let (mut first_open, mut first_passage) = (0, 0);
 
         for statement in script.statements() {
+            let is_advice = matches!(
+                statement.action,
+                Action::Finding { .. } | Action::Advice(_) | Action::Passage(_)
+            );
+            if is_advice && !statement.joins_advice {
+                (first_open, first_passage) = (open.len(), passages.len());
+            }
+
             match statement.action {
                 Action::Finding { key, .. } => {
                     let name = owner_of_remedy(&wordings, &key);
                     open.push(OpenAdvice { name, is_followed: false });
-                    is_in_passage = false;
                 }
                 Action::Advice(name) => {
                     open.push(OpenAdvice { name, is_followed: true });
-                    is_in_passage = false;
                 }
                 Action::Passage(passage) => {
                     passages.push(OpenPassage::new(&passage));
-                    is_in_passage = true;
                 }
-                Action::Follow { start, .. } => match (passages.last_mut(), open.last_mut()) {
-                    (Some(passage), _) if is_in_passage => passage.follow(&start),
-                    (_, Some(advice)) => advice.is_followed = true,
-                    _ => {}
-                },
+                Action::Follow { start, .. } => {
+                    passages[first_passage..].iter_mut().for_each(|passage| passage.follow(&start));
+                    open.iter_mut().skip(first_open).for_each(|advice| advice.is_followed = true);
+                }
                 Action::Resolved(_) => {
                     if let Some(OpenAdvice { name, is_followed: true }) = open.pop() {
                         followed.push(name);

@@ -19,6 +19,7 @@ use crate::{
     shared::{commands::root, session::Session},
     support::{
         application::install_packages_on,
+        client::Client,
         foreign::Foreign,
         lab::{Lab, program},
         run::{RunOutput, is_load_warning},
@@ -37,6 +38,9 @@ struct Reader<'a> {
     last_output: String,
     /// The commands of the current advice, and whether each has been run.
     commands: Vec<(String, bool)>,
+    /// The commands of each advice that `and` has joined to the current one.
+    joined: Vec<Vec<String>>,
+    writer: Option<Client>,
     /// The problems that have been reported, and are not resolved yet.
     problems: Vec<Problem>,
     /// Every command and its output, for the message of a failure.
@@ -79,6 +83,8 @@ pub(crate) fn run_with(program: &Path, lab: &Lab, script: &Script) {
         last_shell: None,
         last_output: String::new(),
         commands: Vec::new(),
+        joined: Vec::new(),
+        writer: None,
         problems: Vec::new(),
         transcript: Vec::new(),
     };
@@ -110,7 +116,8 @@ fn is_failing_check(statement: &Statement) -> bool {
 }
 
 impl Reader<'_> {
-    fn perform(&mut self, Statement { action, exit_codes, .. }: &Statement) -> Result<(), String> {
+    fn perform(&mut self, statement: &Statement) -> Result<(), String> {
+        let Statement { action, exit_codes, joins_advice, .. } = statement;
         let lab = self.workplace.lab;
         match action {
             Action::Run(shell) => self.run(shell, exit_codes).map(drop)?,
@@ -128,10 +135,15 @@ impl Reader<'_> {
             Action::Finding { key, is_borrowed } => {
                 let sign = if *is_borrowed { Sign::Remedy } else { Sign::Finding };
                 let wordings = catalog::wordings().into_iter();
-                self.note_problem(wordings.filter(|wording| wording.key == *key).map(sign))?;
+                let signs = wordings.filter(|wording| wording.key == *key).map(sign);
+                self.note_problem(signs, *joins_advice)?;
             }
-            Action::Advice(text) => self.note_problem([Sign::Text(self.expand(text))])?,
-            Action::Passage(passage) => self.take_advice(&passage.text, passage.commands()),
+            Action::Advice(text) => {
+                self.note_problem([Sign::Text(self.expand(text))], *joins_advice)?;
+            }
+            Action::Passage(passage) => {
+                self.take_advice(&passage.text, passage.commands(), *joins_advice);
+            }
             Action::Follow { place, start } => self.follow(place, start, exit_codes)?,
             Action::Resolved(shell) => self.check_resolved(shell.as_ref(), exit_codes)?,
             Action::Agree(state) => self.check_agreement(state)?,
@@ -142,6 +154,10 @@ impl Reader<'_> {
                 self.screen = Some(session);
             }
             Action::Boot => lab.up(),
+            Action::StartWriter => self.writer = Some(self.workplace.folder.client()),
+            Action::CheckWriter => {
+                self.workplace.folder.assert_healthy(self.writer.take().ok_or("no writer")?);
+            }
             Action::Install { node, packages } => {
                 install_packages_on(lab, node, &packages.split(' ').collect::<Vec<_>>());
             }
@@ -223,17 +239,25 @@ impl Reader<'_> {
     }
 
     /// Takes the advice for the first of these signs that the last output has.
-    fn note_problem(&mut self, signs: impl IntoIterator<Item = Sign>) -> Result<(), String> {
+    fn note_problem(
+        &mut self,
+        signs: impl IntoIterator<Item = Sign>,
+        joins: bool,
+    ) -> Result<(), String> {
         let with_line = |sign: Sign| Some((sign.find_in(&self.last_output)?.to_owned(), sign));
         let (line, sign) = signs.into_iter().find_map(with_line).ok_or("not reported")?;
         let advice = line.trim().trim_start_matches("to fix").trim();
-        self.take_advice(advice, commands(&format!("to fix: {advice}")));
+        self.take_advice(advice, commands(&format!("to fix: {advice}")), joins);
         self.problems
             .push(Problem { reported_by: self.last_shell.clone().ok_or("no command")?, sign });
         Ok(())
     }
 
-    fn take_advice(&mut self, text: &str, commands: Vec<String>) {
+    fn take_advice(&mut self, text: &str, commands: Vec<String>, joins: bool) {
+        if joins {
+            return self.joined.push(commands);
+        }
+        self.joined.clear();
         self.workplace.variables.insert("ADVICE".to_owned(), text.to_owned());
         self.commands = commands.into_iter().map(|command| (command, false)).collect();
     }
@@ -245,10 +269,20 @@ impl Reader<'_> {
         let (command, has_run) = candidates.min_by_key(|(_, has_run)| *has_run).ok_or(missing)?;
         *has_run = true;
 
-        let fill = |command: String, (name, value): (&String, &String)| {
-            replace_word(&command, name, value)
+        let fill = |command: &String| {
+            let placeholders = self.placeholders.iter();
+            placeholders
+                .fold(command.clone(), |text, (name, value)| replace_word(&text, name, value))
         };
-        let command = self.placeholders.iter().fold(command.clone(), fill);
+        let command = fill(command);
+
+        // The manual names the cluster by its folder, and quorate by its name.
+        let by_name = |command: &str| command.replace("icc-etcd/", "icc-etcd");
+        let is_same = |other: &String| by_name(&fill(other)) == by_name(&command);
+        if let Some(others) = self.joined.iter().find(|others| !others.iter().any(is_same)) {
+            return Err(format!("one advice has {command:?}, and another only {others:?}"));
+        }
+
         // A user's shell continues after a failure.
         let shell = Shell { place: place.clone(), script: format!("set +e; {command}") };
         self.run(&shell, exit_codes).map(drop)

@@ -13,7 +13,10 @@ use super::{
 };
 use crate::{
     shared::commands::root,
-    support::fixture::{self, Fixture},
+    support::{
+        fixture::{self, Fixture},
+        releases::VERSION,
+    },
 };
 
 pub(crate) struct Script {
@@ -29,6 +32,8 @@ pub(crate) struct Statement {
     pub(crate) text: String,
     pub(crate) action: Action,
     pub(crate) exit_codes: Vec<i32>,
+    /// Whether it begins with `and`: its advice joins the current one, instead of replacing it.
+    pub(crate) joins_advice: bool,
 }
 
 pub(crate) enum Action {
@@ -45,6 +50,8 @@ pub(crate) enum Action {
     Agree(String),
     Off(String),
     Boot,
+    StartWriter,
+    CheckWriter,
     Screen(ScreenAction),
     Install { node: String, packages: String },
     Foreign { layout: String, version: String, variables: String },
@@ -129,10 +136,11 @@ impl Script {
                 continue;
             }
 
-            let action = parse_action(&text);
+            let joins_advice = text.starts_with("and ");
+            let action = parse_action(text.trim_start_matches("and "));
             let action =
                 action.unwrap_or_else(|error| panic!("{}:{line}: {error}", self.path.display()));
-            statements.push(Statement { line, text, action, exit_codes: vec![0] });
+            statements.push(Statement { line, text, action, exit_codes: vec![0], joins_advice });
         }
         statements
     }
@@ -172,7 +180,8 @@ fn parse_fixture(line: &str) -> Option<Fixture> {
         "trixie" => Some(fixture.on(Release::Trixie)),
         "bullseye" => Some(fixture.on(Release::Bullseye)),
         "alone" => Some(fixture.alone()),
-        "long" => Some(fixture.long()),
+        "long" => Some(Fixture { is_long: true, ..fixture }),
+        "release" => Some(fixture.etcd(VERSION)),
         "gate" => Some(fixture.gate()),
         _ => Some(fixture.machines(option.strip_prefix("machines=")?.parse().ok()?)),
     })
@@ -203,6 +212,8 @@ fn parse_action(text: &str) -> Result<Action, String> {
         "install" => Action::Install { node: parse_node(word)?, packages: owned(tail) },
         "screen" => Action::Screen(ScreenAction::parse(word, tail)?),
         "boot" => Action::Boot,
+        "start-writer" => Action::StartWriter,
+        "check-writer" => Action::CheckWriter,
         "foreign" => {
             let (version, variables) = split_word(tail);
             Action::Foreign {

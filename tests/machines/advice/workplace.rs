@@ -28,7 +28,7 @@ const TIMEOUT_SECS: &str = "420";
 
 pub(crate) struct Workplace<'a> {
     pub(crate) lab: &'a Lab,
-    folder: Scenario<'a>,
+    pub(crate) folder: Scenario<'a>,
     local_functions: String,
     node_functions: String,
     pub(crate) variables: BTreeMap<String, String>,

@@ -12,7 +12,7 @@ use crate::{
         background::BackgroundRun,
         backup::{Backup, assert_watch_is_compacted},
         lab::{Lab, NODES, wait_until},
-        releases::{PREVIOUS, VERSION, archive, chosen_version},
+        releases::{PREVIOUS, VERSION, archive},
         run::RunOutput,
         scenario::{N1, N2, N3, Scenario},
         screen::{DOWN, LEFT},
@@ -36,7 +36,7 @@ pub(crate) fn fresh_disks_get_every_key_with_the_package(lab: &Lab) {
 }
 
 pub(crate) fn fresh_disks_get_every_key_with_a_release(lab: &Lab) {
-    let cluster = Scenario::release(lab, 3, chosen_version());
+    let cluster = Scenario::prepared(lab);
     let (restore, revision) = restore_on_fresh_disks(&cluster);
     assert_api_servers_need_no_restart(&restore);
     assert_watch_is_compacted(&cluster, revision);

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::clients::with_etcdctl;
 use crate::support::{
     application::Files,
-    lab::{Lab, wait_until},
+    lab::Lab,
     scenario::{N1, N2, N3, Scenario},
 };
 
@@ -98,21 +98,4 @@ pub(crate) fn an_application_moves_to_a_separate_client_ca_with_no_outage(lab: &
     quorate(&["up"]).assert_exit(0);
     assert!(is_served(&files) && !is_served(&old));
     quorate(&["status"]).assert_exit(0);
-}
-
-pub(crate) fn a_certificate_that_etcd_takes_no_user_from_is_a_problem(lab: &Lab) {
-    let cluster = Scenario::prepared(lab);
-    let set = |value: &str| {
-        let script = format!(
-            "sed -i '/^ETCD_CLIENT_CERT_AUTH=/s/=.*/={value}/' /etc/default/etcd; systemctl restart etcd\n"
-        );
-        cluster.on(&cluster.nodes, &script);
-        wait_until("it serves", || lab.try_run_on(N1, "etcdctl member list\n").status.success());
-    };
-    set("false");
-    lab.run_on(N1, "set -e; etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable\n");
-    let files = Files::new("k3s");
-    files.connect(&cluster, &[]).assert_exit(4).assert_prints("client-cert-auth is off");
-    set("true");
-    files.connect(&cluster, &[]).assert_exit(0).assert_prints("The etcd user k3s must exist");
 }

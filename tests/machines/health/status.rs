@@ -7,15 +7,11 @@ use serde_json::Value;
 use crate::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
-    releases::VERSION,
-    scenario::{N1, N3, Scenario},
-    verdict::assert_agreement,
+    scenario::{N3, Scenario},
 };
 
 pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: &Lab) {
-    let mut file = Scenario::file_only(lab, 3);
-    file.version = Some(VERSION);
-    file.run(&["up"]).assert_exit(0);
+    let file = Scenario::prepared(lab);
     let status = || lab.quorate(&["status", file.save()]);
     let without_login = || {
         let [known, aside] = ["known_hosts", "aside"].map(|name| lab.dir().join(name));
@@ -55,7 +51,7 @@ pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: 
     without_login().assert_exit(1).assert_prints("none of three members is up");
 }
 
-pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
+pub(crate) fn a_restart_of_all_members_is_named(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     // On a busy computer, the starts can be too far apart to count as one.
     wait_until("all members have started together", || {
@@ -67,31 +63,6 @@ pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
         check.assert_healthy();
         check.output().contains("All three members started within ")
     });
-
-    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
-    let remove =
-        format!("etcdctl member remove $(etcdctl member list | grep {N3} | cut -d, -f1)\n");
-    let url = format!("https://{}:2380", lab.address(N3));
-    wait_until(&remove, || lab.try_run_on(N1, &remove).status.success());
-    let (add, mut settings) =
-        (format!("etcdctl member add {N3} --learner --peer-urls {url}\n"), Vec::new());
-    wait_until(&add, || {
-        let output = lab.try_run_on(N1, &add);
-        settings = output.stdout;
-        output.status.success()
-    });
-    let settings = String::from_utf8_lossy(&settings);
-    lab.run_on(
-        N3,
-        &format!("grep ^ETCD_ >>/etc/default/etcd <<'EOF'\n{settings}EOF\nsystemctl start etcd\n"),
-    );
-    let status = cluster.run(&["status"]);
-    status.assert_exit(4).assert_prints("icc-etcd-3 is a learner");
-    assert!(!status.output().contains("no quorum"), "{}", status.output());
-    assert_agreement(lab, cluster.save());
-    cluster.run(&["check"]).assert_exit(4).assert_prints("To promote the learner: quorate up");
-    cluster.run(&["up"]).assert_exit(0);
-    cluster.run(&["status"]).assert_exit(0);
 }
 
 /// Monitoring scripts read these fields.

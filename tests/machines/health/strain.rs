@@ -4,7 +4,6 @@ use crate::support::{
     disk::Disks,
     firewall::Firewall,
     lab::{Lab, wait_until},
-    releases::VERSION,
     scenario::Scenario,
 };
 
@@ -39,7 +38,7 @@ fn has_logged(lab: &Lab, node: &str, pattern: &str) -> bool {
 }
 
 pub(crate) fn a_bad_network_and_a_starved_cpu_are_told_apart(lab: &Lab) {
-    let cluster = Scenario::release(lab, 3, VERSION);
+    let cluster = Scenario::prepared(lab);
     let node = cluster.others(cluster.leader())[0];
     let rules =
         cluster.others(node).into_iter().map(|n| format!("ip saddr {} drop", lab.address(n)));

@@ -2,7 +2,6 @@
 
 use crate::support::{
     lab::Lab,
-    releases::VERSION,
     scenario::{N1, N3, Scenario},
     unit_log::{self, UnitLog},
 };
@@ -54,7 +53,7 @@ pub(crate) fn the_data_moves_one_member_at_a_time_and_back_if_that_fails(lab: &L
 }
 
 pub(crate) fn a_release_may_write_to_its_new_directory(lab: &Lab) {
-    let mut cluster = Scenario::release(lab, 3, VERSION);
+    let mut cluster = Scenario::prepared(lab);
     let client = cluster.client();
     cluster.data_dir = NEW;
     cluster.run_sparing(&cluster.nodes, &["backup"]).assert_exit(0);

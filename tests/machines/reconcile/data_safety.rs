@@ -69,29 +69,6 @@ pub(crate) fn fresh_machines_do_not_become_a_second_cluster(lab: &Lab) {
     three.reset();
 }
 
-/// Somebody forced a member that missed writes to go on alone. The others have newer data.
-pub(crate) fn newer_data_is_never_moved_aside(lab: &Lab) {
-    let three = Scenario::prepared(lab);
-    lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
-    for n in 1..=5 {
-        put(lab, "icc-etcd-2", &format!("precious-{n}"));
-    }
-    for node in ["icc-etcd-2", "icc-etcd-3"] {
-        lab.run_on(node, "systemctl stop etcd\n");
-    }
-    let force = "echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/default/etcd; systemctl start etcd\n\
-                 sed -i /FORCE_NEW/d /etc/default/etcd; systemctl restart etcd\n";
-    lab.run_on("icc-etcd-1", force);
-    let data = "find /var/lib/etcd/member -type f | sort | xargs sha256sum\n";
-    let before = lab.run_on("icc-etcd-2", data);
-    wait_until("it is alone", || {
-        lab.run_on("icc-etcd-1", &format!("{ETCDCTL} member list | wc -l\n")) == "1"
-    });
-    three.run(&["up"]).assert_exit(3).assert_prints("revision");
-    assert_eq!(lab.run_on("icc-etcd-2", data), before);
-    three.reset();
-}
-
 /// One machine is off. A stopped member starts, and a setting changes, all the same.
 pub(crate) fn a_machine_that_is_off_does_not_block_the_others(lab: &Lab) {
     let mut five = Scenario::prepared(lab);

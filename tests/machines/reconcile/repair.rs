@@ -3,12 +3,12 @@
 use crate::support::{
     access::install_root_user_as_advised,
     lab::Lab,
-    releases::{PREVIOUS, VERSION},
+    releases::PREVIOUS,
     scenario::{N1, N2, N3, Scenario},
 };
 
 pub(crate) fn a_member_with_damaged_data_is_named_and_joins_again(lab: &Lab) {
-    let cluster = Scenario::release(lab, 3, VERSION);
+    let cluster = Scenario::prepared(lab);
     let client = cluster.client();
     let damages = [
         // bbolt's meta pages, then its data pages under a unit that keeps restarting, then the WAL.
@@ -83,7 +83,7 @@ pub(crate) fn a_disk_that_is_not_mounted_is_not_lost_data(lab: &Lab) {
 }
 
 pub(crate) fn a_corrupt_alarm_stays_while_a_member_cannot_be_compared(lab: &Lab) {
-    let cluster = Scenario::release(lab, 3, VERSION);
+    let cluster = Scenario::prepared(lab);
     let client = cluster.client();
     let id = &cluster.status(N3)["header"]["member_id"];
     for alarm in ["CORRUPT", "NOSPACE"] {

@@ -27,14 +27,6 @@ pub(crate) fn settings_that_etcd_rejects_or_does_not_know_are_refused(lab: &Lab)
     cluster.assert_healthy(client);
 }
 
-pub(crate) fn a_quota_below_the_size_of_the_database_is_refused(lab: &Lab) {
-    let mut cluster = Scenario::prepared(lab);
-    let client = cluster.client();
-    cluster.settings = "quota-backend-bytes = 8";
-    cluster.refuses(&["up"]).assert_prints("quota");
-    cluster.assert_healthy(client);
-}
-
 pub(crate) fn promise_13_a_setting_that_fails_on_the_node_is_rolled_back(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     let client = cluster.client();

@@ -118,15 +118,3 @@ pub(crate) fn an_old_patch_release_is_not_upgraded_to_3_6(lab: &Lab) {
     cluster.refuses(&["up"]).assert_prints("3.5.32");
     cluster.assert_healthy(client);
 }
-
-pub(crate) fn a_downgrade_that_etcd_has_enabled_is_reported_and_finished(lab: &Lab) {
-    let mut cluster = Scenario::release(lab, 3, VERSION);
-    let client = cluster.client();
-    cluster.version = Some(PREVIOUS);
-    cluster.refuses(&["up"]).assert_prints("etcdctl downgrade enable 3.5");
-    lab.run_on(N1, "etcdctl downgrade enable 3.5\n");
-    cluster.run(&["check"]).assert_prints("A downgrade to etcd 3.5 is enabled");
-    cluster.run(&["up"]).assert_exit(0).assert_prints(&format!("Downgrade {N2}"));
-    cluster.assert_version(PREVIOUS);
-    cluster.assert_healthy(client);
-}
