@@ -18,20 +18,52 @@ mod parts;
 mod speed;
 mod suite;
 
+mod addresses {
+    pub(crate) mod client_address;
+    pub(crate) mod ipv6;
+    pub(crate) mod outage;
+}
+
+mod authentication {
+    pub(crate) mod access_table;
+    pub(crate) mod gateway_role;
+}
+
 mod backup {
-    pub(crate) mod defragment;
+    pub(crate) mod interrupted;
     pub(crate) mod restore;
     pub(crate) mod save;
     pub(crate) mod schedule;
 }
 
+mod certificates {
+    pub(crate) mod applications;
+    pub(crate) mod new_ca;
+}
+
+mod changes {
+    pub(crate) mod campaign;
+    pub(crate) mod data_dir;
+    pub(crate) mod every_operation;
+    pub(crate) mod model_conformance;
+    pub(crate) mod operations;
+    pub(crate) mod polite_stop;
+    pub(crate) mod rollback;
+    pub(crate) mod small_clusters;
+    pub(crate) mod while_writing;
+    pub(crate) mod whole_plan;
+}
+
 mod connect {
-    pub(crate) mod access_table;
     pub(crate) mod clients;
-    pub(crate) mod gateway_role;
+    pub(crate) mod kubernetes;
     pub(crate) mod patroni;
     pub(crate) mod prometheus;
-    pub(crate) mod ways_in;
+}
+
+mod firewall {
+    pub(crate) mod new_addresses;
+    pub(crate) mod rules;
 }
 
 mod health {
@@ -51,33 +83,35 @@ mod health {
 mod import {
     pub(crate) mod installers;
     pub(crate) mod opening;
+    pub(crate) mod takeover;
     pub(crate) mod tls;
 }
 
-mod reconcile {
-    pub(crate) mod campaign;
-    pub(crate) mod changes;
-    pub(crate) mod data_dir;
-    pub(crate) mod data_safety;
-    pub(crate) mod every_operation;
-    pub(crate) mod existing;
-    pub(crate) mod membership;
-    pub(crate) mod model_conformance;
-    pub(crate) mod operations;
-    pub(crate) mod outage;
-    pub(crate) mod polite_stop;
+mod members {
+    pub(crate) mod exchange;
+}
+
+mod practice {
+    pub(crate) mod computers;
+    pub(crate) mod rootless;
+}
+
+mod raft_log {
+    pub(crate) mod truncated;
+}
+
+mod recovery {
     pub(crate) mod recover;
-    pub(crate) mod repair;
-    pub(crate) mod rollback;
-    pub(crate) mod small_clusters;
-    pub(crate) mod stale_copy;
-    pub(crate) mod takeover;
-    pub(crate) mod upgrade;
-    pub(crate) mod whole_plan;
+}
+
+mod repair {
+    pub(crate) mod one_member;
 }
 
 mod safety {
     pub(crate) mod crash;
+    pub(crate) mod data;
+    pub(crate) mod existing;
     pub(crate) mod foreign;
     pub(crate) mod hostile;
     pub(crate) mod locking;
@@ -91,23 +125,20 @@ mod safety {
 mod setup {
     pub(crate) mod baseline;
     pub(crate) mod bootstrap;
-    pub(crate) mod client_address;
-    pub(crate) mod computers;
     pub(crate) mod documents;
-    pub(crate) mod firewall;
-    pub(crate) mod ipv6;
-    pub(crate) mod kubernetes;
     pub(crate) mod puppet;
     pub(crate) mod release;
     pub(crate) mod reset;
     pub(crate) mod rocky;
-    pub(crate) mod rootless;
     pub(crate) mod saved_plan;
     pub(crate) mod script;
     pub(crate) mod selinux;
     pub(crate) mod side_ports;
     pub(crate) mod variants;
-    pub(crate) mod ways_in;
+}
+
+mod space {
+    pub(crate) mod defragment;
 }
 
 mod support {
@@ -147,13 +178,17 @@ mod support {
     pub(crate) mod wizard;
 }
 
+mod team {
+    pub(crate) mod clone;
+    pub(crate) mod stale_copy;
+}
+
 mod tui {
     pub(crate) mod any_order;
     pub(crate) mod attempts;
     pub(crate) mod by_hand;
     pub(crate) mod checklist;
     pub(crate) mod clients;
-    pub(crate) mod clone;
     pub(crate) mod common_mistakes;
     pub(crate) mod confirmation;
     pub(crate) mod continuing;
@@ -179,6 +214,10 @@ mod tui {
     pub(crate) mod visits;
     pub(crate) mod walkthroughs;
     pub(crate) mod wizard;
+}
+
+mod upgrade {
+    pub(crate) mod obstacles;
 }
 
 #[path = "../simulation"]

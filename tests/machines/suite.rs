@@ -8,7 +8,7 @@ use std::env;
 use quorate::cluster::Release::{self, Bullseye, Trixie};
 
 use super::{
-    reconcile::{campaign, every_operation},
+    changes::{campaign, every_operation},
     support::{
         fixture::{
             Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins, variants,
@@ -40,21 +40,30 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 /// Groups with long tests come first, so that all labs finish at about the same time.
 pub(crate) fn tests() -> Vec<Test> {
     [
-        computers(),
-        reconcile(),
+        practice(),
+        changes(),
         import(),
         node_variants(),
-        plan_rules(),
         backup(),
         connect(),
         super::advice::tests(),
         campaign::rounds(),
         every_operation::tests(),
         super::tui::any_order::random_orders(),
-        faults(),
+        safety(),
+        addresses(),
+        authentication(),
+        certificates(),
+        firewall(),
+        members(),
+        raft_log(),
+        recovery(),
+        repair(),
+        space(),
+        team(),
+        upgrade(),
         tui(),
         setup(),
-        safety(),
         health(),
         baseline(),
     ]
@@ -65,6 +74,10 @@ pub(crate) fn tests() -> Vec<Test> {
 
 fn import() -> Vec<Test> {
     tests! { import:
+        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(debian()),
+        takeover::a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over => bare(3).on(debian()),
+        takeover::dns_names_in_urls_and_certificates_keep_working => bare(3).on(debian()),
+        takeover::the_data_of_a_single_etcd_is_never_left_behind_silently => bare(3).on(debian()),
         installers::pigsty_with_its_password => bare(3),
         installers::kubespray => bare(3),
         installers::autobase => bare(3),
@@ -88,112 +101,160 @@ fn import() -> Vec<Test> {
     }
 }
 
-/// The Debian release of the `reconcile` tests that do not depend on one.
-fn reconcile_release() -> Release {
+/// The Debian release of the changes and repairs that do not depend on one.
+fn debian() -> Release {
     let Ok(name) = env::var("QUORATE_DEBIAN") else { return Release::default() };
     let release = Release::ALL.into_iter().find(|release| release.code_name() == name);
     release.unwrap_or_else(|| panic!("QUORATE_DEBIAN is {name}; use a code name, such as trixie"))
 }
 
-fn reconcile() -> Vec<Test> {
-    let release = reconcile_release();
-    tests! { reconcile:
-        changes::a_machine_moves_or_is_replaced => cluster(5).on(Trixie).timed(),
-        changes::an_upgrade_costs_no_write => cluster(5).on(Trixie).timed(),
-        changes::a_member_comes_back_without_its_data_or_on_a_new_machine => cluster(5).on(release).timed(),
-        changes::members_join_and_leave_the_leader_included => cluster(5).machines(7).on(release).timed(),
-        changes::members_move_while_their_old_addresses_still_work => cluster(5).on(release).timed(),
-        changes::what_was_changed_by_hand_is_continued => cluster(5).machines(7).on(release).timed(),
-        changes::a_setting_restarts_one_member_at_a_time => cluster(5).on(release).timed(),
-        changes::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(release).timed(),
-        data_safety::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(release).gate(),
-        data_safety::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(release),
-        data_safety::a_machine_that_is_off_does_not_block_the_others => cluster(5).on(release),
-        data_safety::members_with_names_in_their_urls_are_the_same_members => cluster(3).on(release),
-        data_safety::a_copy_of_a_member_is_never_started => cluster(3).machines(5).on(release),
-        data_safety::swapped_addresses_are_no_new_members => installed(5).on(release),
-        data_safety::an_old_file_does_not_revive_those_that_left => cluster(3).machines(5).on(release),
-        existing::the_only_disk_left_is_enough => cluster(3).on(Bullseye),
-        existing::a_running_etcd_of_somebody_else_is_never_stopped => bare(3).on(release).gate(),
-        existing::promise_11_no_advice_costs_an_existing_cluster_its_data => cluster(5).machines(7).on(release),
-        existing::promise_12_settings_and_a_new_ca_restart_one_member_at_a_time => cluster(6).on(release),
-        existing::promise_11_lost_disks_never_become_an_empty_cluster => cluster(5).on(release).gate(),
-        membership::a_member_joins_and_the_leader_leaves_without_losing_a_write => cluster(3).machines(5).on(release).gate(),
-        membership::a_machine_is_replaced_without_losing_a_write => cluster(3).on(release).gate(),
-        model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(release),
-        outage::an_expired_ca_is_named_and_its_advice_brings_the_cluster_back => cluster(3).on(release),
-        outage::machines_that_have_all_moved_find_each_other_again => cluster(3).on(release),
+fn addresses() -> Vec<Test> {
+    tests! { addresses:
+        client_address::it_is_added_changed_and_removed_with_rolling_restarts => cluster(3),
+        client_address::it_outlives_an_exported_script_and_every_change_of_members => installed(5),
+        client_address::it_outlives_an_upgrade_a_restore_and_a_recovery => bare(3),
+        client_address::it_is_there_after_the_move_to_tls => bare(3),
+        ipv6::members_with_ipv6_addresses_are_a_cluster => bare(3),
+        outage::machines_that_have_all_moved_find_each_other_again => cluster(3).on(debian()),
     }
 }
 
-/// Changes and repairs that meet an obstacle.
-fn faults() -> Vec<Test> {
-    let release = reconcile_release();
-    tests! { reconcile:
-        recover::a_crashed_cluster_whose_file_has_grown_is_started_not_recovered => cluster(3).machines(7).on(release),
-        recover::machines_that_are_declared_gone_are_not_needed => cluster(3).on(release).gate(),
-        recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5).on(release).gate(),
-        recover::damaged_members_get_one_finding_whose_advice_works => bare(3).on(release),
-        recover::with_all_members_damaged_the_newest_database_continues => cluster(3).on(release),
-        repair::a_member_with_damaged_data_is_named_and_joins_again => cluster(3).etcd(VERSION).on(release),
-        repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3).on(release).gate(),
-        repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3).on(release).gate(),
-        repair::a_member_with_a_host_name_that_has_lost_its_data_joins_again => cluster(3).on(release),
-        repair::a_corrupt_alarm_stays_while_a_member_cannot_be_compared => cluster(3).etcd(VERSION).on(release),
-        repair::with_authentication_a_member_change_needs_the_root_role => cluster(3).on(release),
-        rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3).on(release),
-        rollback::promise_13_a_setting_that_fails_on_the_node_is_rolled_back => cluster(3).on(release).gate(),
-        rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3).on(release),
-        rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3).on(release),
-        rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3).on(release),
-        small_clusters::one_member_is_changed_after_a_warning => bare(3).on(release),
-        small_clusters::two_members_are_changed_after_a_warning => bare(3).on(release),
-        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(release),
-        takeover::a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over => bare(3).on(release),
-        takeover::dns_names_in_urls_and_certificates_keep_working => bare(3).on(release),
-        takeover::the_data_of_a_single_etcd_is_never_left_behind_silently => bare(3).on(release),
-        upgrade::promise_12_a_member_that_stops_after_the_plan_does_not_cost_the_quorum => cluster(3).gate(),
-        upgrade::the_package_is_replaced_despite_its_own_folder_or_a_mounted_disk => cluster(3),
-        upgrade::settings_that_the_new_version_rejects_stop_no_member => bare(3).on(release),
-        upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3).on(release),
-        upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3).on(release),
-        upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
+fn authentication() -> Vec<Test> {
+    tests! { authentication:
+        access_table::it_is_true_for_quorates_certificates => bare(3),
+        access_table::it_is_true_for_a_companys_certificates => bare(3),
+        access_table::it_is_true_for_a_separate_client_ca => bare(3),
+        gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3),
+        gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3).on(Bullseye),
+        gateway_role::a_client_ca_waits_until_the_nodes_can_stay_root => cluster(3).on(Trixie),
+        gateway_role::a_gateway_that_keeps_its_former_name_is_found => cluster(3),
+        gateway_role::the_nodes_stay_root_through_new_cas_and_a_copy_without_the_pair => cluster(3).on(Trixie),
     }
 }
 
-/// A run does what its plan and its name say, and stops only where that is safe.
-fn plan_rules() -> Vec<Test> {
-    tests! { reconcile:
-        polite_stop::promise_16_a_restore_that_has_stopped_the_members_finishes_first => cluster(3).gate(),
+fn certificates() -> Vec<Test> {
+    tests! { certificates:
+        applications::a_new_ca_locks_no_application_out_if_the_advice_is_followed => cluster(3).gate(),
+        applications::the_plan_and_status_name_an_application_that_is_left_behind => cluster(3),
+        applications::an_application_moves_to_a_separate_client_ca_with_no_outage => cluster(3).on(Trixie),
+        new_ca::an_expired_ca_is_named_and_its_advice_brings_the_cluster_back => cluster(3).on(debian()),
+        new_ca::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3).on(debian()),
+        new_ca::recover_keeps_the_ca_and_leaves_the_new_one_to_up => cluster(3),
+    }
+}
+
+fn changes() -> Vec<Test> {
+    tests! { changes:
+        while_writing::members_get_new_addresses_or_machines => cluster(5).on(Trixie).timed(),
+        while_writing::an_upgrade_costs_no_write => cluster(5).on(Trixie).timed(),
+        while_writing::a_member_comes_back_without_its_data_or_on_a_new_machine => cluster(5).on(debian()).timed(),
+        while_writing::members_join_and_leave_the_leader_included => cluster(5).machines(7).on(debian()).timed(),
+        while_writing::members_move_while_their_old_addresses_still_work => cluster(5).on(debian()).timed(),
+        while_writing::what_was_changed_by_hand_is_continued => cluster(5).machines(7).on(debian()).timed(),
+        while_writing::a_setting_restarts_one_member_at_a_time => cluster(5).on(debian()).timed().alone(),
+        while_writing::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(debian()).timed(),
+        data_dir::the_data_moves_one_member_at_a_time_and_back_if_that_fails => cluster(3),
+        data_dir::a_release_may_write_to_its_new_directory => cluster(3).etcd(VERSION),
+        model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(debian()),
+        operations::only_up_starts_an_upgrade_or_a_change_of_ca => cluster(3),
+        polite_stop::promise_16_once_the_members_have_stopped_the_backup_is_restored_first => cluster(3).gate(),
         polite_stop::at_ten_moments_of_a_new_setting => cluster(3),
         polite_stop::at_ten_moments_of_an_exchange_of_members => cluster(3).machines(5),
         polite_stop::at_ten_moments_of_a_restart => cluster(3),
         polite_stop::at_ten_moments_of_a_replacement => cluster(3),
         polite_stop::at_ten_moments_of_a_recovery => cluster(3),
-        polite_stop::at_ten_moments_of_a_restore => cluster(3),
-        polite_stop::at_ten_moments_of_a_defragmentation => cluster(3),
+        polite_stop::at_ten_moments_of_restoring_a_backup => cluster(3),
+        polite_stop::at_ten_moments_of_freeing_space => cluster(3),
+        rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3).on(debian()),
+        rollback::promise_13_a_setting_that_fails_on_the_node_is_rolled_back => cluster(3).on(debian()).gate(),
+        rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3).on(debian()),
+        rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3).on(debian()),
+        small_clusters::one_member_is_changed_after_a_warning => bare(3).on(debian()),
+        small_clusters::two_members_are_changed_after_a_warning => bare(3).on(debian()),
         whole_plan::random_edits_do_what_the_plan_says => cluster(3),
         whole_plan::promise_15_the_plan_counts_the_backups_that_an_edit_deletes => cluster(3).gate(),
         whole_plan::what_differs_only_after_the_review_is_left_alone => cluster(3),
+    }
+}
+
+fn firewall() -> Vec<Test> {
+    tests! { firewall:
+        new_addresses::all_members_move_behind_ufw => with_ufw(3),
+        new_addresses::one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand => with_both_firewalls(3),
+        rules::a_firewall_that_was_opened_by_hand_gets_no_rules_until_it_blocks => rocky_stand_ins(3),
+        rules::ufw_follows_the_members_and_keeps_other_rules => with_ufw(3),
+    }
+}
+
+fn members() -> Vec<Test> {
+    tests! { members:
+        exchange::a_member_joins_and_the_leader_leaves_without_losing_a_write => cluster(3).machines(5).on(debian()).gate(),
+        exchange::a_machine_is_replaced_without_losing_a_write => cluster(3).on(debian()).gate(),
+        exchange::a_member_that_leaves_is_disabled_if_its_machine_answers => cluster(5),
+    }
+}
+
+fn raft_log() -> Vec<Test> {
+    tests! { raft_log:
+        truncated::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3).on(debian()).gate(),
+    }
+}
+
+fn recovery() -> Vec<Test> {
+    tests! { recovery:
+        recover::a_crashed_cluster_whose_file_has_grown_is_started_not_recovered => cluster(3).machines(7).on(debian()),
+        recover::machines_that_are_declared_gone_are_not_needed => cluster(3).on(debian()).gate(),
+        recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5).on(debian()).gate(),
+        recover::damaged_members_get_one_finding_whose_advice_works => bare(3).on(debian()),
+        recover::with_all_members_damaged_the_newest_database_continues => cluster(3).on(debian()),
+        recover::recover_gives_the_last_write_to_all_members => cluster(3),
+    }
+}
+
+fn repair() -> Vec<Test> {
+    tests! { repair:
+        one_member::a_member_with_damaged_data_is_named_and_joins_again => cluster(3).etcd(VERSION).on(debian()),
+        one_member::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3).on(debian()).gate(),
+        one_member::a_member_with_a_host_name_that_has_lost_its_data_joins_again => cluster(3).on(debian()),
+        one_member::a_corrupt_alarm_stays_while_a_member_cannot_be_compared => cluster(3).etcd(VERSION).on(debian()),
+        one_member::with_authentication_a_member_change_needs_the_root_role => cluster(3).on(debian()),
+    }
+}
+
+fn space() -> Vec<Test> {
+    tests! { space:
+        defragment::a_defragmentation_names_the_member_that_blocks_it => cluster(3),
+        defragment::a_database_full_of_history_takes_writes_again => cluster(3).gate(),
+    }
+}
+
+fn team() -> Vec<Test> {
+    tests! { team:
+        clone::a_clone_without_keys_opens_from_welcome_and_by_its_folder => cluster(3),
         stale_copy::an_unedited_copy_does_not_undo_a_change => cluster(3),
-        stale_copy::an_edited_copy_does_not_bring_back_a_retired_ca => cluster(3),
+        stale_copy::an_edited_copy_does_not_bring_back_retired_certificates => cluster(3),
         stale_copy::a_pipeline_that_never_commits_its_lock_moves_forward => cluster(3),
-        operations::only_up_starts_an_upgrade_or_a_change_of_ca => cluster(3),
-        operations::recover_keeps_the_ca_and_leaves_the_new_one_to_up => cluster(3),
-        operations::recover_gives_the_last_write_to_all_members => cluster(3),
-        operations::a_defragmentation_names_the_member_that_blocks_it => cluster(3),
-        operations::a_killed_restore_is_reported_and_leaves_nothing_behind => cluster(3),
-        operations::an_interrupted_restore_stops_the_old_cluster_that_still_serves => cluster(3).machines(5),
-        operations::a_killed_upgrade_is_reported => cluster(3),
-        operations::a_member_that_leaves_is_disabled_if_its_machine_answers => cluster(5),
-        data_dir::the_data_moves_one_member_at_a_time_and_back_if_that_fails => cluster(3),
-        data_dir::a_release_may_write_to_its_new_directory => cluster(3).etcd(VERSION),
+    }
+}
+
+fn upgrade() -> Vec<Test> {
+    tests! { upgrade:
+        obstacles::promise_12_a_member_that_stops_after_the_plan_does_not_cost_the_quorum => cluster(3).gate(),
+        obstacles::the_package_is_replaced_despite_its_own_folder_or_a_mounted_disk => cluster(3),
+        obstacles::settings_that_the_new_version_rejects_stop_no_member => bare(3).on(debian()),
+        obstacles::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3).on(debian()),
+        obstacles::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3).on(debian()),
+        obstacles::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
+        obstacles::a_killed_upgrade_is_reported => cluster(3),
     }
 }
 
 fn backup() -> Vec<Test> {
     tests! { backup:
-        restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
+        interrupted::a_killed_restore_is_reported_and_leaves_nothing_behind => cluster(3),
+        interrupted::an_interrupted_restore_stops_the_old_cluster_that_still_serves => cluster(3).machines(5),
+        interrupted::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
+        restore::a_backup_over_the_quota_is_refused_before_any_member_stops => cluster(3),
         restore::fresh_disks_get_every_key_with_the_package => cluster(3),
         restore::fresh_disks_get_every_key_with_a_release => cluster(3).etcd(chosen_version()),
         restore::in_a_terminal_a_restore_has_the_screen_of_up => cluster(3),
@@ -208,7 +269,6 @@ fn backup() -> Vec<Test> {
         schedule::the_backups_of_a_timer_without_a_ledger_are_adopted => cluster(3),
         save::a_backup_is_private_and_works_without_a_quorum => cluster(3).gate(),
         schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3),
-        defragment::a_database_full_of_history_takes_writes_again => cluster(3).gate(),
     }
 }
 
@@ -226,7 +286,7 @@ fn tui() -> Vec<Test> {
         other_ways::a_setup_accepts_other_ways_and_names_wrong_ones => bare(3),
         other_ways::a_rejoin_accepts_other_ways_and_names_wrong_ones => cluster(3),
         other_ways::a_promotion_accepts_another_way_and_names_a_wrong_one => cluster(3),
-        other_ways::a_restore_accepts_other_ways_and_names_a_wrong_one => cluster(3),
+        other_ways::restoring_a_backup_accepts_other_ways_and_names_a_wrong_one => cluster(3),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained => bare(5).timed(),
         common_mistakes::a_user_with_sudo_types_each_correction_as_it_is_shown => bare(3),
         dashboard::a_release_builds_dashboard_is_cheap => cluster(5).benchmark(),
@@ -236,7 +296,6 @@ fn tui() -> Vec<Test> {
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
         drill::in_thirty_drills_an_election_is_never_called_a_lost_quorum => cluster(3),
         continuing::a_student_quits_at_every_step_and_the_selected_choices_forfeit_nothing => bare(3),
-        clone::a_clone_without_keys_opens_from_welcome_and_by_its_folder => cluster(3),
         visits::a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machines => bare(3),
         visits::a_lab_on_own_machines_has_predictions_and_the_harmless_exercises => bare(3),
         drill::killed_in_a_drill_the_timer_brings_the_member_back => cluster(5),
@@ -267,7 +326,7 @@ fn tui() -> Vec<Test> {
         guided::a_rejoin_is_done_by_typing_what_the_screen_shows => cluster(3),
         guided::lost_data_is_repaired_by_hand_from_the_faults_shell => cluster(3),
         guided::a_guided_restart_takes_one_member_and_checks_the_next_after_the_wait => cluster(3),
-        guided::a_restore_is_done_by_typing_what_the_screen_shows => cluster(3),
+        guided::a_backup_is_restored_by_typing_what_the_screen_shows => cluster(3),
         guided::a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resumes_there => bare(3),
         clients::patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_alone => with_both_firewalls(5),
         attempts::promise_11_a_cluster_with_a_key_from_a_shell_rc_local_and_a_guide => bare(3),
@@ -316,10 +375,6 @@ fn setup() -> Vec<Test> {
     tests! { setup:
         rocky::a_clusters_whole_life_needs_no_tool_of_debians => rocky_stand_ins(3),
         rocky::a_node_that_cannot_download_gets_the_release_from_this_computer => rocky_stand_ins(3),
-        firewall::a_firewall_that_was_opened_by_hand_gets_no_rules_until_it_blocks => rocky_stand_ins(3),
-        ways_in::all_members_move_behind_ufw => with_ufw(3),
-        ways_in::one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand => with_both_firewalls(3),
-        firewall::ufw_follows_the_members_and_keeps_other_rules => with_ufw(3),
         bootstrap::a_setup_finishes_after_its_pipe_has_closed => installed(3),
         bootstrap::from_nothing_one_command_ends_with_the_table => nothing(),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).gate(),
@@ -335,27 +390,9 @@ fn setup() -> Vec<Test> {
         bootstrap::up_then_practice_ends_with_the_table => image().gate(),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
-        rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing(),
-        rootless::every_exercise_that_is_offered_works_without_root => nothing(),
-        rootless::a_rejoin_and_a_restore_are_done_by_hand_without_root => nothing(),
-        rootless::a_slow_boot_is_awaited_without_root => nothing(),
-        rootless::a_slow_boot_is_awaited_without_root => nothing().on(Bullseye),
-        rootless::a_slow_boot_is_awaited_without_root => nothing().on(Trixie),
-        rootless::a_mirrors_login_reaches_the_cluster_file_but_not_sudo => nothing(),
-        rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
-        rootless::what_is_missing_is_named_before_any_download => nothing(),
-        rootless::root_in_a_container_is_refused_before_any_download => nothing(),
-        rootless::a_user_is_told_that_machines_belong_to_root => bare(3),
         documents::every_command_in_the_documents_runs => cluster(5),
         side_ports::metrics_need_no_certificate_and_only_members_use_the_peer_port => cluster(3).machines(5),
         side_ports::etcd_3_3_serves_metrics_and_is_told_to_upgrade_first => cluster(3).on(Bullseye),
-        client_address::it_is_added_changed_and_removed_with_rolling_restarts => cluster(3),
-        client_address::it_outlives_an_exported_script_and_every_change_of_members => installed(5),
-        client_address::it_outlives_an_upgrade_a_restore_and_a_recovery => bare(3),
-        client_address::it_is_there_after_the_move_to_tls => bare(3),
-        ipv6::members_with_ipv6_addresses_are_a_cluster => bare(3),
-        kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(3).gate(),
-        kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
         puppet::the_manifest_sets_up_the_package_and_never_resets_a_member => with_puppet(3),
         puppet::the_manifest_reads_a_mirrors_login_from_the_node => with_puppet(3),
         puppet::the_manifest_sets_up_a_release => with_puppet(3),
@@ -372,16 +409,27 @@ fn setup() -> Vec<Test> {
     }
 }
 
-fn computers() -> Vec<Test> {
-    use super::setup::computers::{TABLE, the_labs_whole_life};
-    let mut tests = tests! { setup:
+fn practice() -> Vec<Test> {
+    use super::practice::computers::{TABLE, the_labs_whole_life};
+    let mut tests = tests! { practice:
         computers::scripts_get_more_time_where_a_login_is_slow => bare(3),
         computers::the_advice_opens_each_iptables_backend_that_drops => nothing().gate(),
         computers::a_machine_does_not_inherit_the_users_umask => bare(3).gate(),
         computers::a_machine_that_boots_slowly_is_awaited => bare(3),
+        rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing(),
+        rootless::every_exercise_that_is_offered_works_without_root => nothing(),
+        rootless::a_rejoin_and_a_restore_are_done_by_hand_without_root => nothing(),
+        rootless::a_slow_boot_is_awaited_without_root => nothing(),
+        rootless::a_slow_boot_is_awaited_without_root => nothing().on(Bullseye),
+        rootless::a_slow_boot_is_awaited_without_root => nothing().on(Trixie),
+        rootless::a_mirrors_login_reaches_the_cluster_file_but_not_sudo => nothing(),
+        rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
+        rootless::what_is_missing_is_named_before_any_download => nothing(),
+        rootless::root_in_a_container_is_refused_before_any_download => nothing(),
+        rootless::a_user_is_told_that_machines_belong_to_root => bare(3),
     };
     tests.extend(TABLE.map(|line| Test {
-        name: format!("setup::computers::the_labs_whole_life::{}", line.name),
+        name: format!("practice::computers::the_labs_whole_life::{}", line.name),
         fixture: line.fixture(),
         body: Box::new(move |lab| the_labs_whole_life(lab, line)),
     }));
@@ -405,6 +453,18 @@ fn node_variants() -> Vec<Test> {
 
 fn safety() -> Vec<Test> {
     tests! { safety:
+        data::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(debian()).gate(),
+        data::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(debian()),
+        data::a_machine_that_is_off_does_not_block_the_others => cluster(5).on(debian()),
+        data::members_with_names_in_their_urls_are_the_same_members => cluster(3).on(debian()),
+        data::a_copy_of_a_member_is_never_started => cluster(3).machines(5).on(debian()),
+        data::swapped_addresses_are_no_new_members => installed(5).on(debian()),
+        data::an_old_file_does_not_revive_those_that_left => cluster(3).machines(5).on(debian()),
+        existing::the_only_disk_left_is_enough_for_a_recovery => cluster(3).on(Bullseye),
+        existing::a_running_etcd_of_somebody_else_is_never_stopped => bare(3).on(debian()).gate(),
+        existing::promise_11_no_advice_costs_an_existing_cluster_its_data => cluster(5).machines(7).on(debian()),
+        existing::promise_12_settings_and_certificates_restart_one_member_at_a_time => cluster(6).on(debian()),
+        existing::promise_11_lost_disks_get_a_recovery_and_never_an_empty_cluster => cluster(5).on(debian()).gate(),
         power_cut::promise_5_every_file_survives_a_power_cut_after_each_kind_of_run => bare(3).alone(),
         crash::promise_5_files_appear_whole_killed_after_the_first_certificate => cluster(3).gate(),
         crash::killed_during_packages => cluster(3),
@@ -429,8 +489,8 @@ fn safety() -> Vec<Test> {
         node::unrelated_files_and_units_on_a_node_are_kept => installed(5),
         refusal::promise_3_nothing_before_go => bare(3).gate(),
         refusal::promise_7_host_keys_are_checked => bare(3).gate(),
-        refusal::a_key_that_does_not_belong_to_its_certificate_is_refused => bare(3),
-        refusal::a_common_name_that_the_members_lack_is_refused => cluster(3),
+        refusal::certificates_with_another_key_are_refused => bare(3),
+        refusal::a_common_name_that_the_certificates_lack_is_refused => cluster(3),
         refusal::a_port_that_is_taken_is_refused => installed(3),
         refusal::a_machine_without_etcd_in_apt_is_refused => bare(3),
         refusal::a_machine_that_is_off_is_refused => installed(3),
@@ -441,30 +501,21 @@ fn safety() -> Vec<Test> {
 
 fn connect() -> Vec<Test> {
     tests! { connect:
+        kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(3).gate(),
+        kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
         patroni::it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore => cluster(3).machines(5),
         patroni::with_a_password_it_is_primary_after_the_restart_that_a_restore_advises => cluster(3).machines(5),
         patroni::it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement => with_both_firewalls(5),
         patroni::it_keeps_its_lock_with_its_password_and_loses_it_with_its_user => cluster(3).machines(5),
         patroni::it_stays_primary_while_the_gateway_loses_its_role => cluster(3).machines(5),
-        access_table::it_is_true_for_quorates_certificates => bare(3),
-        access_table::it_is_true_for_a_companys_certificates => bare(3),
-        access_table::it_is_true_for_a_separate_client_ca => bare(3),
-        gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3),
-        gateway_role::it_is_found_and_the_advice_removes_it_without_a_restart => cluster(3).on(Bullseye),
-        gateway_role::a_client_ca_waits_until_the_nodes_can_stay_root => cluster(3).on(Trixie),
-        gateway_role::a_gateway_that_keeps_its_former_name_is_found => cluster(3),
-        gateway_role::the_nodes_stay_root_through_new_cas_and_a_copy_without_the_pair => cluster(3).on(Trixie),
         prometheus::it_scrapes_all_members_and_alerts_when_one_stops => cluster(3).machines(5),
         prometheus::every_alert_fires_on_its_condition_and_not_before => nothing(),
         clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).gate(),
-        clients::an_extra_name_is_in_the_plan_and_served_without_a_restart => cluster(3),
+        clients::an_extra_name_is_planned_and_reaches_the_certificates_without_a_restart => cluster(3),
         clients::with_authentication_each_kind_is_told_what_it_still_needs => cluster(3),
         clients::without_the_gateway_only_its_clients_are_refused => cluster(3),
         clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).on(Bullseye),
         clients::behind_a_firewall_the_test_goes_over_ssh => cluster(3),
-        ways_in::a_new_ca_locks_no_application_out_if_the_advice_is_followed => cluster(3).gate(),
-        ways_in::the_plan_and_status_name_an_application_that_is_left_behind => cluster(3),
-        ways_in::an_application_moves_to_a_separate_client_ca_with_no_outage => cluster(3).on(Trixie),
     }
 }
 
@@ -475,12 +526,11 @@ fn health() -> Vec<Test> {
         check::check_reports_what_matches_and_what_differs_and_changes_nothing => installed(3),
         check::status_tells_degraded_from_no_quorum => cluster(5),
         check::a_healthy_cluster_is_up_whatever_its_settings => cluster(3),
-        check::an_active_alarm_is_found_in_every_version => cluster(3),
-        check::an_active_alarm_is_found_in_every_version => cluster(3).on(Bullseye),
+        check::a_nospace_alarm_is_found_in_every_version => cluster(3),
+        check::a_nospace_alarm_is_found_in_every_version => cluster(3).on(Bullseye),
         check::a_broken_network_is_found_and_reported_once => cluster(5),
         check::a_members_name_cannot_reach_the_terminal => cluster(3),
         data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3).gate(),
-        data::a_backup_over_the_quota_is_refused_before_any_member_stops => cluster(3),
         diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3).gate(),
         diagnosis::what_surrounds_etcd_is_inspected_too => cluster(3),
         diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),

@@ -1,15 +1,15 @@
 //! `quorate restore`, and the restore with which `recover` protects clients.
 
-use std::{fs, path::Path, process::Command, time::Duration};
+use std::{fs, path::Path, process::Command};
 
 use quorate::runtime::ssh::https::Request;
+use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::{
     shared::session::Session,
     support::{
         access::install_root_user_as_advised,
-        background::BackgroundRun,
         backup::{Backup, assert_watch_is_compacted},
         lab::{Lab, NODES, wait_until},
         releases::{PREVIOUS, VERSION, archive},
@@ -173,25 +173,6 @@ pub(crate) fn a_restore_offers_to_go_on_without_a_machine_that_is_off(lab: &Lab)
     assert_eq!(lab.run_on(N2, "etcdctl member list | wc -l\n"), "2");
 }
 
-pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {
-    let cluster = Scenario::prepared(lab);
-    let backup = Backup::take(&cluster, &[]);
-    let tasks = ["configure.restore", "configure.replace-data", "start.started", "start.restored"];
-    let at_starts = tasks.into_iter().flat_map(|task| [(task, 1, 0), (task, 3, 0)]);
-    let inside_tasks = [("configure.replace-data", 3, 100), ("start.started", 3, 300)];
-    for (task, nodes, delay_ms) in at_starts.chain(inside_tasks) {
-        let mut run = BackgroundRun::start(lab, &backup.restore_command(), cluster.save());
-        let is_due =
-            run.wait_until(|tasks| tasks.iter().filter(|t| t.task == task).count() >= nodes);
-        let is_running = is_due && run.wait_for(Duration::from_millis(delay_ms));
-        assert!(is_running, "the restore ended before {task}:\n{}", run.output());
-        run.kill();
-        cluster.run(&backup.restore_command()).assert_exit(0);
-        backup.assert_restored(&cluster);
-        Backup::write_later_key(&cluster);
-    }
-}
-
 pub(crate) fn a_member_that_was_off_never_serves_its_old_data(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let backup = Backup::take(&cluster, &[]);
@@ -297,4 +278,18 @@ pub(crate) fn recover_saves_a_backup_and_invalidates_caches(lab: &Lab) {
     cluster.assert_hashes_agree();
     cluster.run(&["backup", "--list"]).assert_exit(0).assert_prints("_before-recover.db");
     cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
+}
+
+pub(crate) fn a_backup_over_the_quota_is_refused_before_any_member_stops(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    lab.run_on(N1, "for n in $(seq 34); do head -c 500000 /dev/zero | etcdctl put k$n; done\n");
+    let backup = lab.quorate(&["backup", cluster.save(), "--json"]);
+    let backup: Value = serde_json::from_str(&backup.assert_exit(0).stdout).expect("JSON");
+    let path = backup["backup"]["path"].as_str().expect("a path");
+    let restore = ["restore", path, "--confirm", "practice"];
+    cluster.settings = "quota-backend-bytes = 16777216";
+    let refusal = cluster.refuses(&restore);
+    cluster.settings = "quota-backend-bytes = 67108864";
+    refusal.assert_prints("16777216").assert_prints(cluster.settings);
+    cluster.run(&restore).assert_exit(0);
 }

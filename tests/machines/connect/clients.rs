@@ -16,7 +16,7 @@ use crate::support::{
 };
 
 /// Runs a script on this computer, with etcdctl from a release, after sourcing the written file.
-pub(super) fn with_etcdctl(files: &Files<'_>, script: &str) -> Output {
+pub(crate) fn with_etcdctl(files: &Files<'_>, script: &str) -> Output {
     let dir = TempDir::new().expect("a directory");
     let script = format!(
         "set -e; tar -xzf \"$1\" --strip-components 1\n\
@@ -51,7 +51,7 @@ pub(crate) fn etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder(lab
     files.connect(&cluster, &["--offline"]).assert_exit(0);
 }
 
-pub(crate) fn an_extra_name_is_in_the_plan_and_served_without_a_restart(lab: &Lab) {
+pub(crate) fn an_extra_name_is_planned_and_reaches_the_certificates_without_a_restart(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     let folder = cluster.renew_certificates();
     cluster.run(&["up"]).assert_exit(0);

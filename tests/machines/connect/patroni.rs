@@ -5,7 +5,7 @@ use std::{thread, time::Duration};
 use serde_json::Value;
 
 use crate::{
-    setup::ways_in::{move_and_follow_advice, set_up_at_other_addresses},
+    firewall::new_addresses::{move_and_follow_advice, set_up_at_other_addresses},
     support::{
         access::{PAGE, PASSWORD, advised_commands, commands, section},
         application::{Files, SPARE, await_script, install_packages},

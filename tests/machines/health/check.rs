@@ -179,7 +179,7 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
 }
 
 /// An alarm is one member's, though each member lists those of all; up to 3.3 not even where 3.4 does.
-pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
+pub(crate) fn a_nospace_alarm_is_found_in_every_version(lab: &Lab) {
     let prefix = if lab.release() == Release::Bullseye { "/v3beta" } else { "/v3" };
     let status = gateway(lab, "icc-etcd-3", &format!("{prefix}/maintenance/status"), "{}");
     let id = status.pointer("/header/member_id").and_then(|id| id.as_str()).expect("an ID");

@@ -1,7 +1,5 @@
 //! "Agree" includes the data.
 
-use serde_json::Value;
-
 use crate::support::{
     lab::Lab,
     scenario::{N1, N2, N3, Scenario},
@@ -60,18 +58,4 @@ fn load_warnings(output: &str) -> usize {
         .iter()
         .map(|warning| output.matches(warning).count())
         .sum()
-}
-
-pub(crate) fn a_backup_over_the_quota_is_refused_before_any_member_stops(lab: &Lab) {
-    let mut cluster = Scenario::prepared(lab);
-    lab.run_on(N1, "for n in $(seq 34); do head -c 500000 /dev/zero | etcdctl put k$n; done\n");
-    let backup = lab.quorate(&["backup", cluster.save(), "--json"]);
-    let backup: Value = serde_json::from_str(&backup.assert_exit(0).stdout).expect("JSON");
-    let path = backup["backup"]["path"].as_str().expect("a path");
-    let restore = ["restore", path, "--confirm", "practice"];
-    cluster.settings = "quota-backend-bytes = 16777216";
-    let refusal = cluster.refuses(&restore);
-    cluster.settings = "quota-backend-bytes = 67108864";
-    refusal.assert_prints("16777216").assert_prints(cluster.settings);
-    cluster.run(&restore).assert_exit(0);
 }

@@ -88,7 +88,7 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
     }
 }
 
-pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab) {
+pub(crate) fn certificates_with_another_key_are_refused(lab: &Lab) {
     let others = TempDir::new().expect("a directory");
     let into = others.path().display().to_string();
     lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).assert_exit(0);
@@ -153,7 +153,7 @@ pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {
     lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
 }
 
-pub(crate) fn a_common_name_that_the_members_lack_is_refused(lab: &Lab) {
+pub(crate) fn a_common_name_that_the_certificates_lack_is_refused(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     cluster.settings = "peer-cert-allowed-cn = \"etcd-member\"";
     cluster.refuses(&["up"]).assert_prints("etcd would refuse the members' own certificates");

@@ -14,7 +14,7 @@ use crate::support::{
 const FIREWALLD: &str = "firewall-cmd --list-all; firewall-cmd --permanent --list-all\n";
 
 /// A cluster file that logs in as a user with sudo, and lets this computer through the firewall.
-pub(super) fn cluster_file<'a>(lab: &'a Lab, version: &'static str) -> Scenario<'a> {
+pub(crate) fn cluster_file<'a>(lab: &'a Lab, version: &'static str) -> Scenario<'a> {
     lab.run_on_all("cp -r /root/.ssh /home/rocky && chown -R rocky /home/rocky/.ssh\n");
     for node in lab.nodes() {
         await_firewalld(lab, node);

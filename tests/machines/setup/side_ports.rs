@@ -19,7 +19,7 @@ use crate::support::{
 const METRICS: &str = "listen-metrics-urls = \"http://0.0.0.0:2381\"";
 const PEER_NAME: &str = "peer-cert-allowed-hostname = \"localhost\"";
 /// The lines that a new cluster file has.
-pub(super) const BOTH: &str =
+pub(crate) const BOTH: &str =
     "listen-metrics-urls = \"http://0.0.0.0:2381\"\npeer-cert-allowed-hostname = \"localhost\"";
 
 fn connect(address: &str, port: u16) -> TcpStream {
@@ -38,7 +38,7 @@ fn exchange(mut stream: impl Read + Write, path: &str) -> String {
 }
 
 /// Asks the metrics port, without a certificate.
-pub(super) fn get(address: &str, path: &str) -> String {
+pub(crate) fn get(address: &str, path: &str) -> String {
     exchange(connect(address, 2381), path)
 }
 

@@ -252,7 +252,7 @@ pub(crate) fn a_rejoin_is_done_by_typing_what_the_screen_shows(lab: &Lab) {
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
 }
 
-pub(crate) fn a_restore_is_done_by_typing_what_the_screen_shows(lab: &Lab) {
+pub(crate) fn a_backup_is_restored_by_typing_what_the_screen_shows(lab: &Lab) {
     lab.run_on(FIRST, &format!("{ETCDCTL}ctl put note kept-value\n"));
     let snapshot = backup_path(&lab.quorate(&["backup", &lab.file(), "--json"]));
     lab.run_on(FIRST, &format!("{ETCDCTL}ctl put note lost-value\n"));

@@ -305,7 +305,7 @@ pub(crate) fn a_promotion_accepts_another_way_and_names_a_wrong_one(lab: &Lab) {
     verify(&mut session);
 }
 
-pub(crate) fn a_restore_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
+pub(crate) fn restoring_a_backup_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
     const STAGED: &str = "/var/lib/etcd/aside.restoring";
     let addresses = addresses(lab);
     let snapshot = backup_path(&lab.quorate(&["backup", &lab.file(), "--json"]));

@@ -3,7 +3,7 @@
 use crate::support::{
     background::{BackgroundRun, REHEARSAL},
     lab::{Lab, wait_until},
-    scenario::{N1, N2, N3, PORT_IN_USE, SETTING, Scenario, VARIABLE},
+    scenario::{PORT_IN_USE, SETTING, Scenario, VARIABLE},
     unit_log::{self, HELD, HOLD, UnitLog},
 };
 
@@ -81,19 +81,5 @@ pub(crate) fn after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes(l
     let log = UnitLog::read(&cluster, &nodes);
     assert!(log.has_restart_of_all() && log.unsafe_stop(None, &[]).is_none(), "{:?}", log.entries);
     cluster.restart_all();
-    cluster.assert_healthy(client);
-}
-
-pub(crate) fn a_new_ca_is_refused_while_one_of_three_machines_is_off(lab: &Lab) {
-    let mut cluster = Scenario::prepared(lab);
-    let ca = cluster.new_ca();
-    ca.path().clone_into(&mut cluster.certificates);
-    let client = cluster.client();
-    lab.power_off(N3);
-    client.await_writes();
-    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(3).assert_prints(N3);
-    lab.up();
-    lab.run_on(N3, "systemctl start etcd\n");
-    cluster.run(&["up"]).assert_exit(0);
     cluster.assert_healthy(client);
 }

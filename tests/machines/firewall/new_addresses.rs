@@ -4,7 +4,7 @@
 
 use tempfile::TempDir;
 
-use super::firewall::is_open;
+use super::rules::is_open;
 use crate::support::{
     firewall::start_firewalld,
     lab::Lab,

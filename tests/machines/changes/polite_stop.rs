@@ -12,7 +12,7 @@ use crate::support::{
 const MOMENTS: usize = 10;
 const EXIT_STOPPED: i32 = 130;
 
-pub(crate) fn promise_16_a_restore_that_has_stopped_the_members_finishes_first(lab: &Lab) {
+pub(crate) fn promise_16_once_the_members_have_stopped_the_backup_is_restored_first(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let backup = Backup::take(&cluster, &[]);
     let mut restore = BackgroundRun::start(lab, &backup.restore_command(), cluster.save());
@@ -58,13 +58,13 @@ pub(crate) fn at_ten_moments_of_a_recovery(lab: &Lab) {
     });
 }
 
-pub(crate) fn at_ten_moments_of_a_restore(lab: &Lab) {
+pub(crate) fn at_ten_moments_of_restoring_a_backup(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let backup = Backup::take(&cluster, &[]);
     stop_at_ten_moments(cluster, 3, |_| backup.restore_command().into());
 }
 
-pub(crate) fn at_ten_moments_of_a_defragmentation(lab: &Lab) {
+pub(crate) fn at_ten_moments_of_freeing_space(lab: &Lab) {
     stop_at_ten_moments(Scenario::prepared(lab), 3, |_| vec!["defrag", "--compact"]);
 }
 

@@ -39,7 +39,6 @@ pub(crate) fn a_disk_from_a_backup_does_not_outvote_the_last_write(lab: &Lab) {
     five.run(&["up"]).assert_exit(0).assert_prints("with the newest data");
     assert!(has(lab, "icc-etcd-4", "precious"), "the last write");
     five.assert_no_changes();
-    five.reset();
 }
 
 /// The file names other machines, while the old ones still serve.
@@ -63,10 +62,6 @@ pub(crate) fn fresh_machines_do_not_become_a_second_cluster(lab: &Lab) {
     let old = ["--remove", "icc-etcd-1", "--remove", "icc-etcd-2", "--remove", "icc-etcd-3"];
     three.run(&[&["up"], &old[..]].concat()).assert_exit(0);
     assert!(has(lab, "icc-etcd-5", "precious"));
-    three.reset();
-    // Those that left have their old data.
-    three.nodes = vec!["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
-    three.reset();
 }
 
 /// One machine is off. A stopped member starts, and a setting changes, all the same.
@@ -108,7 +103,6 @@ pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
     three.assert_no_changes();
     assert_eq!(lab.run_on("icc-etcd-1", &list), before);
     assert!(has(lab, "icc-etcd-3", "precious"));
-    three.reset();
 }
 
 /// Two machines with the data of one member would both vote.
@@ -233,5 +227,4 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
     // The old copy has changed a node since the new one's last run.
     new.run(&["up", ACCEPT_OLDER_FILE]).assert_exit(0);
     assert!(has(lab, "icc-etcd-1", "precious"));
-    new.reset();
 }

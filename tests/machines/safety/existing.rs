@@ -165,7 +165,7 @@ fn one_at_a_time(lab: &Lab) {
     }
 }
 
-pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab: &Lab) {
+pub(crate) fn promise_12_settings_and_certificates_restart_one_member_at_a_time(lab: &Lab) {
     let mut six = Scenario::prepared(lab);
     write_keys(lab);
     let everybody: BTreeSet<_> = (1..=6).map(|n| format!("icc-etcd-{n}")).collect();
@@ -189,11 +189,10 @@ pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab:
     one_at_a_time(lab);
     assert_whole(lab, 6);
     six.assert_no_changes();
-    six.reset();
 }
 
 /// etcd 3.3 has no learners, so the second member has a vote before it starts.
-pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
+pub(crate) fn the_only_disk_left_is_enough_for_a_recovery(lab: &Lab) {
     let three = Scenario::prepared(lab);
     lab.run_on("icc-etcd-1", &format!("{ETCDCTL} put precious gold\n"));
     for node in ["icc-etcd-1", "icc-etcd-2"] {
@@ -208,10 +207,9 @@ pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
     let gold = lab.run_on("icc-etcd-1", &format!("{ETCDCTL} get --print-value-only precious\n"));
     assert_eq!(gold, "gold");
     three.assert_no_changes();
-    three.reset();
 }
 
-pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
+pub(crate) fn promise_11_lost_disks_get_a_recovery_and_never_an_empty_cluster(lab: &Lab) {
     let five = Scenario::prepared(lab);
     let put = |key: &str| lab.run_on("icc-etcd-1", &format!("{ETCDCTL} put {key} gold\n"));
     put("precious");
@@ -249,5 +247,4 @@ pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
         );
     }
     five.assert_no_changes();
-    five.reset();
 }

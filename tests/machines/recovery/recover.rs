@@ -109,3 +109,14 @@ fn assert_recover_is_advised(cluster: &Scenario<'_>) {
         assert!(output.contains("is damaged, so the cluster cannot regain"), "{output}");
     }
 }
+
+/// A killed etcd has not saved that its last write was committed, although its database has it.
+pub(crate) fn recover_gives_the_last_write_to_all_members(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    // A snapshot flushes the database.
+    lab.run_on(N1, "etcdctl put last yes; etcdctl snapshot save /var/tmp/flushed.db\n");
+    cluster.on(&cluster.nodes, "systemctl kill -s KILL etcd; systemctl stop etcd\n");
+    cluster.on(&[N2, N3], "rm -r /var/lib/etcd/member\n");
+    cluster.run(&["recover"]).assert_exit(0);
+    assert_eq!(cluster.on(&cluster.nodes, "etcdctl get last --print-value-only\n"), ["yes"; 3]);
+}

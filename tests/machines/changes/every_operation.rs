@@ -70,7 +70,7 @@ pub(crate) fn tests() -> Vec<Test> {
 fn test(kind: OperationKind, fixture: Fixture, task: &'static str, scene: Scene) -> Test {
     let name = kind.subcommand().replace('-', "_");
     Test {
-        name: format!("reconcile::every_operation::promises_1_8_and_16_are_kept_by_{name}"),
+        name: format!("changes::every_operation::promises_1_8_and_16_are_kept_by_{name}"),
         fixture,
         body: Box::new(move |lab| scene(lab, &|command| check(lab, kind, task, command))),
     }

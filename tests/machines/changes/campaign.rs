@@ -100,7 +100,7 @@ pub(crate) fn rounds() -> Vec<Test> {
         }
     };
     let test = |round: Round| Test {
-        name: format!("reconcile::campaign::seed_{}", round.seed),
+        name: format!("changes::campaign::seed_{}", round.seed),
         fixture: round.fixture(),
         body: Box::new(move |lab| round.play(lab)),
     };

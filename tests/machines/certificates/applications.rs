@@ -4,11 +4,13 @@ use std::{fs, process::Command};
 
 use serde_json::Value;
 
-use super::clients::with_etcdctl;
-use crate::support::{
-    application::Files,
-    lab::Lab,
-    scenario::{N1, N2, N3, Scenario},
+use crate::{
+    connect::clients::with_etcdctl,
+    support::{
+        application::Files,
+        lab::Lab,
+        scenario::{N1, N2, N3, Scenario},
+    },
 };
 
 /// Whether every member in the settings serves a new connection.

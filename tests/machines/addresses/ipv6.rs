@@ -62,7 +62,7 @@ pub(crate) fn members_with_ipv6_addresses_are_a_cluster(lab: &Lab) {
         .assert_exit(0)
         .assert_prints(&format!("https://[{}32]:2380", prefix(lab)))
         .assert_prints("six is healthy");
-    let metrics = super::side_ports::get(&format!("{}32", prefix(lab)), "/metrics");
+    let metrics = crate::setup::side_ports::get(&format!("{}32", prefix(lab)), "/metrics");
     assert!(metrics.contains("etcd_server_has_leader 1"), "{metrics}");
     lab.quorate(&up).assert_exit(0).assert_prints("six is healthy");
     lab.quorate(&["check", &file, "--plain"]).assert_exit(0).assert_prints("six is up");

@@ -3,7 +3,7 @@
 use quorate::runtime::ssh::https::Request;
 
 use crate::support::{
-    background::BackgroundRun,
+    background::{BackgroundRun, SWITCH},
     lab::Lab,
     releases::{PREVIOUS, VERSION},
     scenario::{N1, N2, N3, Scenario},
@@ -117,4 +117,19 @@ pub(crate) fn an_old_patch_release_is_not_upgraded_to_3_6(lab: &Lab) {
     cluster.version = Some(VERSION);
     cluster.refuses(&["up"]).assert_prints("3.5.32");
     cluster.assert_healthy(client);
+}
+
+pub(crate) fn a_killed_upgrade_is_reported(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    cluster.version = Some(PREVIOUS);
+    let mut up = BackgroundRun::up(lab, cluster.save(), &[]);
+    up.await_task("start.applied", 1);
+    up.kill();
+    assert_eq!(up.tasks.iter().filter(|start| start.task == SWITCH).count(), 1);
+    cluster.await_serving(&cluster.nodes);
+    for command in ["status", "check"] {
+        cluster.run(&[command]).assert_exit(4).assert_prints("An upgrade is unfinished");
+    }
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["status"]).assert_exit(0);
 }

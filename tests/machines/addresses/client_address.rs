@@ -6,16 +6,18 @@ use std::{
     process::{Command, Stdio},
 };
 
-use super::side_ports;
-use crate::support::{
-    application::{Files, SPARE},
-    backup::Backup,
-    client::Client,
-    foreign::{AS_MEMBER, Foreign},
-    import::import_arguments,
-    lab::Lab,
-    releases::{PREVIOUS, VERSION},
-    scenario::{N1, N2, N3, Scenario},
+use crate::{
+    setup::side_ports,
+    support::{
+        application::{Files, SPARE},
+        backup::Backup,
+        client::Client,
+        foreign::{AS_MEMBER, Foreign},
+        import::import_arguments,
+        lab::Lab,
+        releases::{PREVIOUS, VERSION},
+        scenario::{N1, N2, N3, Scenario},
+    },
 };
 
 /// Unused in the lab's subnet, like [`Lab::other_address`].

@@ -30,3 +30,24 @@ pub(crate) fn a_database_full_of_history_takes_writes_again(lab: &Lab) {
     cluster.assert_healthy(cluster.client());
     assert_eq!(cluster.pids(), pids, "no member was restarted");
 }
+
+pub(crate) fn a_defragmentation_names_the_member_that_blocks_it(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let (leader, history) = (cluster.leader(), r#"{"key":"aw==","revision":2}"#);
+    let frozen = cluster.others(leader)[0];
+    lab.run_on(frozen, "etcdctl put k 1; etcdctl put k 2; systemctl kill -s STOP etcd\n");
+    let refusal = cluster.refuses(&["defrag", "--compact"]);
+    refusal.assert_prints(&format!("Repair {frozen} first"));
+    refusal.assert_prints("`quorate defrag practice --compact` again");
+    assert!(cluster.post(leader, "kv/range", history).is_some(), "nothing was compacted");
+    lab.run_on(frozen, "systemctl kill -s CONT etcd\n");
+    cluster.await_serving(&cluster.nodes);
+    // A disk with less than the 300 MB that a setup needs has room for this database.
+    lab.run_on(
+        frozen,
+        "set -e; systemctl stop etcd; cd /var/lib; mv etcd/member /srv\n\
+         mount -t tmpfs -o size=400m,mode=700,uid=etcd,gid=etcd tmpfs etcd; mv /srv/member etcd\n\
+         systemctl start etcd\n",
+    );
+    cluster.run(&["defrag", "--compact"]).assert_exit(0);
+}

@@ -131,7 +131,7 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
         .assert_prints(&format!("--remove {other}"));
     let options = ["--remove", &leaves, "--remove", other];
     let client = Client::start(lab, "fewer", &fewer.nodes[..2]);
-    fewer.run(&[&["up"], options].concat()).assert_exit(0);
+    fewer.run(&[&["up"], &options[..]].concat()).assert_exit(0);
     let writes = client.finish(lab, fewer.nodes[0]);
     println!("two leave, {leaves} led: longest gap {} ms", writes.gap.as_millis());
     record_gap(lab, "two leave", writes.gap);
@@ -227,7 +227,7 @@ pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
     resolves_for(&[old_ca_dir, new.path()], lab, "the old CA again", &five, &[], || ());
 }
 
-pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {
+pub(crate) fn members_get_new_addresses_or_machines(lab: &Lab) {
     let five = five(lab);
     // A leader that vanishes stops writes for as long as an election takes.
     let node = if leader(lab) == "icc-etcd-4" { "icc-etcd-3" } else { "icc-etcd-4" };

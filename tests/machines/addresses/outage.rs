@@ -1,30 +1,8 @@
 //! Nobody can write any more, although all machines run: `up` ends that, too.
 
-use crate::support::{
-    expiry::expire_ca,
-    lab::Lab,
-    scenario::{N1, Scenario},
-};
+use crate::support::{lab::Lab, scenario::Scenario};
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
-
-pub(crate) fn an_expired_ca_is_named_and_its_advice_brings_the_cluster_back(lab: &Lab) {
-    let mut cluster = Scenario::prepared(lab);
-    lab.run_on(N1, "etcdctl put kept yes\n");
-    let _folder = expire_ca(&mut cluster);
-    cluster.run(&["status"]).assert_exit(1).assert_prints("The CA has expired");
-    cluster.refuses(&["up"]).assert_prints("The CA has expired");
-    let check = cluster.run(&["check"]);
-    check
-        .assert_prints("The CA has expired")
-        .assert_prints("quorate certs renew practice --new-ca");
-
-    cluster.run(&["certs", "renew", "--new-ca"]).assert_exit(0);
-    cluster.run(&["up"]).assert_exit(0);
-    assert_eq!(lab.run_on(N1, "etcdctl get kept --print-value-only\n").trim(), "yes");
-    cluster.assert_no_changes();
-    cluster.run(&["status"]).assert_exit(0);
-}
 
 /// They all get other addresses at once, and later the old ones again.
 pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {

@@ -29,7 +29,7 @@ pub(crate) fn an_unedited_copy_does_not_undo_a_change(lab: &Lab) {
     cluster.assert_healthy(client);
 }
 
-pub(crate) fn an_edited_copy_does_not_bring_back_a_retired_ca(lab: &Lab) {
+pub(crate) fn an_edited_copy_does_not_bring_back_retired_certificates(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     let (mut copy, ca) = (cluster.copy(), cluster.new_ca());
     ca.path().clone_into(&mut cluster.certificates);

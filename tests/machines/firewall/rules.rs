@@ -5,12 +5,14 @@ use std::{
     time::Duration,
 };
 
-use super::rocky::cluster_file;
-use crate::support::{
-    firewall::await_firewalld,
-    lab::Lab,
-    releases::VERSION,
-    scenario::{N1, N2, N3, Scenario},
+use crate::{
+    setup::rocky::cluster_file,
+    support::{
+        firewall::await_firewalld,
+        lab::Lab,
+        releases::VERSION,
+        scenario::{N1, N2, N3, Scenario},
+    },
 };
 
 /// Whether this computer can connect to a node's port.
