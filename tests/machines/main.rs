@@ -143,6 +143,7 @@ mod space {
 
 mod support {
     pub(crate) mod access;
+    pub(crate) mod admission;
     pub(crate) mod application;
     pub(crate) mod background;
     pub(crate) mod backup;
@@ -249,13 +250,14 @@ use std::{
 
 use libtest_mimic::{Arguments, Trial};
 use signal_hook::{consts::TERM_SIGNALS, flag};
-use support::pool::{self, Pool};
+use support::{admission::Admission, pool::Pool};
 
 fn main() -> ExitCode {
     let mut args =
         Arguments::from_iter(env::args().filter(|arg| !speed::FLAGS.contains(&arg.as_str())));
     args.include_ignored |= speed::is_benchmark_run();
-    args.test_threads.get_or_insert_with(pool::capacity);
+    let admission = Arc::new(Admission::new(args.test_threads));
+    args.test_threads = Some(admission.max_labs);
     let (pool, interrupted) = (Arc::new(Pool::new()), interrupt_flag());
     let mut tests = parts::select(suite::tests());
     tests.retain(|test| speed::selects(test.fixture.role));
@@ -263,11 +265,13 @@ fn main() -> ExitCode {
     tests.sort_by_key(|test| test.fixture.alone);
     let trials = tests.into_iter().map(|test| {
         let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
+        let admission = Arc::clone(&admission);
         let kind = if test.fixture.in_gate { "gate" } else { "" };
         let trial = Trial::test(test.name.clone(), move || {
             if quorate::runtime::practice::needs_root() {
                 return Err("practice machines need root".into());
             }
+            let _ticket = admission.admit(test.fixture);
             if interrupted.load(Ordering::Relaxed) {
                 return Err("interrupted".into());
             }

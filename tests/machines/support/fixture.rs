@@ -153,9 +153,9 @@ impl Fixture {
         Self { is_long: true, ..self.alone() }
     }
 
-    /// For a test that also has speed limits, which [`crate::speed`] applies. It runs alone.
+    /// For a test that also has speed limits, which [`crate::speed`] applies. As a benchmark, it runs alone.
     pub(crate) fn timed(self) -> Self {
-        Self { role: Role::Both, ..self.alone() }
+        Self { role: Role::Both, alone: self.alone || crate::speed::is_benchmark_run(), ..self }
     }
 
     /// Like [`Self::timed`], for an entry that only measures speed. `cargo test` leaves it out.

@@ -5,7 +5,7 @@
 
 use std::{
     collections::BTreeMap,
-    env, fs,
+    env,
     ops::RangeInclusive,
     sync::{Mutex, Once, RwLock},
     thread,
@@ -13,12 +13,6 @@ use std::{
 };
 
 use super::{fixture::Fixture, lab::Lab, slot::Slot};
-
-/// Memory for one running lab: its processes and disks, and its share of the snapshots.
-const LAB_KIB: usize = 4 << 20;
-/// Seven machines need seven inotify instances each.
-const LAB_INOTIFY_INSTANCES: usize = 49;
-const MAX_LABS: usize = 8;
 
 pub(crate) struct Test {
     pub(crate) name: String,
@@ -33,19 +27,6 @@ pub(crate) struct Pool {
     /// Locked for writing by a test that runs alone, and for reading by all others.
     computer: RwLock<()>,
     times: Mutex<BTreeMap<String, Duration>>,
-}
-
-/// How many labs can run in parallel. On two cores, two labs would leave 25% of the CPU idle.
-pub(crate) fn capacity() -> usize {
-    let first_number = |path| {
-        let text = fs::read_to_string(path).unwrap_or_default();
-        text.split_whitespace().find_map(|word| word.parse().ok()).unwrap_or(usize::MAX)
-    };
-    let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 2;
-    let by_memory = first_number("/proc/meminfo") / LAB_KIB;
-    let by_inotify =
-        first_number("/proc/sys/fs/inotify/max_user_instances") / LAB_INOTIFY_INSTANCES;
-    by_cores.min(by_memory).min(by_inotify).clamp(1, MAX_LABS)
 }
 
 impl Pool {

@@ -118,6 +118,11 @@ impl Slot {
         fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
         if fixture.stage == Stage::Installed {
             lab.reset(false);
+        } else {
+            // If all stopped at once, the leader would try for 7 s to hand over to one of the others.
+            for node in &file.nodes {
+                lab.run_on(node, "systemctl stop etcd\n");
+            }
         }
         lab.practice(&["stop"]).assert_exit(0);
         copy(lab.dir(), &snapshot);
