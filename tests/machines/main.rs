@@ -18,20 +18,52 @@ mod parts;
 mod speed;
 mod suite;
 
+mod addresses {
+    pub(crate) mod client_address;
+    pub(crate) mod ipv6;
+    pub(crate) mod outage;
+}
+
+mod authentication {
+    pub(crate) mod access_table;
+    pub(crate) mod gateway_role;
+}
+
 mod backup {
-    pub(crate) mod defragment;
+    pub(crate) mod interrupted;
     pub(crate) mod restore;
     pub(crate) mod save;
     pub(crate) mod schedule;
 }
 
+mod certificates {
+    pub(crate) mod applications;
+    pub(crate) mod new_ca;
+}
+
+mod changes {
+    pub(crate) mod campaign;
+    pub(crate) mod data_dir;
+    pub(crate) mod every_operation;
+    pub(crate) mod model_conformance;
+    pub(crate) mod operations;
+    pub(crate) mod polite_stop;
+    pub(crate) mod rollback;
+    pub(crate) mod small_clusters;
+    pub(crate) mod while_writing;
+    pub(crate) mod whole_plan;
+}
+
 mod connect {
-    pub(crate) mod access_table;
     pub(crate) mod clients;
-    pub(crate) mod gateway_role;
+    pub(crate) mod kubernetes;
     pub(crate) mod patroni;
     pub(crate) mod prometheus;
-    pub(crate) mod ways_in;
+}
+
+mod firewall {
+    pub(crate) mod new_addresses;
+    pub(crate) mod rules;
 }
 
 mod health {
@@ -52,33 +84,35 @@ mod health {
 mod import {
     pub(crate) mod installers;
     pub(crate) mod opening;
+    pub(crate) mod takeover;
     pub(crate) mod tls;
 }
 
-mod reconcile {
-    pub(crate) mod campaign;
-    pub(crate) mod changes;
-    pub(crate) mod data_dir;
-    pub(crate) mod data_safety;
-    pub(crate) mod every_operation;
-    pub(crate) mod existing;
-    pub(crate) mod membership;
-    pub(crate) mod model_conformance;
-    pub(crate) mod operations;
-    pub(crate) mod outage;
-    pub(crate) mod polite_stop;
+mod members {
+    pub(crate) mod exchange;
+}
+
+mod practice {
+    pub(crate) mod computers;
+    pub(crate) mod rootless;
+}
+
+mod raft_log {
+    pub(crate) mod truncated;
+}
+
+mod recovery {
     pub(crate) mod recover;
-    pub(crate) mod repair;
-    pub(crate) mod rollback;
-    pub(crate) mod small_clusters;
-    pub(crate) mod stale_copy;
-    pub(crate) mod takeover;
-    pub(crate) mod upgrade;
-    pub(crate) mod whole_plan;
+}
+
+mod repair {
+    pub(crate) mod one_member;
 }
 
 mod safety {
     pub(crate) mod crash;
+    pub(crate) mod data;
+    pub(crate) mod existing;
     pub(crate) mod foreign;
     pub(crate) mod hostile;
     pub(crate) mod locking;
@@ -92,27 +126,25 @@ mod safety {
 mod setup {
     pub(crate) mod baseline;
     pub(crate) mod bootstrap;
-    pub(crate) mod client_address;
-    pub(crate) mod computers;
     pub(crate) mod documents;
-    pub(crate) mod firewall;
-    pub(crate) mod ipv6;
-    pub(crate) mod kubernetes;
     pub(crate) mod puppet;
     pub(crate) mod release;
     pub(crate) mod reset;
     pub(crate) mod rocky;
-    pub(crate) mod rootless;
     pub(crate) mod saved_plan;
     pub(crate) mod script;
     pub(crate) mod selinux;
     pub(crate) mod side_ports;
     pub(crate) mod variants;
-    pub(crate) mod ways_in;
+}
+
+mod space {
+    pub(crate) mod defragment;
 }
 
 mod support {
     pub(crate) mod access;
+    pub(crate) mod admission;
     pub(crate) mod application;
     pub(crate) mod background;
     pub(crate) mod backup;
@@ -128,7 +160,6 @@ mod support {
     pub(crate) mod image;
     pub(crate) mod import;
     pub(crate) mod lab;
-    pub(crate) mod members;
     pub(crate) mod mirror;
     pub(crate) mod packages;
     pub(crate) mod password;
@@ -138,6 +169,7 @@ mod support {
     pub(crate) mod releases;
     pub(crate) mod run;
     pub(crate) mod scenario;
+    pub(crate) mod screen;
     pub(crate) mod slot;
     pub(crate) mod unit_log;
     pub(crate) mod university;
@@ -148,13 +180,17 @@ mod support {
     pub(crate) mod wizard;
 }
 
+mod team {
+    pub(crate) mod clone;
+    pub(crate) mod stale_copy;
+}
+
 mod tui {
     pub(crate) mod any_order;
     pub(crate) mod attempts;
     pub(crate) mod by_hand;
     pub(crate) mod checklist;
     pub(crate) mod clients;
-    pub(crate) mod clone;
     pub(crate) mod common_mistakes;
     pub(crate) mod confirmation;
     pub(crate) mod continuing;
@@ -180,6 +216,10 @@ mod tui {
     pub(crate) mod visits;
     pub(crate) mod walkthroughs;
     pub(crate) mod wizard;
+}
+
+mod upgrade {
+    pub(crate) mod obstacles;
 }
 
 #[path = "../simulation"]
@@ -211,13 +251,14 @@ use std::{
 
 use libtest_mimic::{Arguments, Trial};
 use signal_hook::{consts::TERM_SIGNALS, flag};
-use support::pool::{self, Pool};
+use support::{admission::Admission, pool::Pool};
 
 fn main() -> ExitCode {
     let mut args =
         Arguments::from_iter(env::args().filter(|arg| !speed::FLAGS.contains(&arg.as_str())));
     args.include_ignored |= speed::is_benchmark_run();
-    args.test_threads.get_or_insert_with(pool::capacity);
+    let admission = Arc::new(Admission::new(args.test_threads));
+    args.test_threads = Some(admission.max_labs);
     let (pool, interrupted) = (Arc::new(Pool::new()), interrupt_flag());
     let mut tests = parts::select(suite::tests());
     tests.retain(|test| speed::selects(test.fixture.role));
@@ -225,11 +266,13 @@ fn main() -> ExitCode {
     tests.sort_by_key(|test| test.fixture.alone);
     let trials = tests.into_iter().map(|test| {
         let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
+        let admission = Arc::clone(&admission);
         let kind = if test.fixture.in_gate { "gate" } else { "" };
         let trial = Trial::test(test.name.clone(), move || {
             if quorate::runtime::practice::needs_root() {
                 return Err("practice machines need root".into());
             }
+            let _ticket = admission.admit(test.fixture);
             if interrupted.load(Ordering::Relaxed) {
                 return Err("interrupted".into());
             }

@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs,
+    panic::{self, AssertUnwindSafe},
     path::Path,
     thread,
     time::{Duration, Instant},
@@ -10,15 +11,15 @@ use std::{
 
 use super::{
     catalog::{self, Wording},
-    screen::Screen,
     script::{Action, Place, Script, Shell, Statement},
     text::{commands, replace_word},
     workplace::Workplace,
 };
 use crate::{
-    shared::commands::root,
+    shared::{commands::root, session::Session},
     support::{
         application::install_packages_on,
+        client::Client,
         foreign::Foreign,
         lab::{Lab, program},
         run::{RunOutput, is_load_warning},
@@ -29,7 +30,7 @@ use crate::{
 const UNTIL_TIMEOUT: Duration = Duration::from_mins(1);
 
 struct Reader<'a> {
-    screen: Screen,
+    screen: Option<Session>,
     workplace: Workplace<'a>,
     /// The values of the placeholders in advised commands.
     placeholders: BTreeMap<String, String>,
@@ -37,6 +38,9 @@ struct Reader<'a> {
     last_output: String,
     /// The commands of the current advice, and whether each has been run.
     commands: Vec<(String, bool)>,
+    /// The commands of each advice that `and` has joined to the current one.
+    joined: Vec<Vec<String>>,
+    writer: Option<Client>,
     /// The problems that have been reported, and are not resolved yet.
     problems: Vec<Problem>,
     /// Every command and its output, for the message of a failure.
@@ -75,19 +79,22 @@ pub(crate) fn run_with(program: &Path, lab: &Lab, script: &Script) {
     let mut reader = Reader {
         workplace: Workplace::new(lab, script.path.parent().expect("a topic"), program),
         placeholders: [("CLUSTER".to_owned(), "icc-etcd/".to_owned())].into(),
-        screen: Screen::default(),
+        screen: None,
         last_shell: None,
         last_output: String::new(),
         commands: Vec::new(),
+        joined: Vec::new(),
+        writer: None,
         problems: Vec::new(),
         transcript: Vec::new(),
     };
 
-    let compares_verdicts = std::env::var_os("QUORATE_VERDICTS").is_some()
-        || (!script.fixture.in_gate && script.name.starts_with("advice::diagnosis::"));
+    let compares_verdicts =
+        std::env::var_os("QUORATE_VERDICTS").is_some() || script.compares_verdicts();
 
     for statement in script.statements() {
-        let mut result = reader.perform(&statement);
+        let result = panic::catch_unwind(AssertUnwindSafe(|| reader.perform(&statement)));
+        let mut result = result.unwrap_or_else(|_| Err("see the panic above".to_owned()));
         if result.is_ok() && compares_verdicts && is_failing_check(&statement) {
             result = verdict::compare(lab, &reader.workplace.cluster_file()).map(drop);
         }
@@ -109,7 +116,8 @@ fn is_failing_check(statement: &Statement) -> bool {
 }
 
 impl Reader<'_> {
-    fn perform(&mut self, Statement { action, exit_codes, .. }: &Statement) -> Result<(), String> {
+    fn perform(&mut self, statement: &Statement) -> Result<(), String> {
+        let Statement { action, exit_codes, joins_advice, .. } = statement;
         let lab = self.workplace.lab;
         match action {
             Action::Run(shell) => self.run(shell, exit_codes).map(drop)?,
@@ -127,20 +135,29 @@ impl Reader<'_> {
             Action::Finding { key, is_borrowed } => {
                 let sign = if *is_borrowed { Sign::Remedy } else { Sign::Finding };
                 let wordings = catalog::wordings().into_iter();
-                self.note_problem(wordings.filter(|wording| wording.key == *key).map(sign))?;
+                let signs = wordings.filter(|wording| wording.key == *key).map(sign);
+                self.note_problem(signs, *joins_advice)?;
             }
-            Action::Advice(text) => self.note_problem([Sign::Text(self.expand(text))])?,
-            Action::Passage(passage) => self.take_advice(&passage.text, passage.commands()),
+            Action::Advice(text) => {
+                self.note_problem([Sign::Text(self.expand(text))], *joins_advice)?;
+            }
+            Action::Passage(passage) => {
+                self.take_advice(&passage.text, passage.commands(), *joins_advice);
+            }
             Action::Follow { place, start } => self.follow(place, start, exit_codes)?,
             Action::Resolved(shell) => self.check_resolved(shell.as_ref(), exit_codes)?,
             Action::Agree(state) => self.check_agreement(state)?,
             Action::Off(node) => lab.power_off(node),
             Action::Screen(action) => {
-                let shown = self.screen.perform(action, &self.workplace);
-                self.transcript.push(format!("{action:?}\n{}", self.screen.text()));
-                shown?;
+                let session = action.perform(self.screen.take(), &self.workplace);
+                self.transcript.push(format!("{action:?}\n{}", session.text()));
+                self.screen = Some(session);
             }
             Action::Boot => lab.up(),
+            Action::StartWriter => self.writer = Some(self.workplace.folder.client()),
+            Action::CheckWriter => {
+                self.workplace.folder.assert_healthy(self.writer.take().ok_or("no writer")?);
+            }
             Action::Install { node, packages } => {
                 install_packages_on(lab, node, &packages.split(' ').collect::<Vec<_>>());
             }
@@ -222,17 +239,25 @@ impl Reader<'_> {
     }
 
     /// Takes the advice for the first of these signs that the last output has.
-    fn note_problem(&mut self, signs: impl IntoIterator<Item = Sign>) -> Result<(), String> {
+    fn note_problem(
+        &mut self,
+        signs: impl IntoIterator<Item = Sign>,
+        joins: bool,
+    ) -> Result<(), String> {
         let with_line = |sign: Sign| Some((sign.find_in(&self.last_output)?.to_owned(), sign));
         let (line, sign) = signs.into_iter().find_map(with_line).ok_or("not reported")?;
         let advice = line.trim().trim_start_matches("to fix").trim();
-        self.take_advice(advice, commands(&format!("to fix: {advice}")));
+        self.take_advice(advice, commands(&format!("to fix: {advice}")), joins);
         self.problems
             .push(Problem { reported_by: self.last_shell.clone().ok_or("no command")?, sign });
         Ok(())
     }
 
-    fn take_advice(&mut self, text: &str, commands: Vec<String>) {
+    fn take_advice(&mut self, text: &str, commands: Vec<String>, joins: bool) {
+        if joins {
+            return self.joined.push(commands);
+        }
+        self.joined.clear();
         self.workplace.variables.insert("ADVICE".to_owned(), text.to_owned());
         self.commands = commands.into_iter().map(|command| (command, false)).collect();
     }
@@ -244,10 +269,20 @@ impl Reader<'_> {
         let (command, has_run) = candidates.min_by_key(|(_, has_run)| *has_run).ok_or(missing)?;
         *has_run = true;
 
-        let fill = |command: String, (name, value): (&String, &String)| {
-            replace_word(&command, name, value)
+        let fill = |command: &String| {
+            let placeholders = self.placeholders.iter();
+            placeholders
+                .fold(command.clone(), |text, (name, value)| replace_word(&text, name, value))
         };
-        let command = self.placeholders.iter().fold(command.clone(), fill);
+        let command = fill(command);
+
+        // The manual names the cluster by its folder, and quorate by its name.
+        let by_name = |command: &str| command.replace("icc-etcd/", "icc-etcd");
+        let is_same = |other: &String| by_name(&fill(other)) == by_name(&command);
+        if let Some(others) = self.joined.iter().find(|others| !others.iter().any(is_same)) {
+            return Err(format!("one advice has {command:?}, and another only {others:?}"));
+        }
+
         // A user's shell continues after a failure.
         let shell = Shell { place: place.clone(), script: format!("set +e; {command}") };
         self.run(&shell, exit_codes).map(drop)
@@ -256,6 +291,7 @@ impl Reader<'_> {
     /// Checks the problem that was reported last.
     fn check_resolved(&mut self, shell: Option<&Shell>, exit_codes: &[i32]) -> Result<(), String> {
         let Problem { reported_by, sign } = self.problems.pop().ok_or("no problem is open")?;
+self.joined.clear();
         self.run(shell.unwrap_or(&reported_by), exit_codes)?;
         sign.find_in(&self.last_output).map_or(Ok(()), |_| Err("still reported".to_owned()))
     }

@@ -13,11 +13,14 @@ use super::{
 };
 use crate::{
     shared::commands::root,
-    support::fixture::{self, Fixture},
+    support::{
+        fixture::{self, Fixture},
+        releases::VERSION,
+    },
 };
 
 pub(crate) struct Script {
-    /// `advice::TOPIC::NAME`
+    /// `advice::SUBJECT::NAME`
     pub(crate) name: String,
     pub(crate) path: PathBuf,
     pub(crate) fixture: Fixture,
@@ -29,6 +32,8 @@ pub(crate) struct Statement {
     pub(crate) text: String,
     pub(crate) action: Action,
     pub(crate) exit_codes: Vec<i32>,
+    /// Whether it begins with `and`: its advice joins the current one, instead of replacing it.
+    pub(crate) joins_advice: bool,
 }
 
 pub(crate) enum Action {
@@ -45,6 +50,8 @@ pub(crate) enum Action {
     Agree(String),
     Off(String),
     Boot,
+    StartWriter,
+    CheckWriter,
     Screen(ScreenAction),
     Install { node: String, packages: String },
     Foreign { layout: String, version: String, variables: String },
@@ -68,24 +75,33 @@ pub(crate) fn folder() -> PathBuf {
     root().join("tests/advice")
 }
 
-/// The files of all topics that have this extension.
-pub(crate) fn files(extension: &str) -> Vec<PathBuf> {
-    let entries =
-        |dir: &Path| fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut paths: Vec<_> = entries(&folder()).flat_map(|topic| entries(&topic)).collect();
-    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
+/// The files in `dir` and below it that have this extension.
+pub(crate) fn files(dir: &Path, extension: &str) -> Vec<PathBuf> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(dir).expect("a folder") {
+        let path = entry.expect("an entry").path();
+        if path.is_dir() {
+            paths.extend(files(&path, extension));
+        } else if path.extension().is_some_and(|found| found == extension) {
+            paths.push(path);
+        }
+    }
     paths.sort();
     paths
 }
 
 impl Script {
     pub(crate) fn all() -> Vec<Self> {
-        files("test").into_iter().map(Self::read).collect()
+        files(&folder(), "test").into_iter().map(Self::read).collect()
     }
 
     /// Whether a `refused-by` line names this version of quorate.
     pub(crate) fn is_refused_by(&self, version: &str) -> bool {
         self.text.lines().any(|line| line.strip_prefix("refused-by ") == Some(version))
+    }
+
+    pub(crate) fn compares_verdicts(&self) -> bool {
+        self.text.lines().any(|line| line == "compares-verdicts")
     }
 
     /// Whether this computer has the programs that the script's `needs` lines name.
@@ -103,7 +119,7 @@ impl Script {
         Self::new(path, text)
     }
 
-    /// `path` gives the script its name and its topic. A generated script has no such file.
+    /// `path` gives the script its name and its functions. A generated script has no such file.
     pub(crate) fn new(path: PathBuf, text: String) -> Self {
         let relative = path.strip_prefix(folder()).expect("a path").with_extension("");
         let name = format!("advice::{}", relative.display()).replace('/', "::");
@@ -123,10 +139,11 @@ impl Script {
                 continue;
             }
 
-            let action = parse_action(&text);
+            let joins_advice = text.starts_with("and ");
+            let action = parse_action(text.trim_start_matches("and "));
             let action =
                 action.unwrap_or_else(|error| panic!("{}:{line}: {error}", self.path.display()));
-            statements.push(Statement { line, text, action, exit_codes: vec![0] });
+            statements.push(Statement { line, text, action, exit_codes: vec![0], joins_advice });
         }
         statements
     }
@@ -136,7 +153,7 @@ impl Script {
         let mut joined: Vec<(usize, String)> = Vec::new();
         for (line, number) in self.text.lines().zip(1..) {
             let is_skipped = line.is_empty()
-                || ["#", "fixture ", "needs ", "refused-by "]
+                || ["#", "fixture ", "needs ", "refused-by ", "compares-verdicts"]
                     .iter()
                     .any(|start| line.starts_with(start));
             if let (Some(rest), Some((_, text))) = (line.strip_prefix("  "), joined.last_mut()) {
@@ -166,7 +183,8 @@ fn parse_fixture(line: &str) -> Option<Fixture> {
         "trixie" => Some(fixture.on(Release::Trixie)),
         "bullseye" => Some(fixture.on(Release::Bullseye)),
         "alone" => Some(fixture.alone()),
-        "long" => Some(fixture.long()),
+        "long" => Some(Fixture { is_long: true, ..fixture }),
+        "release" => Some(fixture.etcd(VERSION)),
         "gate" => Some(fixture.gate()),
         _ => Some(fixture.machines(option.strip_prefix("machines=")?.parse().ok()?)),
     })
@@ -197,6 +215,8 @@ fn parse_action(text: &str) -> Result<Action, String> {
         "install" => Action::Install { node: parse_node(word)?, packages: owned(tail) },
         "screen" => Action::Screen(ScreenAction::parse(word, tail)?),
         "boot" => Action::Boot,
+        "start-writer" => Action::StartWriter,
+        "check-writer" => Action::CheckWriter,
         "foreign" => {
             let (version, variables) = split_word(tail);
             Action::Foreign {

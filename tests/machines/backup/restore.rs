@@ -1,19 +1,22 @@
 //! `quorate restore`, and the restore with which `recover` protects clients.
 
-use std::{fs, path::Path, process::Command, time::Duration};
+use std::{fs, path::Path, process::Command};
 
 use quorate::runtime::ssh::https::Request;
+use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::shared::session::Session;
-use crate::support::{
-    access::install_root_user_as_advised,
-    background::BackgroundRun,
-    backup::{Backup, assert_watch_is_compacted},
-    lab::{Lab, NODES, program, wait_until},
-    releases::{PREVIOUS, VERSION, archive, chosen_version},
-    run::RunOutput,
-    scenario::{N1, N2, N3, Scenario},
+use crate::{
+    shared::session::Session,
+    support::{
+        access::install_root_user_as_advised,
+        backup::{Backup, assert_watch_is_compacted},
+        lab::{Lab, NODES, wait_until},
+        releases::{PREVIOUS, VERSION, archive},
+        run::RunOutput,
+        scenario::{N1, N2, N3, Scenario},
+        screen::{DOWN, LEFT},
+    },
 };
 
 /// Prints a snapshot of a new cluster of one, which runs in a network of its own.
@@ -33,7 +36,7 @@ pub(crate) fn fresh_disks_get_every_key_with_the_package(lab: &Lab) {
 }
 
 pub(crate) fn fresh_disks_get_every_key_with_a_release(lab: &Lab) {
-    let cluster = Scenario::release(lab, 3, chosen_version());
+    let cluster = Scenario::prepared(lab);
     let (restore, revision) = restore_on_fresh_disks(&cluster);
     assert_api_servers_need_no_restart(&restore);
     assert_watch_is_compacted(&cluster, revision);
@@ -128,14 +131,11 @@ fn file_name(backup: &Backup) -> &str {
 pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let backup = Backup::take(&cluster, &[]);
-    let (args, state) =
-        (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
-    let mut screen = Session::start_with_env(&program(), &args, (80, 24), &state);
-    screen.wait_longer("The snapshot is restored on all members at once", 6);
-    screen.wait_for(file_name(&backup));
-    screen.press("\r");
-    screen.wait_for("Replace all data?");
-    screen.press("practice\r");
+    let args = ["restore", &backup.path, cluster.save()];
+    let mut screen = Session::open(lab, &args, (80, 24));
+    screen.wait_for("The snapshot is restored on all members at once");
+    screen.answer(file_name(&backup), "\r");
+    screen.answer("Replace all data?", "practice\r");
     // The cluster is healthy before the restore, too.
     screen.wait_longer(&format!("Restored revision {}.", backup.json["backup"]["revision"]), 12);
     screen.wait_for("HEALTHY");
@@ -144,11 +144,10 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
 
     // A repair from that screen must not restore again.
     lab.run_on(N3, "systemctl stop etcd\n");
-    screen.wait_longer("quorate can repair this.", 3);
-    screen.choose("\x1b[D", "▸ Repair");
-    screen.wait_for("Start etcd on icc-etcd-3.");
-    screen.press("\r");
-    screen.wait_longer("Bring back icc-etcd-3", 6);
+    screen.wait_for("quorate can repair this.");
+    screen.choose(LEFT, "▸ Repair");
+    screen.answer("Start etcd on icc-etcd-3.", "\r");
+    screen.wait_for("Bring back icc-etcd-3");
     assert!(!screen.text().contains("Restore the snapshot"), "{}", screen.text());
 }
 
@@ -163,38 +162,15 @@ pub(crate) fn a_restore_offers_to_go_on_without_a_machine_that_is_off(lab: &Lab)
     refusal.assert_prints("icc-etcd-3 is not reachable");
     refusal.assert_prints(&format!("quorate restore {} practice --gone icc-etcd-3", backup.path));
 
-    let (args, state) =
-        (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
-    let mut screen = Session::start_with_env(&program(), &args, (120, 40), &state);
-    screen.wait_longer("Continue without icc-etcd-3", 6);
-    screen.choose("\x1b[B", "▸ Continue without icc-etcd-3");
-    screen.press("\r");
-    screen.wait_longer("The old data stays on icc-etcd-3", 6);
-    screen.press("\r");
-    screen.wait_for("Replace all data?");
-    screen.press("practice\r");
+    let args = ["restore", &backup.path, cluster.save()];
+    let mut screen = Session::open(lab, &args, (120, 40));
+    screen.wait_for("Continue without icc-etcd-3");
+    screen.pick(DOWN, "Continue without icc-etcd-3");
+    screen.answer("The old data stays on icc-etcd-3", "\r");
+    screen.answer("Replace all data?", "practice\r");
     screen.wait_for("Restoring the snapshot");
     screen.wait_longer("Restored revision", 12);
     assert_eq!(lab.run_on(N2, "etcdctl member list | wc -l\n"), "2");
-}
-
-pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {
-    let cluster = Scenario::prepared(lab);
-    let backup = Backup::take(&cluster, &[]);
-    let tasks = ["configure.restore", "configure.replace-data", "start.started", "start.restored"];
-    let at_starts = tasks.into_iter().flat_map(|task| [(task, 1, 0), (task, 3, 0)]);
-    let inside_tasks = [("configure.replace-data", 3, 100), ("start.started", 3, 300)];
-    for (task, nodes, delay_ms) in at_starts.chain(inside_tasks) {
-        let mut run = BackgroundRun::start(lab, &backup.restore_command(), cluster.save());
-        let is_due =
-            run.wait_until(|tasks| tasks.iter().filter(|t| t.task == task).count() >= nodes);
-        let is_running = is_due && run.wait_for(Duration::from_millis(delay_ms));
-        assert!(is_running, "the restore ended before {task}:\n{}", run.output());
-        run.kill();
-        cluster.run(&backup.restore_command()).assert_exit(0);
-        backup.assert_restored(&cluster);
-        Backup::write_later_key(&cluster);
-    }
 }
 
 pub(crate) fn a_member_that_was_off_never_serves_its_old_data(lab: &Lab) {
@@ -302,4 +278,18 @@ pub(crate) fn recover_saves_a_backup_and_invalidates_caches(lab: &Lab) {
     cluster.assert_hashes_agree();
     cluster.run(&["backup", "--list"]).assert_exit(0).assert_prints("_before-recover.db");
     cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
+}
+
+pub(crate) fn a_backup_over_the_quota_is_refused_before_any_member_stops(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    lab.run_on(N1, "for n in $(seq 34); do head -c 500000 /dev/zero | etcdctl put k$n; done\n");
+    let backup = lab.quorate(&["backup", cluster.save(), "--json"]);
+    let backup: Value = serde_json::from_str(&backup.assert_exit(0).stdout).expect("JSON");
+    let path = backup["backup"]["path"].as_str().expect("a path");
+    let restore = ["restore", path, "--confirm", "practice"];
+    cluster.settings = "quota-backend-bytes = 16777216";
+    let refusal = cluster.refuses(&restore);
+    cluster.settings = "quota-backend-bytes = 67108864";
+    refusal.assert_prints("16777216").assert_prints(cluster.settings);
+    cluster.run(&restore).assert_exit(0);
 }
