@@ -55,9 +55,9 @@ raises_no_alert() {
 
 # severity PROGRAM COMMAND…: prints 0 for a success, 1 for a warning, and 2 for a failure.
 severity() (
-  PROGRAM=$1
+  build=$1
   shift
-  monitor "$@" >/dev/null 2>&1 && echo 0 || echo $(($? == 4 ? 1 : 2))
+  PROGRAM=$build monitor "$@" >/dev/null 2>&1 && echo 0 || echo $(($? == 4 ? 1 : 2))
 )
 
 is_no_worse_than_before() {
@@ -82,8 +82,8 @@ stays_green() {
   is_no_worse_than_before backup --list
 
   [ "$1" = replacement ] && number=4 || number=3
-  on $number systemctl stop etcd
+  on "$number" systemctl stop etcd
   application_writes || application_writes # The first write can fall into the election.
   [ "$(severity "$PROGRAM" status)" = 1 ]
-  on $number systemctl start etcd
+  on "$number" systemctl start etcd
 }

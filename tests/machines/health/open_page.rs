@@ -29,13 +29,12 @@ struct Page<'a> {
 impl<'a> Page<'a> {
     /// With a folder as `source`, an application, and a login that needs sudo.
     fn open(lab: &'a Lab) -> Self {
-        let cluster = Scenario::release(lab, 3, "3.6.18");
+        let mut cluster = Scenario::release(lab, 3, "3.6.18");
         let into = lab.state().join("app").display().to_string();
         lab.quorate(&["connect", "etcdctl", cluster.save(), "--into", &into]).assert_exit(0);
         lab.run_on_all(ADD_USER);
+        cluster.edit("user = \"root\"", "user = \"ops\"");
         let file = cluster.save();
-        let text = fs::read_to_string(file).expect("the cluster file");
-        fs::write(file, text.replace("user = \"root\"", "user = \"ops\"")).expect("a file");
 
         let log = lab.state().join("debug.log");
         let environment = [("QUORATE_STATE", lab.state()), ("QUORATE_LOG", &log)];
