@@ -175,7 +175,8 @@ fn etcdctl(
     }
 
     let program = match service.etcd.executable.rsplit_once('/') {
-        Some(("/usr/bin" | "/usr/local/bin", _)) => "etcdctl".to_owned(),
+        // In the Red Hat family, sudo's `PATH` lacks even /usr/local/bin.
+        Some(("/usr/bin", _)) => "etcdctl".to_owned(),
         Some((dir, _)) if service.etcd.tools.contains("etcdctl") => format!("{dir}/etcdctl"),
         _ => "etcdctl".to_owned(),
     };
