@@ -117,7 +117,8 @@ fn key_advice(client: &Client, folder: &Path, error: &BadAuthority) -> String {
     let BadAuthority::NoKey { .. } = error else { return String::new() };
     format!(
         ". Put the key there, or ask whoever has it for a client certificate{}, and put that into {} \
-         as {stem}.crt and {stem}.key",
+         as {stem}.crt and {stem}.key. Installers such as kubespray leave the CA's key on the nodes, in \
+         the folder of etcd's certificates",
         if client.common_name().is_none() { " without a common name" } else { "" },
         folder.display(),
         stem = client.file_stem(),
