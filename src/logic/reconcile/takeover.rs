@@ -55,12 +55,6 @@ pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> ScriptBuilder {
         .line(format!("cat >>{new} {}", here_doc(&kept)))
 }
 
-/// Whether someone else's member runs on the node.
-pub(super) fn is_pending(node: &NodeContext<'_>) -> bool {
-    let facts = node.facts;
-    node.is_member() && facts.process.is_some() && (facts.is_foreign() || facts.lacks_tls())
-}
-
 /// The task that replaces a step's tasks on a node that awaits a takeover. Their probes would list
 /// each of quorate's files as missing.
 pub(super) fn placeholder(step: Step) -> Task {
@@ -114,7 +108,11 @@ pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
     let wal_dir =
         if restores { None } else { process.and_then(|process| process.wal_dir.as_deref()) };
 
+    let closed = node.folder_to_open();
+
     Script::builder()
+        .var("closed_folder", closed.map_or("", |folder| &folder.path))
+        .var("closed_mode", closed.map_or("", |folder| &folder.mode))
         .var("log_files", logs.join(" "))
         .var("old_data", node.facts.data_dir(node.cluster).display())
         .var("wal_dir", wal_dir.unwrap_or_default())

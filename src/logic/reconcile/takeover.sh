@@ -18,7 +18,7 @@ release_member() {
 
 # Gives the member to the user etcd and to etcd.service.
 adopt() {
-  chmod a+x /etc/etcd && chown etcd:etcd "$data" && chown -R etcd:etcd "$data/member" || return 1
+  chmod a+x /etc/etcd ${closed_folder:+"$closed_folder"} && chown etcd:etcd "$data" && chown -R etcd:etcd "$data/member" || return 1
   key=/etc/etcd/client-key.pem
   [ ! -e $key ] || { chgrp etcd $key && chmod 0640 $key; }
   systemctl disable -q "$old_unit" && systemctl enable -q etcd
@@ -29,6 +29,7 @@ hold_member() { systemctl disable -q etcd 2>/dev/null; }
 # Once the data is back in $old_data. The member may have voted since, so its current log returns.
 disown_member() {
   chmod "$tls_mode" /etc/etcd
+  [ -z "$closed_folder" ] || chmod "$closed_mode" "$closed_folder"
   chmod "$data_mode" "$old_data"
   chown "$owner" "$old_data"
   chown -R "$owner" "$old_data/member"

@@ -33,7 +33,7 @@ pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
             let cluster = &node.facts.before_data_move(node.cluster);
             crate::logic::steps::setup_tasks(step, &NodeContext { cluster, ..*node })
         }
-        None if step.has_tasks() && takeover::is_pending(node) => vec![takeover::placeholder(step)],
+        None if step.has_tasks() && node.awaits_takeover() => vec![takeover::placeholder(step)],
         None => crate::logic::steps::setup_tasks(step, node),
     }
 }

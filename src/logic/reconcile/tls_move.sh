@@ -13,6 +13,7 @@ stop_old() {
   [ -e "$state/new/rehearsed" ] || fail 'the staged files are gone'
   remember old_unit "$old_unit" old_data "$old_data" paths "$paths" was_enabled "$was_enabled" owner "$owner" \
     data_mode "$data_mode" tls_mode "$tls_mode" log_owners "$log_owners" \
+    closed_folder "$closed_folder" closed_mode "$closed_mode" \
     aside "$old_data/aside.before-tls.$(date -u +%Y%m%dT%H%M%SZ)"
   stop "$old_unit"
   stopped_revision=$(revision_of "$old_data/member/snap/db" | grep .) || fail 'the revision of its database cannot be read'

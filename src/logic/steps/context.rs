@@ -7,7 +7,7 @@ use crate::{
     logic::{
         script::layout,
         steps::{NodeFiles, NodeInputs, Role, SurveyedNode},
-        survey::{Facts, facts::Data},
+        survey::{Facts, facts::Data, restrictions::ClosedFolder},
     },
 };
 
@@ -61,6 +61,21 @@ impl<'a> NodeContext<'a> {
     pub fn is_member(&self) -> bool {
         let role = self.inputs.existing.as_ref().map(|existing| existing.role(&self.member.name));
         matches!(role, Some(Role::Member(_)))
+    }
+
+    /// Whether someone else's member runs on the node.
+    pub fn awaits_takeover(&self) -> bool {
+        let facts = self.facts;
+        self.is_member() && facts.process.is_some() && (facts.is_foreign() || facts.lacks_tls())
+    }
+
+    /// The folder that a takeover lets the user etcd pass through. An etcd that runs as root creates
+    /// the parent of its data directory for root alone. Any other folder may be closed for a reason.
+    pub fn folder_to_open(&self) -> Option<&ClosedFolder> {
+        let closed = self.facts.obstacles.restrictions.closed_data.as_ref()?;
+        let parent = self.cluster.data_dir.parent()?;
+        let is_etcds = parent.ends_with("etcd") && parent == Path::new(&closed.path);
+        (is_etcds && self.awaits_takeover()).then_some(closed)
     }
 
     /// The nodes that have both files and facts, in the order of the cluster file.

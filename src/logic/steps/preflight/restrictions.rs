@@ -44,6 +44,9 @@ fn check_packages(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 fn check_data_parents(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.folder_to_open().is_some() {
+        return None;
+    }
     let ClosedFolder { path, mode } = node.facts.obstacles.restrictions.closed_data.as_ref()?;
     Some(node_finding(node, Key::DATA_DIR_CLOSED, values!(path = path, mode = mode)))
 }
