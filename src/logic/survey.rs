@@ -18,6 +18,7 @@ pub mod local_etcd;
 pub mod marker;
 pub mod obstacles;
 pub mod path_problem;
+pub mod peer_ports;
 pub mod pem_files;
 pub mod process;
 mod queries;

@@ -68,6 +68,8 @@ struct Node {
     jump: Option<String>,
     /// The error is a clause.
     survey: Result<NodeSurvey, String>,
+    /// The survey of a machine whose etcd is not running. Only its certificates are of use.
+    stopped: Option<NodeSurvey>,
 }
 
 struct NodeSurvey {

@@ -9,6 +9,8 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::quota::{QUOTA_VARIABLE, parse_quota};
 use crate::{
     cluster::{MemberName, url::host_of},
@@ -70,11 +72,14 @@ impl<'a> UnmanagedNodes<'a> {
     pub fn repair(&self) -> Option<Diagnosis> {
         let repair = self
             .lone_survivor()
+            .or_else(|| self.without_other_clusters())
             .or_else(|| self.stopped())
             .or_else(|| self.full())
             .or_else(|| self.removed())
             .or_else(|| self.never_started())
-            .or_else(|| self.lost_data());
+            .or_else(|| self.gone())
+            .or_else(|| self.lost_data())
+            .or_else(|| self.majority_down());
         repair.filter(can_be_copied)
     }
 
@@ -101,7 +106,29 @@ impl<'a> UnmanagedNodes<'a> {
         serving.min_by_key(|(_, etcd)| std::cmp::Reverse(etcd.members.len()))
     }
 
-    /// A member whose fellow voters are all known to have no data, so that it may continue alone.
+    /// The members that have run before, whose units are unknown, and that no running member reaches.
+    fn unseen(&self) -> Vec<&'a KnownMember> {
+        let reports = || self.nodes().filter_map(|node| node.facts.queries.silent_peers.found());
+        let is_unseen = |entry: &&KnownMember| {
+            !entry.client_urls.is_empty()
+                && !self.nodes().any(|node| node.is(entry))
+                && reports().all(|silent| silent.iter().any(|other| other.id == entry.id))
+        };
+        reports().next().into_iter().flatten().filter(is_unseen).collect()
+    }
+
+    /// An added member that was started as `new` has a cluster of its own, and so has never joined.
+    fn without_other_clusters(&self) -> Option<Diagnosis> {
+        self.nodes().find_map(|node| {
+            let (_, cluster) = node.service.owner()?;
+            let may_belong =
+                |other: &Node<'_>| other.service.owner().is_none_or(|(_, id)| id == cluster);
+            let repair = Self(self.nodes().filter(may_belong).collect()).lone_survivor();
+            repair.filter(|repair| repair.is(Key::REPAIR_FIRST_NO_QUORUM))
+        })
+    }
+
+    /// A member whose fellow voters all have no data, or are down, so that it may continue alone.
     fn lone_survivor(&self) -> Option<Diagnosis> {
         let mut with_data = self.nodes().filter(|node| !node.has_lost_data());
         let node = with_data.next().filter(|_| with_data.next().is_none())?;
@@ -128,9 +155,40 @@ impl<'a> UnmanagedNodes<'a> {
             return Some(found(Key::REPAIR_FIRST_NO_QUORUM, None, values));
         }
 
-        let are_lost = others.iter().all(|entry| self.nodes().any(|other| other.is(entry)));
-        let values = values!(subject = node.name, command = command);
-        are_lost.then(|| found(Key::REPAIR_FIRST_SURVIVOR, None, values))
+        let unseen = self.unseen();
+        let is_lost = |entry: &&KnownMember| {
+            self.nodes().any(|other| other.is(entry))
+                || unseen.iter().any(|gone| gone.id == entry.id)
+        };
+        let key =
+            if unseen.is_empty() { Key::REPAIR_FIRST_SURVIVOR } else { Key::REPAIR_FIRST_LAST_UP };
+        let values = values!(subject = node.name, nodes = names(&unseen), command = command);
+        others.iter().all(is_lost).then(|| found(key, None, values))
+    }
+
+    /// Members whose machines are off or reinstalled, while the others have a quorum.
+    fn gone(&self) -> Option<Diagnosis> {
+        let (node, etcd) = self.serving()?;
+        let mut gone = self.unseen();
+        gone.retain(|entry| etcd.members.iter().any(|listed| listed.id == entry.id));
+        if gone.is_empty() {
+            return None;
+        }
+
+        let ids = gone.iter().map(|entry| entry.id);
+        let command = commands::change_members(node.service, etcd, ids, None)?;
+        let values = values!(subject = node.name, nodes = names(&gone), command = command);
+        Some(found(Key::REPAIR_FIRST_GONE, None, values))
+    }
+
+    /// Several members are left, but too few. Only the owner can choose the one that continues.
+    fn majority_down(&self) -> Option<Diagnosis> {
+        let listed = self.nodes().find_map(|node| node.service.stored_members.as_ref())?;
+        let voters = listed.iter().filter(|entry| !entry.learner).count();
+        let unseen = self.unseen();
+        let down = unseen.iter().filter(|entry| !entry.learner).count();
+        (self.serving().is_none() && down > 0 && 2 * down >= voters)
+            .then(|| found(Key::REPAIR_FIRST_MAJORITY_DOWN, None, values!(nodes = names(&unseen))))
     }
 
     fn stopped(&self) -> Option<Diagnosis> {
@@ -263,6 +321,10 @@ pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
         }
     };
     Some(advice).filter(can_be_copied)
+}
+
+fn names(members: &[&KnownMember]) -> String {
+    list(&members.iter().map(|member| member.name.as_str()).sorted().collect::<Vec<_>>())
 }
 
 fn join(node: Node<'_>, others: &[&KnownMember]) -> Option<Diagnosis> {

@@ -163,7 +163,12 @@ fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
     if attempt.is_ending || attempt.data_dirs.iter().any(|dir| nested.contains(&dir.into())) {
         return false;
     }
-    let has_own_unit = facts.queries.service.found().is_some_and(|unit| unit.etcd.is_foreign());
+    let has_own_unit = facts.queries.services().any(|unit| {
+        let dir = Path::new(&unit.data_dir);
+        let is_surveyed = dir == cluster.data_dir
+            || facts.elsewhere.as_ref().is_some_and(|other| other.dir == dir);
+        unit.etcd.is_foreign() || (unit.data.is_some() && !is_surveyed)
+    });
     if has_own_unit && !attempt.content.is_unused() {
         return false;
     }
@@ -227,6 +232,7 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
             .chain(wal_dir)
             .any(|dir| Path::new(dir) == cluster.data_dir.join(name))
     });
+    facts.obstacles.stray_data.retain(|dir| !teardown.data_dirs.contains(dir));
     if teardown.renames_settings {
         facts.settings_lines.clear();
     }
@@ -235,6 +241,7 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
         attempt: Answer::Absent,
         running: Answer::Absent,
         service: Answer::Absent,
+        idle_services: Vec::new(),
         peer_members: Answer::NotAsked,
         remote_members: Answer::NotAsked,
         gateway_users: Answer::NotAsked,

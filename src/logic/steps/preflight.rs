@@ -7,7 +7,7 @@ pub(crate) mod paths;
 pub(crate) mod remnants;
 mod restrictions;
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, path::Path};
 
 use super::{
     NodeContext, NodeInputs, Role,
@@ -350,14 +350,21 @@ fn damaged_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     Some(Diagnosis { evidence: wiped.evidence, ..node_finding(node, Key::DAMAGED_DATA, values!()) })
 }
 
-/// Reports data in another directory, which the new cluster will not include.
+/// Reports data in other directories, which the new cluster will not include.
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let is_new = node.inputs.existing.is_none() && node.facts.running().is_none();
-    if !is_new {
+    if node.inputs.existing.is_some() {
         return None;
     }
-    let dir = node.facts.elsewhere.as_ref()?.dir.display();
-    Some(node_finding(node, Key::DATA_ELSEWHERE, values!(dir = dir)))
+    let facts = node.facts;
+    let own = facts.elsewhere.as_ref().map(|other| other.dir.display().to_string());
+    // Other findings cover a running etcd's data, and whatever is inside the file's directory.
+    let is_uncovered = |dir: &&String| {
+        Some(*dir) != own.as_ref() && !Path::new(dir).starts_with(&node.cluster.data_dir)
+    };
+    let stray = facts.obstacles.stray_data.iter().filter(is_uncovered);
+    let dirs: Vec<_> = own.iter().filter(|_| facts.running().is_none()).chain(stray).collect();
+    (!dirs.is_empty())
+        .then(|| node_finding(node, Key::DATA_ELSEWHERE, values!(dir = words::list(&dirs))))
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {

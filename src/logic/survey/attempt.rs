@@ -28,7 +28,7 @@ pub fn has_traces(facts: &Facts) -> bool {
     facts.process.is_some()
         || facts.data.is_some()
         || facts.elsewhere.is_some()
-        || facts.queries.service.found().is_some_and(|service| service.data.is_some())
+        || facts.queries.services().any(|service| service.data.is_some())
         || facts.has_state_dir
         || !facts.obstacles.unrelated_files.is_empty()
 }
@@ -42,7 +42,7 @@ pub fn script(cluster: &Cluster, facts: &Facts) -> Script {
     let others = facts.previous_data_dir.iter().chain(&facts.elsewhere).map(|other| &other.dir);
     let nested = nested_dirs(cluster, facts);
     let service = facts.queries.service.found();
-    let own = service.map(|service| PathBuf::from(&service.data_dir));
+    let own: Vec<_> = facts.queries.services().map(|unit| PathBuf::from(&unit.data_dir)).collect();
     let wal_dir = service.and_then(|service| service.etcd.wal_dir.as_deref());
     let dirs =
         others.chain([&cluster.data_dir]).chain(&nested).chain(&own).map(|dir| dir.display());

@@ -13,6 +13,10 @@ pub struct Obstacles {
     pub unit: Option<LocalUnit>,
     /// Not looked for beside a member that quorate runs.
     pub starters: Vec<Starter>,
+    /// The services that run etcd, enabled or not, apart from the package's and quorate's. Like `starters`.
+    pub other_units: Vec<String>,
+    /// Data directories in the usual places, apart from the cluster file's. Like `starters`.
+    pub stray_data: Vec<String>,
     /// The mode of `/usr/bin/etcd`, if it is not executable.
     pub not_executable: Option<String>,
     /// Packages held with `apt-mark hold`.
@@ -79,6 +83,8 @@ impl Obstacles {
             ("oldunit", ["fits"]) => self.unit = Some(LocalUnit::Compatible),
             ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),
             ("starter", _) => self.starters.extend(Starter::parse(fields)),
+            ("other-unit", [unit]) => self.other_units.push((*unit).to_owned()),
+            ("stray-data", path) => self.stray_data.push(path.join(" ")),
             ("notexecutable", [mode]) => self.not_executable = Some((*mode).to_owned()),
             ("hold", [package]) => self.held.push((*package).to_owned()),
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),

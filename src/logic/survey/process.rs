@@ -36,6 +36,7 @@ pub fn script() -> Script {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Process {
+    /// 0 for the process that a stopped unit would start.
     pub pid: u32,
     pub executable: String,
     /// The systemd service that runs only this process; `None` for a container, for example.
@@ -44,7 +45,7 @@ pub struct Process {
     pub shared_unit: Option<String>,
     /// Keyed by variable name, such as `ETCD_NAME`.
     pub settings: BTreeMap<String, String>,
-    /// Flags or a configuration file override settings that quorate writes.
+    /// Its unit does not read the settings that quorate writes, or flags or a file override them.
     pub ignores_env_file: bool,
     /// Parts of its configuration file that no variable can express.
     pub unreadable: BTreeSet<String>,
@@ -72,7 +73,8 @@ impl Process {
             executable: executable.trim_end_matches(" (deleted)").to_owned(),
             unit: values("process-unit ").next().map(str::to_owned),
             shared_unit: values("process-shared-unit ").next().map(str::to_owned),
-            ignores_env_file: flags.keys().any(|key| settings::is_managed(key)),
+            ignores_env_file: flags.keys().any(|key| settings::is_managed(key))
+                || values("process-settings other").next().is_some(),
             settings: variables.chain(flags).filter(|(_, value)| !value.is_empty()).collect(),
             unreadable: BTreeSet::new(),
             data_dir: values("process-data ").next().map(str::to_owned),
@@ -149,7 +151,9 @@ impl Process {
     pub fn path(&self, path: &str) -> String {
         match path.strip_prefix('/') {
             None => format!("/proc/{}/cwd/{path}", self.pid),
-            Some(_) if self.is_foreign() => format!("/proc/{}/root{path}", self.pid),
+            Some(_) if self.is_foreign() && self.pid != 0 => {
+                format!("/proc/{}/root{path}", self.pid)
+            }
             Some(_) => path.to_owned(),
         }
     }

@@ -96,3 +96,8 @@ describe_process() {
   # If it has ended meanwhile, the lines above are incomplete.
   [ ! -e "/proc/$main/exe" ] || echo "process $main $exe"
 }
+
+# report_other_settings FILE…: notes that a unit with these environment files does not read quorate's.
+report_other_settings() {
+  case " $* " in *' /etc/default/etcd '*) ;; *) echo 'process-settings other' ;; esac
+}

@@ -38,6 +38,10 @@ pub struct Queries {
     pub inspection: Inspection,
     /// Asked only if the survey shows a unit that may start someone else's etcd.
     pub service: Answer<Service>,
+    /// The node's further units that are stopped, and have data of their own. Asked with `service`.
+    pub idle_services: Vec<Service>,
+    /// The members whose peer ports someone else's running etcd cannot connect to.
+    pub silent_peers: Answer<Vec<KnownMember>>,
     /// Asked only before a first setup.
     pub attempt: Answer<Attempt>,
     /// The tasks of a member that are not done, with the output of their probes.
@@ -53,4 +57,11 @@ pub struct Queries {
     pub on_metrics_port: Answer<Listener>,
     /// Why the node cannot download its upstream release.
     pub download_error: Answer<String>,
+}
+
+impl Queries {
+    /// All units of someone else's that could be read.
+    pub fn services(&self) -> impl Iterator<Item = &Service> {
+        self.service.found().into_iter().chain(&self.idle_services)
+    }
 }

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::{
     Facts,
     facts::Data,
@@ -44,18 +46,36 @@ pub struct Service {
     pub stored_members: Option<Vec<KnownMember>>,
 }
 
-/// Returns `None` if the survey shows no unit that could start someone else's etcd.
-pub fn script(facts: &Facts) -> Option<Script> {
+/// The most units that are read on one node.
+const MAX_UNITS: usize = 10;
+
+fn may_have_others(facts: &Facts) -> bool {
     let is_managed = facts.was_set_up() && !facts.is_foreign();
-    if is_managed || facts.interrupted || facts.tls_move.is_some() || facts.may_be_in_container() {
-        return None;
+    !is_managed && !facts.interrupted && facts.tls_move.is_none() && !facts.may_be_in_container()
+}
+
+/// Reads the unit of the running etcd. `None` if it has no unit, or is quorate's.
+pub fn running_script(facts: &Facts) -> Option<Script> {
+    let process = facts.process.as_ref().filter(|process| !process.has_quorates_layout())?;
+    let unit = process.unit.as_deref().filter(|_| may_have_others(facts))?;
+    Some(script_for(unit, process.pid))
+}
+
+/// The stopped units that could start someone else's etcd, the likeliest first.
+pub fn stopped_units(facts: &Facts) -> Vec<&str> {
+    if !may_have_others(facts) {
+        return Vec::new();
     }
-    let (unit, pid) = match &facts.process {
-        Some(process) if process.has_quorates_layout() => return None,
-        Some(process) => (process.unit.as_deref()?, process.pid),
-        None => (stopped_unit(facts)?, 0),
-    };
-    Some(script_for(unit, pid))
+    let enabled = facts.obstacles.starters.iter().filter_map(|starter| match starter {
+        Starter::Unit(unit) => Some(unit.as_str()),
+        _ => None,
+    });
+    let usual = is_usual_unit_in_use(facts).then_some(process::UNIT);
+    let others = facts.obstacles.other_units.iter().map(String::as_str);
+
+    let running = facts.process.as_ref().and_then(|process| process.unit.as_deref());
+    let all = enabled.chain(usual).chain(others).unique();
+    all.filter(|unit| Some(*unit) != running).take(MAX_UNITS).collect()
 }
 
 /// Prints the services that have etcd in their names, for a node that has not been surveyed.
@@ -75,11 +95,7 @@ pub fn script_for(unit: &str, pid: u32) -> Script {
     script.build().with_timeout(Duration::from_mins(1))
 }
 
-fn stopped_unit(facts: &Facts) -> Option<&str> {
-    let enabled = facts.obstacles.starters.iter().find_map(|starter| match starter {
-        Starter::Unit(unit) => Some(unit.as_str()),
-        _ => None,
-    });
+fn is_usual_unit_in_use(facts: &Facts) -> bool {
     let is_in_use = facts.has_boot_link
         || facts.obstacles.unit == Some(LocalUnit::Foreign)
         || facts.unit.get("DropInPaths").is_some_and(|paths| !paths.is_empty())
@@ -87,11 +103,11 @@ fn stopped_unit(facts: &Facts) -> Option<&str> {
         || facts.data.is_some()
         || facts.elsewhere.is_some();
     let is_loaded = facts.unit.get("LoadState").is_some_and(|state| state == "loaded");
-    enabled.or((is_loaded && is_in_use).then_some(process::UNIT))
+    is_loaded && is_in_use
 }
 
 impl Service {
-    /// Parses the output of [`script`]. Returns `None` if the settings are unknown, as they are
+    /// Parses the output of [`script_for`]. Returns `None` if the settings are unknown, as they are
     /// behind a start script.
     pub fn parse(output: &str) -> Option<Self> {
         let value = |key: &str| output.lines().find_map(|line| line.strip_prefix(key));
@@ -167,9 +183,7 @@ mod tests {
             WorkingDirectory) echo /no/home ;;
         esac; }"#;
 
-        let mut facts = Facts::default();
-        facts.obstacles.starters.push(Starter::Unit("kv.service".to_owned()));
-        let text = format!("{systemctl}\n{}", script(&facts).unwrap().text);
+        let text = format!("{systemctl}\n{}", script_for("kv.service", 0).text);
         let mut shell = node_shell();
         let output = shell.args(["-c", &text]).env("COMMAND", command).current_dir(&dir).output();
         Service::parse(&String::from_utf8(output.unwrap().stdout).unwrap())

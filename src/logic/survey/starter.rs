@@ -1,6 +1,6 @@
 //! Whatever starts an etcd on a node, other than `etcd.service`.
 
-/// Defines the shell functions `find_starters`, `find_dependents` and `find_loop`.
+/// Defines the shell functions whose names begin with `find_`.
 pub(super) const FUNCTIONS: &str = include_str!("starter.sh");
 
 #[derive(Clone, Debug, PartialEq, Eq)]

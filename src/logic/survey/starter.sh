@@ -70,3 +70,38 @@ find_loop() {
     done
   done
 }
+
+# is_usual_unit FILE: whether it is the package's unit or quorate's, whose settings the survey reads itself.
+is_usual_unit() {
+  grep -qxE 'EnvironmentFile=-?/etc/default/(etcd|%p)' "$1" &&
+    grep -qxE 'ExecStart=(/usr/bin/etcd [$]DAEMON_ARGS|/opt/etcd/current/etcd[^-]*)' "$1"
+}
+
+# find_other_units FOLDER…: prints the services that run etcd, enabled or not, apart from the usual one.
+find_other_units() {
+  for folder; do
+    shift
+    [ ! -d "$folder" ] || set -- "$@" "$folder"/*.service
+  done
+  grep -lsE '^ExecStart=.*/etcd([^[:alnum:]_/.-]|$)' "$@" </dev/null | while read -r file; do
+    case $file in
+      *@.service) continue ;;
+      */etcd.service) ! is_usual_unit "$file" || continue ;;
+    esac
+    # A link with another name is an alias.
+    [ ! -L "$file" ] || file=$(readlink -f "$file" | grep -F "/${file##*/}") || continue
+    echo "other-unit ${file##*/}"
+  done
+}
+
+# find_stray_data OWN: prints the other data directories in the places where people start etcd by hand.
+# A home folder on NFS can hang, and any user can choose a name in /tmp.
+find_stray_data() {
+  # shellcheck disable=SC2016 # the inner shell expands them
+  timeout 3 sh -c 'for base in "" /root /home/* /tmp /data /srv /opt /usr/local /usr/local/bin /var/lib; do
+    for dir in "$base"/*etcd* "$base"/*etcd*/*; do
+      case $dir in */aside.* | *[!A-Za-z0-9_./@-]*) continue ;; esac
+      [ ! -f "$dir/member/snap/db" ] || [ "$dir" -ef "$0" ] || echo "stray-data $dir"
+    done
+  done' "$1" | head -n 10
+}

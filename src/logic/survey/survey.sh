@@ -186,6 +186,8 @@ else
   find_starters "$(readlink -m /etc/rc.local)" /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/*tabs/* \
     /etc/supervisor/*.conf /etc/supervisor/conf.d/*.conf /etc/supervisord.conf /etc/supervisord.d/*.ini \
     /etc/systemd/system/multi-user.target.wants/*.service /etc/systemd/system/default.target.wants/*.service
+  find_other_units /etc/systemd/system /usr/local/lib/systemd/system /lib/systemd/system /usr/lib/systemd/system
+  find_stray_data "$data"
 fi
 [ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
@@ -255,6 +257,8 @@ find_etcd
 [ "$state" != activating ] || [ "$main" = 0 ] || await_crash
 wal=
 if describe_process; then
+  # A masked or deleted unit names no files, whatever its process has read.
+  case $own_unit,$is_configured,$properties in etcd.service,,*LoadState=loaded*) report_other_settings $files ;; esac
   if [ -z "$own_unit" ]; then
     find_loop "$main"
   elif [ "$own_unit" != etcd.service ] || [ -z "$is_configured" ]; then

@@ -174,7 +174,7 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
         .map(|listed| format!("Member {} has never started, so it is not in the file.", listed.id))
         .collect();
 
-    for Node { listed, member, jump, survey } in members {
+    for Node { listed, member, jump, survey, .. } in members {
         let name = &member.name;
         if listed.name != name.as_str() {
             notes.push(format!(
@@ -347,9 +347,21 @@ impl Discovery {
         for node in nodes.iter().filter(|node| !is_shared || node.member == first_node.member) {
             let tls = &self.cluster.tls;
             let name = &node.member.name;
-            self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)])?;
+            match self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)]) {
+                Err(_) if node.survey.is_err() && self.running.quorum => self.leave_out(name),
+                added => added?,
+            }
         }
         Ok(())
+    }
+
+    /// The file needs a certificate for each of its members. `status` also asks those that it lacks.
+    fn leave_out(&mut self, name: &MemberName) {
+        self.cluster.members.retain(|member| member.name != *name);
+        self.notes.push(format!(
+            "{name} is not in the file, because its certificate cannot be read. If it comes back, \
+             import the cluster again, into a new folder."
+        ));
     }
 
     fn add_root_user(&mut self, surveyed: &[(&Node, &NodeSurvey)]) {
@@ -371,13 +383,16 @@ impl Discovery {
 
     fn add_pair(
         &mut self,
-        Node { member, survey, .. }: &Node,
+        Node { member, survey, stopped, .. }: &Node,
         [cert, key]: PairSettings,
         files: [PathBuf; 2],
     ) -> Result<(), ImportError> {
         let missing = |reason| ImportError::NoCertificate { member: member.name.clone(), reason };
-        let survey = survey.as_ref().map_err(|reason| missing(reason.clone()))?;
-        let process = survey.facts.process.as_ref();
+        let survey = survey
+            .as_ref()
+            .or_else(|reason| stopped.as_ref().ok_or_else(|| missing(reason.clone())))?;
+        let of_unit = survey.facts.queries.service.found().map(|unit| &unit.etcd);
+        let process = survey.facts.process.as_ref().or(of_unit);
         let key =
             process.and_then(|process| process.setting(key).map(|key| (process.path(key), key)));
         let (Some(pem), Some((source, path))) = (survey.certificates.get(cert), key) else {

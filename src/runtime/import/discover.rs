@@ -139,7 +139,8 @@ pub fn discover(
 
     for node in &mut nodes {
         if node.survey.as_ref().is_ok_and(|survey| !is_running(&survey.facts)) {
-            node.survey = Err("its etcd is not running".to_owned());
+            let reason = Err("its etcd is not running".to_owned());
+            node.stopped = std::mem::replace(&mut node.survey, reason).ok();
         }
     }
     let found = members::identify(&mut running, &mut nodes)
@@ -246,7 +247,7 @@ fn survey_members(
             }
             _ => Ok(survey),
         });
-        Node { listed: listed.clone(), member, jump, survey }
+        Node { listed: listed.clone(), member, jump, survey, stopped: None }
     });
 
     let nodes: Result<Vec<_>, _> = nodes.into_iter().collect();
@@ -293,13 +294,11 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
 
     let Some(process) = facts.process.clone() else {
         facts.queries.running = Answer::Absent;
-        facts.queries.service = service::read(host, &facts).map_err(|error| error.to_string())?;
-        return Ok(NodeSurvey {
-            facts,
-            certificates: BTreeMap::new(),
-            problem: None,
-            has_expired: false,
-        });
+        service::read(host, &mut facts).map_err(|error| error.to_string())?;
+        let files =
+            facts.queries.service.found().map(|unit| read_certificates(host, &facts, &unit.etcd));
+        let (certificates, _) = files.and_then(Result::ok).unwrap_or_default();
+        return Ok(NodeSurvey { facts, certificates, problem: None, has_expired: false });
     };
     let (certificates, expired) = read_certificates(host, &facts, &process)?;
     let has_expired = expired.is_some();
@@ -312,7 +311,7 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),
     };
     facts.queries.running = Answer::or_unknown(answer.ok());
-    facts.queries.service = service::read(host, &facts).map_err(|error| error.to_string())?;
+    service::read(host, &mut facts).map_err(|error| error.to_string())?;
 
     let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
     let unmanaged = unmanaged.map(|(key, value)| (flag_name(key), value.clone())).collect();

@@ -78,6 +78,7 @@ fn node(n: u64) -> Node {
             learner: false,
         },
         jump: None,
+        stopped: None,
         survey: Ok(NodeSurvey { facts, certificates, problem: None, has_expired: false }),
     }
 }
@@ -215,8 +216,9 @@ fn a_member_that_is_down_is_imported_only_if_the_others_share_its_certificate() 
         set_pem(node, PEER_PAIR[0], &n.to_string());
         down(n, node);
     });
-    let message = own_pairs.err().unwrap().to_string();
-    assert_eq!(message, "the certificate of n3 cannot be read: no route");
+    let found = own_pairs.unwrap();
+    assert_eq!((found.cluster.members.len(), found.keys.len()), (2, 2));
+    assert!(found.notes[1].starts_with("n3 is not in the file"), "{:?}", found.notes);
 }
 
 #[test]

@@ -66,3 +66,27 @@ fn no_advice_starts_an_etcd_that_is_older_than_its_data() {
     (service.version, service.data_version) = ("3.5.36".parse().ok(), "3.6.0".parse().ok());
     assert_eq!(repair(&nodes).unwrap().key, "repair-first/too-old");
 }
+
+#[test]
+fn a_member_counts_as_gone_only_if_no_running_member_reaches_it() {
+    let running = |n, size, silent: &[u64]| {
+        let mut facts = member(n, "/d", true);
+        let service = facts.queries.service.found_mut().unwrap();
+        service.stored_members = Some((1..=size).map(entry).collect());
+        facts.process = Some(service.etcd.clone());
+        facts.queries.silent_peers = Answer::Found(silent.iter().copied().map(entry).collect());
+        facts
+    };
+    for (nodes, key) in [
+        (vec![running(1, 3, &[2, 3])], Some("repair-first/last-up")),
+        (vec![running(1, 3, &[3])], None),
+        (vec![running(1, 3, &[2, 3]), member(2, "/d", true)], Some("repair-first/stopped")),
+        (
+            vec![running(1, 5, &[3, 4, 5]), running(2, 5, &[3, 4, 5])],
+            Some("repair-first/majority-down"),
+        ),
+        (vec![running(1, 5, &[3, 4, 5]), running(2, 5, &[4, 5])], None),
+    ] {
+        assert_eq!(repair(&nodes).map(|advice| advice.key).as_deref(), key);
+    }
+}

@@ -134,7 +134,7 @@ impl Examination<'_> {
         facts.queries.running = discover::running_etcd(host, self.member, facts, self.vault)?;
         if matches!(self.intent, Intent::Up | Intent::Check) {
             facts.queries.gateway_users = gateway_user::find(host, self.files, facts)?;
-            facts.queries.service = service::read(host, facts)?;
+            service::read(host, facts)?;
             facts.queries.attempt = self.read_attempt(host, facts, inputs)?;
         }
 

@@ -1,11 +1,12 @@
-//! Reads the unit of someone else's etcd, and its stored member list if it does not serve.
+//! Reads the units of someone else's etcd, and what they show about its cluster.
 
 use std::path::Path;
 
 use super::database;
 use crate::{
+    event::observation::KnownMember,
     logic::survey::{
-        Answer, Facts,
+        Answer, Facts, peer_ports,
         service::{self, Service},
     },
     runtime::{
@@ -14,21 +15,59 @@ use crate::{
     },
 };
 
-/// Call this once etcd has been asked for its status.
-pub(crate) fn read(host: &mut dyn Host, facts: &Facts) -> Result<Answer<Service>, HostError> {
-    let Some(script) = service::script(facts) else { return Ok(Answer::NotAsked) };
-    let Some(mut service) = Service::parse(&run_one(host, &script)?) else {
-        return Ok(Answer::Unknown);
+/// Adds the units to `facts`. Call this once etcd has been asked for its status.
+pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostError> {
+    let mut stopped = Vec::new();
+    for unit in service::stopped_units(facts) {
+        stopped.push(parse(&run_one(host, &service::script_for(unit, 0))?));
+    }
+    stopped.sort_by_key(|unit| unit.found().is_none_or(|unit| unit.data.is_none()));
+
+    let mut main = match service::running_script(facts) {
+        Some(script) => parse(&run_one(host, &script)?),
+        None if facts.process.is_none() && !stopped.is_empty() => stopped.remove(0),
+        None => Answer::NotAsked,
     };
-    if service.etcd.has_quorates_layout() {
-        return Ok(Answer::Absent);
+    if let Some(service) = main.found_mut() {
+        read_database(host, facts, service);
+        facts.queries.silent_peers = silent_peers(host, facts, service)?;
     }
 
+    let idle = stopped.iter().filter_map(Answer::found).filter(|unit| unit.data.is_some());
+    facts.queries.idle_services = idle.cloned().collect();
+    facts.queries.service = main;
+    Ok(())
+}
+
+fn parse(output: &str) -> Answer<Service> {
+    match Service::parse(output) {
+        None => Answer::Unknown,
+        Some(service) if service.etcd.has_quorates_layout() => Answer::Absent,
+        Some(service) => Answer::Found(service),
+    }
+}
+
+fn read_database(host: &mut dyn Host, facts: &Facts, service: &mut Service) {
     if service.data.is_some() && !facts.running().is_some_and(|etcd| etcd.quorum) {
         service.stored_members = database::members(host, Path::new(&service.data_dir));
     }
     if service.data.is_some() && facts.process.is_none() {
         service.data_version = database::version(host, Path::new(&service.data_dir));
     }
-    Ok(Answer::Found(service))
+}
+
+fn silent_peers(
+    host: &mut dyn Host,
+    facts: &Facts,
+    service: &Service,
+) -> Result<Answer<Vec<KnownMember>>, HostError> {
+    let listed = service.stored_members.as_ref().or(facts.running().map(|etcd| &etcd.members));
+    let own = service.owner().map(|(id, _)| id);
+    let peers = listed.into_iter().flatten().filter(|entry| Some(entry.id) != own);
+    let peers: Vec<_> = peers.cloned().collect();
+    if facts.process.is_none() || peers.is_empty() {
+        return Ok(Answer::NotAsked);
+    }
+    let output = run_one(host, &peer_ports::script(&peers))?;
+    Ok(Answer::Found(peer_ports::silent(&peers, &output)))
 }
