@@ -6,21 +6,39 @@ use std::{collections::BTreeSet, env, fs};
 use super::script::{self, Script};
 
 /// Each shell variable of a case, and its values. The first two have the most.
-const FACTORS: [(&str, &[&str]); 10] = [
-    ("STATE", &["healthy", "expired", "full", "wiped", "unstarted", "stopped"]),
+const FACTORS: [(&str, &[&str]); 13] = [
+    (
+        "STATE",
+        &[
+            "healthy",
+            "expired",
+            "full",
+            "wiped",
+            "unstarted",
+            "stopped",
+            "dead",
+            "reinstalled",
+            "twodead",
+        ],
+    ),
+    ("SOURCE", &["release", "package", "usrbin", "opt"]),
     ("SETTINGS", &["flags", "variables", "yaml"]),
     ("TLS", &["plain", "shared", "profiles"]),
     ("SIZE", &["three", "one"]),
     ("OPENING", &["import", "wizard"]),
-    ("SOURCE", &["release", "package"]),
     ("OWNER", &["root", "etcd"]),
     ("DATA", &["usual", "elsewhere"]),
     ("WAL", &["inside", "apart"]),
     ("SINCE", &["restarted", "running"]),
+    ("UNIT", &["etc", "vendor"]),
+    ("FILE", &["default", "conf"]),
+    ("BOOT", &["enabled", "disabled"]),
 ];
 
-/// Without TLS, there is no certificate that could expire.
-const IMPOSSIBLE: Pair = ["expired", "plain"];
+/// Without TLS, there is no certificate that could expire. A cluster of one dies with its machine.
+const IMPOSSIBLE: [Pair; 4] =
+    [["expired", "plain"], ["dead", "one"], ["reinstalled", "one"], ["twodead", "one"]];
+/// The gate runs the first case with each pair.
 const IN_GATE: [Pair; 2] = [["expired", "one"], ["unstarted", "one"]];
 
 /// One value of each factor. No two factors share a value.
@@ -28,21 +46,32 @@ type Case = Vec<&'static str>;
 type Pair = [&'static str; 2];
 
 pub(crate) fn scripts() -> Vec<Script> {
-    cases().iter().map(|case| script_of(case)).collect()
+    let cases = cases();
+    let in_gate = IN_GATE.map(|pair| cases.iter().find(|case| has(case, pair)));
+    cases.iter().map(|case| script_of(case, in_gate.contains(&Some(case)))).collect()
 }
 
-fn script_of(case: &[&'static str]) -> Script {
+fn script_of(case: &[&'static str], in_gate: bool) -> Script {
     let folder = script::folder().join("import/hand_built");
     let read = |name: &str| fs::read_to_string(folder.join(name)).expect("a part of a script");
     let kind = if case.contains(&"package") { "installed" } else { "bare" };
-    let gate = if IN_GATE.iter().any(|pair| has(case, *pair)) { " gate" } else { "" };
+    let gate = if in_gate { " gate" } else { "" };
     let opening = if case.contains(&"wizard") { "wizard.part" } else { "import.part" };
 
     let mut parts = vec![format!("fixture {kind} 3{gate}")];
     for ((name, _), value) in FACTORS.iter().zip(case) {
         parts.push(format!("let {name} $ echo {value}"));
     }
-    parts.extend(["build.part", opening, "follow.part"].map(read));
+    let (loss, left) = match case[0] {
+        "dead" => ("off n3\nlet MEMBERS $ echo 1 2", "n1,n2"),
+        "twodead" => ("off n2\noff n3\nlet MEMBERS $ echo 1", "n1"),
+        "reinstalled" => ("n3$ reinstall\nlet MEMBERS $ echo 1 2", "n1,n2"),
+        _ => ("", "all"),
+    };
+    parts.extend([read("build.part"), loss.to_owned()]);
+    parts.push(format!("until {left}$ if is_member; then has_settled; fi"));
+    parts.extend([opening, "follow.part"].map(read));
+    parts.push(format!("until {left}$ if is_member; then serves_as_before; fi"));
     Script::new(folder.join(case.join("_")), parts.join("\n"))
 }
 
@@ -72,7 +101,7 @@ fn with_column(cases: &[Case], values: &[&'static str], seed: u64) -> Vec<Case> 
     for (row, case) in cases.iter_mut().enumerate() {
         let turn = (row + usize::from(shifts[row / per_state])) % per_state;
         let mut candidates = values.iter().copied().cycle().skip(turn);
-        let value = candidates.find(|value| [case[0], *value] != IMPOSSIBLE);
+        let value = candidates.find(|value| !IMPOSSIBLE.contains(&[case[0], *value]));
         case.extend(value);
     }
     cases
@@ -87,7 +116,7 @@ fn pairs(count: usize) -> Vec<Pair> {
             pairs.extend(seconds.map(|second| [*first, *second]));
         }
     }
-    pairs.retain(|pair| *pair != IMPOSSIBLE);
+    pairs.retain(|pair| !IMPOSSIBLE.contains(pair));
     pairs
 }
 
@@ -98,14 +127,18 @@ fn has(case: &[&'static str], pair: Pair) -> bool {
 /// Counts the pairs without the generator's own list of them.
 pub(crate) fn the_fewest_hand_built_clusters_cover_every_pair() {
     let cases = cases();
-    assert_eq!(cases.len(), 6 * 3);
-    assert!(!cases.iter().any(|case| has(case, IMPOSSIBLE)));
+    assert_eq!(cases.len(), 9 * 4);
+    assert!(!cases.iter().any(|case| IMPOSSIBLE.iter().any(|pair| has(case, *pair))));
     assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 2);
 
     for (left, (first, firsts)) in FACTORS.into_iter().enumerate() {
         for (right, (second, seconds)) in FACTORS.into_iter().enumerate().skip(left + 1) {
             let seen: BTreeSet<_> = cases.iter().map(|case| (case[left], case[right])).collect();
-            let impossible = usize::from([first, second] == ["STATE", "TLS"]);
+            let impossible = match [first, second] {
+                ["STATE", "TLS"] => 1,
+                ["STATE", "SIZE"] => 3,
+                _ => 0,
+            };
             assert_eq!(seen.len(), firsts.len() * seconds.len() - impossible, "{first}, {second}");
         }
     }

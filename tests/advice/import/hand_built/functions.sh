@@ -4,10 +4,10 @@ PATH=$HOME/bin:$PATH
 
 # copy_programs FOLDER
 copy_programs() {
-  [ "$SOURCE" = release ] || return 0
+  [ "$SOURCE" != package ] || return 0
   mkdir .programs
   tar -xzC .programs --strip-components 1 -f "$1/v3.5.37/etcd-v3.5.37-linux-$(dpkg --print-architecture).tar.gz"
-  for n in $MEMBERS; do tar -cC .programs etcd etcdctl | on "$n" tar -xC /usr/local/bin; done
+  for n in $MEMBERS; do tar -cC .programs etcd etcdctl | on "$n" tar -xC /root; done
 }
 
 create_ca() {
@@ -89,6 +89,14 @@ advised_commands() {
   }'
 }
 
+delete_lost_entries() {
+  for FOLDER in */; do
+    [ -e "$FOLDER/cluster.toml" ] || continue
+    remove_member 3
+    [ "$STATE" != twodead ] || remove_member 2
+  done
+}
+
 # Follows the advice of the last answer. After commands on the machines, the owner asks again.
 step() {
   ! is_finished || return 0
@@ -96,6 +104,7 @@ step() {
   printf '%s\n' "$text" | advised_commands >commands
   [ -s commands ] || { echo 'the answer has no way out' && return 1; }
   if grep -q ca-key.pem answer; then for file in */cluster.lock; do cp .cfssl/ca-key.pem "${file%/*}"; done; fi
+  case $text in *'delete any entry'*) delete_lost_entries ;; esac
 
   while IFS=: read -r nodes command; do
     case $command in
@@ -115,6 +124,8 @@ names_cause() {
     full) grep -q 'is full' "$1" ;;
     wiped) [ "$SIZE-$OPENING" = one-wizard ] || grep -qE 'no data|lost its data' "$1" ;;
     unstarted) grep -q 'never started' "$1" ;;
+    dead | reinstalled) grep -q 'connect to etcd on icc-etcd-3' "$1" ;;
+    twodead) grep -q 'has no quorum' "$1" ;;
     stopped) grep -q stopped "$1" ;;
   esac
 }

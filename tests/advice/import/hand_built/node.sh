@@ -7,9 +7,18 @@ if [ "$TLS" = plain ]; then scheme=http; else scheme=https; fi
 # shellcheck disable=SC2153 # the case sets DATA.
 case $DATA-$SOURCE in
   usual-package) data=/var/lib/etcd/default ;;
-  usual-release) data=/var/lib/etcd ;;
+  usual-usrbin) data=/var/lib/etcd/default.etcd ;;
+  usual-*) data=/var/lib/etcd ;;
   *) data=/data/etcd ;;
 esac
+case $SOURCE in
+  release) programs=/usr/local/bin ;;
+  opt) programs=/opt/etcd/bin ;;
+  *) programs=/usr/bin ;;
+esac
+PATH=$PATH:$programs
+if [ "${UNIT:-vendor}" = etc ]; then units=/etc/systemd/system; else units=/usr/lib/systemd/system; fi
+if [ "${FILE:-default}" = default ]; then variables=/etc/default/etcd; else variables=/etc/etcd/etcd.conf; fi
 
 is_member() { [ "$number" -le "${MEMBERS##* }" ]; }
 is_wiped() { [ "$STATE" = wiped ] && [ "$number" = "${MEMBERS##* }" ]; }
@@ -53,8 +62,8 @@ yaml() {
 }
 
 build_member() {
-  if [ "$SOURCE" = package ]; then variables=/etc/default/etcd; else variables=/etc/etcd/etcd.conf; fi
-  mkdir -p /etc/etcd "$data"
+  mkdir -p /etc/etcd "$data" "$programs"
+  [ "$SOURCE" = package ] || mv /root/etcd /root/etcdctl "$programs"
   arguments=
   case $SETTINGS in
     flags) arguments=$(all_settings | sed 's/^/--/; s/ /=/' | xargs) ;;
@@ -65,25 +74,36 @@ build_member() {
   id "$OWNER" >/dev/null 2>&1 || useradd --system "$OWNER"
   chown -R "$OWNER:" /etc/etcd "$data"
   chmod 700 "$data"
-  if [ "$SOURCE" = package ]; then override_unit; else write_unit; fi
+  # etcd creates a missing parent with that mode too.
+  [ "$OWNER-$DATA-$SOURCE" != root-usual-usrbin ] || chmod 700 /var/lib/etcd
+  if [ "$SOURCE-${UNIT:-vendor}" = package-vendor ]; then override_unit; else write_unit; fi
   systemctl daemon-reload
-  systemctl enable -q etcd 2>/dev/null
+  if [ "${BOOT:-enabled}" = enabled ]; then systemctl enable -q etcd; else systemctl disable -q etcd; fi 2>/dev/null
   systemctl start --no-block etcd
 }
 
 # As `systemctl edit` does. etcd refuses a flag whose variable is set too.
 override_unit() {
-  [ "$OWNER" = root ] || [ -n "$arguments" ] || return 0
+  [ "$OWNER" = root ] || [ -n "$arguments" ] || [ "$variables" != /etc/default/etcd ] || return 0
   mkdir -p /etc/systemd/system/etcd.service.d
   {
     printf '%s\n' '[Service]' "User=$OWNER"
+    [ "$variables" = /etc/default/etcd ] || printf '%s\n' EnvironmentFile= "EnvironmentFile=-$variables"
     [ -z "$arguments" ] || printf '%s\n' Environment= ExecStart= "ExecStart=/usr/bin/etcd $arguments"
   } >/etc/systemd/system/etcd.service.d/override.conf
 }
 
 write_unit() {
-  printf '%s\n' '[Service]' Type=notify "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=/usr/local/bin/etcd $arguments" \
-    Restart=on-failure RestartSec=5 '[Install]' WantedBy=multi-user.target >/etc/systemd/system/etcd.service
+  printf '%s\n' '[Service]' Type=notify "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=$programs/etcd $arguments" \
+    Restart=on-failure RestartSec=5 '[Install]' WantedBy=multi-user.target >"$units/etcd.service"
+}
+
+# Leaves only the SSH keys of the old system.
+reinstall() {
+  systemctl disable --now etcd
+  [ "$SOURCE" != package ] || dpkg --purge etcd-server etcd-client
+  rm -rf /etc/etcd "$variables" "$data" /opt/etcd "$programs"/etcd* /etc/systemd/system/etcd.service* "$units/etcd.service"
+  systemctl daemon-reload
 }
 
 break_cluster() {
@@ -114,7 +134,7 @@ break_member() {
 has_settled() {
   case $STATE-$SIZE in
     stopped-*) ;;
-    expired-* | unstarted-one) ss -ltn | grep -q :2380 ;;
+    expired-* | unstarted-one | twodead-*) ss -ltn | grep -q :2380 ;;
     *) if is_wiped; then ! pgrep -x etcd; else ctl get kept | grep -q yes; fi ;;
   esac
 }
