@@ -311,7 +311,8 @@ fn complete_backups(
     }
 }
 
-/// Fills in the nodes whose backups could not be listed for lack of root.
+/// Fills in the nodes whose backups were not listed: for lack of root, or because only a newer
+/// folder has their schedule.
 fn with_summaries(
     loaded: &LoadedCluster,
     mut status: BackupStatus,
@@ -319,7 +320,9 @@ fn with_summaries(
 ) -> BackupStatus {
     let now_unix = jiff::Timestamp::now().as_second();
     for (node, report) in reports {
-        if let Some(timer) = &report.timer {
+        let is_unlisted = (loaded.etcd.backup.is_none() && report.files.schedule.is_some())
+            || status.unreachable.iter().any(|(name, _)| name == node);
+        if is_unlisted && let Some(timer) = &report.timer {
             status.add_summary(node, timer, report.backup.as_ref(), now_unix);
         }
     }

@@ -249,7 +249,7 @@ impl Status {
         voters.filter(|member| predicate(member)).count()
     }
 
-    fn answers(&self) -> impl Iterator<Item = &MemberSeen> {
+    pub(crate) fn answers(&self) -> impl Iterator<Item = &MemberSeen> {
         self.members.iter().filter_map(|member| member.response.as_ref().ok())
     }
 

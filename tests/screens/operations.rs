@@ -59,7 +59,10 @@ fn an_empty_plan_does_not_hide_a_full_database_from_someone_who_opens_the_cluste
             }
         }
         let effects = update(&mut model, Msg::Run(Box::new(Record::new(0, RunEvent::Ready))));
-        assert_eq!(effects.contains(&Effect::Exit(Exit::Check)), opens_cluster_page);
+        assert_eq!(
+            effects.iter().any(|effect| matches!(effect, Effect::Exit(Exit::Check))),
+            opens_cluster_page
+        );
     }
 }
 

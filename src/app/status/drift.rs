@@ -26,6 +26,8 @@ pub(super) struct Drift<'a> {
     pub mismatches: Vec<Mismatch>,
     /// The members that a newer folder has added and removed, as clauses.
     pub member_changes: Vec<String>,
+    /// The members have another cluster ID than `cluster.lock`.
+    pub has_new_id: bool,
     pub served: &'a mut ServedCertificates,
 }
 
@@ -44,7 +46,9 @@ impl Drift<'_> {
         let advises_up = !self.mismatches.is_empty()
             || self.served.awaits_installation()
             || findings.iter().any(|finding| finding.fixes().contains(&Fix::Up));
-        if !has_changed && !advises_up {
+        let may_be_from_run = self.has_new_id
+            || findings.iter().any(|finding| finding.id() == FindingId::DistributionUpgrade);
+        if !has_changed && !advises_up && !may_be_from_run {
             return FolderAge::Current;
         }
 
@@ -86,6 +90,9 @@ impl Drift<'_> {
         }
 
         let mut changes = self.member_changes;
+        if self.has_new_id && age == FolderAge::Older {
+            changes.push("the cluster has a new ID, as after a restore".to_owned());
+        }
         changes.extend(explained.iter().map(ToString::to_string));
         if !renewed.is_empty() {
             changes.push("the members have newer certificates".to_owned());

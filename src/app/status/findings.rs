@@ -22,7 +22,7 @@ use crate::{
     logic::{
         connect::{client_network, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, found, values},
-        reconcile::{folder_age::FolderAge, unlisted_member},
+        reconcile::{folder_age::FolderAge, unfinished_upgrade, unlisted_member},
         status::{
             Health, MemberStatus, NoAnswerKind, Status,
             client_port::{ClientPort, ClientPorts},
@@ -84,6 +84,9 @@ impl Evidence<'_> {
             folder: self.vault.folder_version(),
             mismatches,
             member_changes: drift::member_changes(&self.vault.spec().cluster, &loaded.cluster),
+            has_new_id: self.vault.listed_cluster().is_some_and(|locked| {
+                status.answers().any(|seen| seen.reads && seen.cluster != locked)
+            }),
             served: self.served,
         };
         let so_far = [of_nodes.as_slice(), &backups.warnings].concat();
@@ -102,6 +105,12 @@ impl Evidence<'_> {
         all.extend(client_expiry::warnings(loaded, now_unix, warning_days, members_are_due));
         all.extend(client_expiry::reminders(loaded, now_unix, warning_days));
 
+        // The newer folder may have replaced the distribution's package with a release.
+        let is_of_packages = |found: &mut Diagnosis| found.id() == FindingId::DistributionUpgrade;
+        if age == FolderAge::Older && all.extract_if(.., is_of_packages).count() > 0 {
+            let versions = || status.answers().map(|seen| seen.version);
+            all.extend(unfinished_upgrade(versions().max(), versions()));
+        }
         drift.report(age, &mut all);
         if age != FolderAge::Current {
             backups.warnings.iter_mut().for_each(drift::advise_newer_folder);

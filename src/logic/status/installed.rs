@@ -31,7 +31,7 @@ pub struct InstalledFiles {
     settings: BTreeMap<String, String>,
     /// The process is known to run with other settings than the file has.
     needs_restart: bool,
-    schedule: Option<String>,
+    pub schedule: Option<String>,
     /// The member's certificate as PEM; empty if it cannot be read.
     pub certificate: String,
     /// The SHA-256 of each certificate, by its path.

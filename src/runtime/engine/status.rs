@@ -64,7 +64,7 @@ const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
 /// does not name the node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    #[error("it is not in the cluster file")]
+    #[error("it is not a member of the cluster")]
     UnknownMember,
     #[error(transparent)]
     Login(RequestError),

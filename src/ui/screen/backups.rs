@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, Job, JobError, PageId};
+use super::{Context, Effect, Job, JobError, PageId, folder};
 use crate::logic::steps::backup::{
     snapshot::Snapshot,
     status::{BackupEntry, BackupStatus},
 };
 
-/// Long, because each poll logs in to all nodes if backups are scheduled.
-const POLL_INTERVAL: Duration = Duration::from_mins(5);
+const POLL_INTERVAL: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BackupJob {
@@ -52,8 +51,9 @@ struct Listing {
 pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     // The way back from the plan of a restore leads to a new screen, which has no listing yet.
     let lacks_listing = cx.page == PageId::Backups && cx.backups.polled_at.is_none();
+    let has_cluster = cx.succeeded() || folder::is_older(cx);
     let is_visible =
-        cx.capabilities.backups && (lacks_listing || cx.page == PageId::Cluster && cx.succeeded());
+        cx.capabilities.backups && (lacks_listing || cx.page == PageId::Cluster && has_cluster);
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
     if !is_visible || !is_due || cx.replay.is_some() {
         return None;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, Exit, Job, JobError, PageId};
+use super::{Context, Effect, Exit, Job, JobError, PageId, live};
 use crate::{
     event::Intent,
     logic::findings::{Diagnosis, FindingId, Key, found, values},
@@ -55,6 +55,14 @@ pub(crate) fn is_older(cx: &Context) -> bool {
     is_found_by_check
         || (!is_refused
             && note_of_status(cx).is_some_and(|note| !note.is(Key::OLDER_FOLDER_RENEWED)))
+}
+
+/// The member that is down, if the fault is only on machines that a newer folder has added.
+pub(crate) fn down_outside_file(cx: &Context) -> Option<String> {
+    let is_in_file = |name: &str| cx.run.nodes.iter().any(|node| node.plan.name.as_str() == name);
+    let down = live::down_members(cx);
+    let is_outside = is_older(cx) && !down.iter().any(|member| is_in_file(&member.name));
+    down.first().filter(|_| is_outside).map(|member| member.name.clone())
 }
 
 fn note_of_status(cx: &Context) -> Option<&Diagnosis> {

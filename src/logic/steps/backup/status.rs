@@ -176,7 +176,7 @@ impl NodeSchedule {
 }
 
 impl BackupStatus {
-    /// Takes what the timer has published, if the node's backups could not be listed.
+    /// Takes what the timer has published, for a node whose backups were not listed.
     pub fn add_summary(
         &mut self,
         node: &MemberName,
@@ -184,10 +184,7 @@ impl BackupStatus {
         newest: Option<&BackupEntry>,
         now_unix: i64,
     ) {
-        let Some(index) = self.unreachable.iter().position(|(name, _)| name == node) else {
-            return;
-        };
-        self.unreachable.remove(index);
+        self.unreachable.retain(|(name, _)| name != node);
 
         self.schedules.push(NodeSchedule::new(node, Some(timer), newest));
         self.warnings.extend(timer.warning(node, now_unix));

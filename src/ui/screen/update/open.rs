@@ -3,7 +3,8 @@
 use crate::{
     event::Step,
     ui::screen::{
-        Destination, Effect, Model, PageId, navigation::wizard, pages::cluster::needs_repair_shell,
+        Destination, Effect, Model, PageId, folder, navigation::wizard,
+        pages::cluster::needs_repair_shell,
     },
 };
 
@@ -66,6 +67,10 @@ fn return_to(Model { cx, pages, .. }: &mut Model, page: PageId, step: Option<Ste
 }
 
 fn open_shell(Model { cx, pages, .. }: &mut Model) -> Vec<Effect> {
+    if let Some(name) = folder::down_outside_file(cx) {
+        cx.notice = Some(format!("A shell on {name} needs the newer folder."));
+        return Vec::new();
+    }
     if needs_repair_shell(cx) {
         return pages.by_hand.open_repair(cx);
     }

@@ -221,11 +221,13 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     // The report and the replay could give the cause away.
     let has_archive = can.archive && cx.is_lab() && !cx.live.hides_cause();
     let tutorial = offered([(cx.live.tutorial().is_some(), Action::Exercises)]);
-    let by_hand = offered([(can.shell, Action::Shell), (help::next(cx).is_some(), Action::Help)]);
+    let has_node = folder::down_outside_file(cx).is_none();
+    let by_hand =
+        offered([(can.shell && has_node, Action::Shell), (help::next(cx).is_some(), Action::Help)]);
     let others = offered([
-        (true, Action::Log),
+        (has_node, Action::Log),
         (can.rerun, Action::CheckAgain),
-        (can.rerun, Action::Change),
+        (can.rerun && has_node, Action::Change),
         (can.backups && !needs_backup, Action::Backups),
         (live::has_polls(cx), Action::Vitals),
         (has_archive, Action::Report),

@@ -12,6 +12,7 @@ use crate::{
         Context,
         findings::{self, DiagnosedFinding},
         fixes::{self, FixOffer},
+        folder,
         live::{self, exercise, repair_options},
         widgets::{text, theme::Theme},
     },
@@ -114,6 +115,11 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
     let is_routine =
         |found: &Diagnosis| found.id() == FindingId::NoAnswer && found.fixes() == [Fix::Up];
 
+    // The check has seen only the nodes in the file.
+    if folder::down_outside_file(cx).is_some() {
+        return Vec::new();
+    }
+
     let mut all = findings::current(cx);
     all.retain(|found| !found.diagnosis.has_tag(Tag::Informational));
     if all.iter().any(|found| is_cause(&found.diagnosis)) {
@@ -131,6 +137,10 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
 fn advice(cx: &Context) -> Option<String> {
     if let Some(line) = exercise::status_line(cx) {
         return Some(line.to_owned());
+    }
+
+    if let Some(name) = folder::down_outside_file(cx) {
+        return Some(format!("To repair {name} with quorate, get the newer folder."));
     }
 
     let best = fixes::offers(cx).into_iter().find(FixOffer::is_advised);
