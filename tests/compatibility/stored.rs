@@ -20,6 +20,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, RunState, Stamped},
     logic::record::Record,
+    runtime::backup::Metadata,
     ui::screen::{Context, MenuItem, Model, Msg, PageId, answers::draft::Draft, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -70,6 +71,14 @@ fn says(dir: &TempDir, arguments: &[&str]) -> String {
 fn assert_has_line(text: &str, parts: &[&str]) {
     let has_parts = |line: &str| parts.iter().all(|part| line.contains(part));
     assert!(text.lines().any(has_parts), "{parts:?}: {text}");
+}
+
+fn assert_plans_saved_members(folder: &Path, saved_plan: &str) {
+    let plan = says(&copy_folder(folder, |text, _| text.to_owned()), &["plan", "cluster.toml"]);
+    let saved = text(&folder.join(saved_plan));
+    let rows: Vec<_> = saved.lines().filter(|line| line.contains("| started |")).collect();
+    assert_eq!(rows.len(), 3);
+    assert!(rows.iter().all(|row| plan.contains(row)), "{rows:?}: {plan}");
 }
 
 /// Whether `new` says all that `old` says; it may say more, and leave out what is null.
@@ -131,4 +140,13 @@ fn screen(model: &Model) -> String {
     let mut screen = Terminal::new(TestBackend::new(120, 40)).unwrap();
     screen.draw(|frame| view(model, frame)).unwrap();
     screen.backend().to_string()
+}
+
+#[test]
+fn a_backups_metadata_loses_nothing() {
+    for version in ["0.5", "0.6"] {
+        let stored = text(format!("tests/fixtures/{version}/operator/backup.json").as_ref());
+        let new = serde_json::to_value(serde_json::from_str::<Metadata>(&stored).unwrap()).unwrap();
+        assert!(says_all(&new, &serde_json::from_str(&stored).unwrap()), "{version}: {new}");
+    }
 }

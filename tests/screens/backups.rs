@@ -24,16 +24,12 @@ use quorate::{
     },
 };
 
-use super::{HEALTHY, draw, key, model_at, snapshot};
+use super::{HEALTHY, draw, enter, key, model_at, snapshot};
 
 pub(super) const NOW: i64 = 100_000;
 
 fn report(model: &mut Model, report: BackupReport) -> Vec<Effect> {
     update(model, Msg::Done(JobResult::Backup(Box::new(report))))
-}
-
-fn enter(model: &mut Model) -> Vec<Effect> {
-    update(model, Msg::Key(KeyCode::Enter.into()))
 }
 
 pub(super) fn listing() -> BackupStatus {

@@ -3,7 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
-    logic::{record::Record, spec::Application},
+    logic::spec::Application,
     ui::screen::{Model, Msg, Overlay, PageId, RunMode, answers::etcd::Purpose, update},
 };
 
@@ -14,6 +14,7 @@ use super::{
     legibility::{frame, overlay_text, states, text, with_long_names},
     model_at,
     progress::{REPAIR, start_of},
+    records,
     replay::replayed,
     save_pictures,
     shared::sweep::{self, sweep},
@@ -25,10 +26,6 @@ use crate::shared::calm_frames::flaws;
 const SIZES: [(u16, u16); 2] = [(80, 24), (120, 40)];
 const DEMO: &str = include_str!("../../assets/demo/run.ndjson");
 const EARLIER_DEMO: &str = include_str!("../fixtures/screens/earlier-demo.ndjson");
-
-fn records(log: &str) -> impl Iterator<Item = Record> {
-    log.lines().map(|line| serde_json::from_str(line).expect("an event"))
-}
 
 fn describe_flaws(name: &str, model: &mut Model) -> String {
     let describe = |size| {

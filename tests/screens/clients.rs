@@ -22,22 +22,16 @@ use quorate::{
 };
 
 use super::{
-    NO_PACKAGES,
+    NO_PACKAGES, assert_shows,
     backups::backups,
     connect,
-    edits::{enter, read_file, type_text},
-    key, model_at, snapshot, ui_text,
+    edits::{read_file, type_text},
+    enter, key, model_at, snapshot, ui_text,
     wizard::{etcd, welcome},
-    words,
 };
 
 const SAMPLE: &str = include_str!("../fixtures/cluster.toml");
 const UFW: &str = "caller 198.18.30.1\nfirewall tool ufw\nfirewall place ufw\n";
-
-#[track_caller]
-fn assert_shows(model: &Model, text: &str) {
-    assert!(words(&ui_text(model)).contains(text), "{text}\n{}", ui_text(model));
-}
 
 /// The etcd page of a cluster for Patroni. One node has ufw, and one has firewalld.
 pub(super) fn machines() -> Model {

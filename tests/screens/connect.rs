@@ -19,13 +19,9 @@ use quorate::{
     ui::screen::{Effect, Job, JobError, JobResult, Model, Msg, PageId, update},
 };
 
-use super::{AGREES, edits::type_text, key, model_at, snapshot, ui_text, words};
+use super::{AGREES, edits::type_text, key, model_at, press, snapshot, ui_text, words};
 
 const DAY: i64 = 24 * 60 * 60;
-
-fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
-    update(model, Msg::Key(code.into()))
-}
 
 fn started(model: &Model) -> i64 {
     let at = &model.run.started.as_ref().expect("a run").at;

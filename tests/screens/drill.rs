@@ -19,7 +19,7 @@ use quorate::{
     },
 };
 
-use super::{NO_PACKAGES, draw, key, model_at, snapshot};
+use super::{NO_PACKAGES, draw, enter, key, model_at, records, snapshot, ui_text};
 
 pub(crate) const DRILL: &str = include_str!("../fixtures/screens/drill.ndjson");
 
@@ -38,11 +38,8 @@ pub(crate) fn drill(ms: u64) -> Model {
     let mut model = result();
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Drill);
-    for line in DRILL.lines() {
-        let record: Record = serde_json::from_str(line).expect("an event of a run");
-        if record.ms > 8_000 && record.ms <= ms {
-            update(&mut model, Msg::Run(Box::new(record)));
-        }
+    for record in records(DRILL).filter(|record| record.ms > 8_000 && record.ms <= ms) {
+        update(&mut model, Msg::Run(Box::new(record)));
     }
     let now = std::time::Duration::from_millis(model.run.ms);
     update(&mut model, Msg::Tick(now));
@@ -52,10 +49,6 @@ pub(crate) fn drill(ms: u64) -> Model {
 fn emit(model: &mut Model, what: Drilled) {
     let (ms, event) = (model.run.ms + 10, RunEvent::Drill { what });
     update(model, Msg::Run(Box::new(Record::new(ms, event))));
-}
-
-fn enter(model: &mut Model) -> Vec<Effect> {
-    update(model, Msg::Key(KeyCode::Enter.into()))
 }
 
 /// The confirmation dialog for stopping a third member.
@@ -242,7 +235,7 @@ fn how_it_goes_when_it_goes_well() {
     assert!(!draw(&model, 80, 24).backend().to_string().contains("See this step succeed"));
     model.mode = RunMode::Practice;
     for _ in 0..6 {
-        if ui_hint(&model).contains("Enter watch") {
+        if ui_text(&model).contains("Enter watch") {
             break;
         }
         key(&mut model, KeyCode::Down);
@@ -253,10 +246,6 @@ fn how_it_goes_when_it_goes_well() {
         [Effect::OpenReplay(ReplaySource::Recorded(Step::Install))]
     ));
     snapshot("failure-practice", model);
-}
-
-fn ui_hint(model: &Model) -> String {
-    draw(model, 80, 24).backend().to_string()
 }
 
 /// The exit summary shows the result from before the drill.

@@ -23,15 +23,11 @@ use quorate::{
 };
 
 use super::{
-    FOREIGN_DATA, HEALTHY, NO_PACKAGES, changes::changes, key, model_at, operations::emit,
-    snapshot, ui_text, words,
+    FOREIGN_DATA, HEALTHY, NO_PACKAGES, assert_shows, changes::changes, enter, key, model_at,
+    operations::emit, snapshot, ui_text, words,
 };
 
 const SAMPLE: &str = include_str!("../fixtures/cluster.toml");
-
-pub(super) fn enter(model: &mut Model) -> Vec<Effect> {
-    update(model, Msg::Key(KeyCode::Enter.into()))
-}
 
 pub(super) fn type_text(model: &mut Model, text: &str) {
     for ch in text.chars() {
@@ -114,11 +110,6 @@ fn login_result(model: &mut Model, host_name: Result<&str, NewMemberError>) -> M
         members.collect()
     });
     Msg::Done(JobResult::MembersFound { machines, result })
-}
-
-#[track_caller]
-fn assert_shows(model: &Model, text: &str) {
-    assert!(words(&ui_text(model)).contains(text), "{text}\n{}", ui_text(model));
 }
 
 /// Does what the front end does when `effects` close the screen, and `next` follows.
@@ -565,8 +556,7 @@ fn an_upgrade_does_not_propose_the_folder_of_the_old_release() {
 #[test]
 fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
     let (mut model, node) = (Model::default(), "icc-etcd-3".parse().expect("a name"));
-    for line in include_str!("../fixtures/screens/repair.ndjson").lines() {
-        let record: quorate::logic::record::Record = serde_json::from_str(line).expect("an event");
+    for record in crate::records(include_str!("../fixtures/screens/repair.ndjson")) {
         let is_ready = record.event == quorate::event::RunEvent::Ready;
         if is_ready {
             model

@@ -11,7 +11,7 @@ use quorate::{
     },
 };
 
-use super::{NO_PACKAGES, draw, key, snapshot};
+use super::{NO_PACKAGES, key, snapshot, ui_text};
 
 /// The proxy setting as it appears in the event, with the password redacted.
 const PROXY: &str = "Acquire::http::Proxy \"http://…@proxy.example:3128/\";";
@@ -62,10 +62,6 @@ pub(crate) fn failure() -> Model {
     model
 }
 
-fn text(model: &Model) -> String {
-    draw(model, 80, 24).backend().to_string()
-}
-
 fn typed(model: &mut Model, words: &str) -> Vec<Effect> {
     words.chars().for_each(|ch| key(model, KeyCode::Char(ch)));
     update(model, Msg::Key(KeyCode::Enter.into()))
@@ -86,7 +82,7 @@ fn the_ways_out_always_have_their_rows() {
         finding.cause = "One thing after another. ".repeat(8);
         finding.remedy = "Do this, then that. ".repeat(8);
     }
-    let shown = text(&model);
+    let shown = ui_text(&model);
     for words in
         ["Try again", "See this step succeed", "Undo everything", "quorate explain ", "95proxy"]
     {
@@ -99,7 +95,7 @@ fn mark(model: &mut Model, wanted: impl Fn(&FailureAction) -> bool, hint: &str) 
     let at =
         model.pages.cluster.failure.actions(model).iter().position(wanted).expect("it is offered");
     (0..at).for_each(|_| key(model, KeyCode::Down));
-    assert!(text(model).contains(hint), "{}", text(model));
+    assert!(ui_text(model).contains(hint), "{}", ui_text(model));
 }
 
 fn order(effects: &[Effect]) -> Option<&Remedy> {
@@ -151,7 +147,7 @@ fn a_file_of_the_sisters_is_shown_and_written_after_a_yes() {
     let mut model = failure();
     mark(&mut model, |way| *way == FailureAction::Remedy(1), "Enter show it");
     key(&mut model, KeyCode::Enter);
-    assert!(text(&model).contains("http://…@proxy.example:3128/"), "{}", text(&model));
+    assert!(ui_text(&model).contains("http://…@proxy.example:3128/"), "{}", ui_text(&model));
     snapshot("failure-file", model);
 
     let mut model = failure();
@@ -199,13 +195,13 @@ fn a_bundle_is_written_and_said_where() {
         &mut model,
         Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
     );
-    assert!(text(&model).contains("/home/ops/quorate-help-icc-etcd"), "{}", text(&model));
+    assert!(ui_text(&model).contains("/home/ops/quorate-help-icc-etcd"), "{}", ui_text(&model));
     let how = Err(JobError::new("/home/ops: no space left"));
     update(
         &mut model,
         Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
     );
-    assert!(text(&model).contains("not saved: /home/ops: no space left."));
+    assert!(ui_text(&model).contains("not saved: /home/ops: no space left."));
 }
 
 /// A bookmark needs a name.
@@ -213,14 +209,14 @@ fn a_bundle_is_written_and_said_where() {
 fn a_mark_is_typed() {
     let mut model = failure();
     super::letter(&mut model, 'm');
-    assert!(text(&model).contains("Bookmark this moment"));
+    assert!(ui_text(&model).contains("Bookmark this moment"));
     assert!(typed(&mut model, "").is_empty());
     super::letter(&mut model, 'm');
     let effects = typed(&mut model, "the mirror");
     assert!(
         matches!(effects.as_slice(), [Effect::Send(RunCommand::Bookmark(word))] if word == "the mirror")
     );
-    assert!(text(&model).contains("\"the mirror\" is now a chapter"));
+    assert!(ui_text(&model).contains("\"the mirror\" is now a chapter"));
 }
 
 /// The page must not tell the user to take their time while members are down.
@@ -290,7 +286,7 @@ fn after_a_rollback_only_the_step_that_failed_is_marked() {
     for line in crate::ROLLED_BACK.lines() {
         update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
     }
-    let screen = text(&model);
+    let screen = ui_text(&model);
     assert!(screen.contains("was rolled back") && screen.contains("✗ Start"), "{screen}");
     assert!(!screen.contains("✗ Certificates"), "{screen}");
 }

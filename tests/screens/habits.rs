@@ -29,7 +29,7 @@ use quorate::{
 use super::{
     HEALTHY,
     backups::{NOW, listing},
-    key, model_at,
+    key, model_at, press,
     shared::sweep::sweep,
     sizes::{all_pages, page_states},
     ui_text,
@@ -75,10 +75,6 @@ fn for_every_state(mut check: impl FnMut(&mut Model, &mut Dice) -> bool) {
     }
     assert!(failed.is_empty(), "failed on {failed:?}");
     assert!(checked >= 5, "the property applied to only {checked} states");
-}
-
-fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
-    update(model, Msg::Key(code.into()))
 }
 
 fn ctrl(ch: char) -> Msg {

@@ -92,8 +92,7 @@ fn an_export_offers_no_menu_and_no_key() {
     for (log, columns, rows) in
         [(DEMO, 80, 24), (DEMO, 120, 40), (NO_PACKAGES, 80, 24), (BY_HAND, 80, 24)]
     {
-        let events: Vec<Record> =
-            log.lines().map(|line| serde_json::from_str(line).expect("a record")).collect();
+        let events: Vec<Record> = crate::records(log).collect();
         let options = RenderOptions { columns, rows, frame_interval_ms: 700, ..Default::default() };
         let Ok(()) = render_frames(&events, &[], &options, |frame| {
             let screen: String = frame.buffer.content.iter().map(Cell::symbol).collect();
@@ -108,7 +107,7 @@ fn an_export_offers_no_menu_and_no_key() {
 const REPAIR_MS: u64 = 28_889;
 
 fn demo_records() -> impl Iterator<Item = Record> {
-    DEMO.lines().map(|line| serde_json::from_str(line).expect("a record"))
+    crate::records(DEMO)
 }
 
 /// The lines of *What happened*, with their times.

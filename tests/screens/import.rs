@@ -10,11 +10,7 @@ use quorate::{
     },
 };
 
-use super::{
-    edits::{enter, type_text},
-    key, snapshot, ui_text,
-    wizard::welcome,
-};
+use super::{edits::type_text, enter, key, snapshot, ui_text, wizard::welcome};
 
 pub(super) fn asking() -> Model {
     let mut model = welcome();

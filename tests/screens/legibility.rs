@@ -245,8 +245,14 @@ fn every_overlay_stops_at_its_last_page_and_scrolls_back_at_once() {
                 _ => (KeyCode::PageDown, KeyCode::PageUp),
             };
             let first = frame(&mut model, (60, 16));
-            (0..500).for_each(|_| key(&mut model, onward));
-            let last = frame(&mut model, (60, 16));
+            let mut last = first.clone();
+            // The final round presses on beyond the end.
+            for _ in 0..25 {
+                (0..20).for_each(|_| key(&mut model, onward));
+                if std::mem::replace(&mut last, frame(&mut model, (60, 16))) == last {
+                    break;
+                }
+            }
             key(&mut model, back);
             if last != first {
                 assert_ne!(frame(&mut model, (60, 16)), last, "{:?} {overlay:?}", model.page);

@@ -11,11 +11,10 @@ use quorate::{
         screen::{
             Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
             replay::{State, open},
-            update, view,
+            update,
         },
     },
 };
-use ratatui::{Terminal, backend::TestBackend};
 
 use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, drill::DRILL, replay::BY_HAND};
 
@@ -23,9 +22,7 @@ const SIZES: [(u16, u16); 2] = [(80, 24), (120, 40)];
 
 /// Renders the rows of a window, including each cell's style.
 fn rows(model: &Model, (columns, rows): (u16, u16)) -> Vec<String> {
-    let mut screen = Terminal::new(TestBackend::new(columns, rows)).expect("test backend");
-    screen.draw(|frame| view(model, frame)).expect("test backend");
-    cells(screen.backend().buffer())
+    cells(crate::draw(model, columns, rows).backend().buffer())
 }
 
 fn cells(buffer: &ratatui::buffer::Buffer) -> Vec<String> {
@@ -82,8 +79,7 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
     let mut life = LiveRun::new(window);
     let mut keys = keys.iter().peekable();
     let mut pages = Vec::new();
-    let events: Vec<Record> =
-        log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
+    let events: Vec<Record> = crate::records(log).collect();
     for (at, record) in events.iter().enumerate() {
         while let Some((ms, pressed)) = keys.next_if(|(ms, _)| *ms < record.ms) {
             pressed.iter().for_each(|code| life.send(Msg::Key((*code).into()), *ms));

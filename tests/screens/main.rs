@@ -99,6 +99,11 @@ fn parse_once(log: &str) -> Arc<[Record]> {
     records
 }
 
+fn records(log: &str) -> impl Iterator<Item = Record> + use<> {
+    let records = parse_once(log);
+    (0..records.len()).map(move |index| records[index].clone())
+}
+
 /// Plays a run log up to `ms`, pressing `keys` at the given times.
 fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
     let mut model = Model::from(Context { window: (80, 24), ..Context::default() });
@@ -154,6 +159,14 @@ fn snapshot(name: &str, mut model: Model) {
 
 fn key(model: &mut Model, code: KeyCode) {
     update(model, Msg::Key(code.into()));
+}
+
+fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
+    update(model, Msg::Key(code.into()))
+}
+
+fn enter(model: &mut Model) -> Vec<Effect> {
+    press(model, KeyCode::Enter)
 }
 
 /// Presses a letter, and pauses so that it cannot be the beginning of a word.
@@ -270,6 +283,11 @@ fn questions() {
 
 fn ui_text(model: &Model) -> String {
     draw(model, 80, 24).backend().to_string()
+}
+
+#[track_caller]
+fn assert_shows(model: &Model, text: &str) {
+    assert!(words(&ui_text(model)).contains(text), "{text}\n{}", ui_text(model));
 }
 
 /// A screen's text on one line, to find a sentence that is wrapped.

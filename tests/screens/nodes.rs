@@ -17,7 +17,7 @@ use quorate::{
 };
 
 use super::{
-    draw, snapshot, ui_text,
+    assert_shows, draw, snapshot, ui_text,
     wizard::{self, logged_in},
     words,
 };
@@ -101,11 +101,6 @@ fn fail(model: &mut Model, address: &str, stage: LoginStage) {
         address,
         LoginResult::Failed { stage, reason: format!("{address} refused the connection") },
     );
-}
-
-#[track_caller]
-fn assert_shows(model: &Model, text: &str) {
-    assert!(words(&ui_text(model)).contains(text), "{text}\n{}", ui_text(model));
 }
 
 fn three_machines() -> Model {

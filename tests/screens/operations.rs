@@ -13,9 +13,7 @@ use quorate::{
     ui::screen::{Effect, Exit, Model, Msg, RunCommand, update},
 };
 
-use super::{
-    FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, edits::enter, key, model_at, ui_text, words,
-};
+use super::{FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, enter, key, model_at, ui_text, words};
 
 const RESTORE: &str = include_str!("../fixtures/0.3-dev/restore.ndjson");
 
@@ -87,8 +85,7 @@ fn the_plan_of_a_restore_shows_its_snapshot_and_no_old_id() {
 #[test]
 fn a_finished_restore_names_its_revision_and_warns_no_longer() {
     let mut model = Model::default();
-    for line in RESTORE.lines() {
-        let record: Record = serde_json::from_str(line).expect("a record");
+    for record in crate::records(RESTORE) {
         match &record.event {
             RunEvent::Found { finding } if finding.id == FindingId::RestoreLosesWrites => {
                 model.run.operation = Some(OperationKind::Restore);

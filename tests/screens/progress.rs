@@ -12,16 +12,12 @@ use quorate::{
     },
 };
 
-use super::{HEALTHY, model_at, replay::replayed, snapshot, ui_text, words};
+use super::{HEALTHY, model_at, parse_once, records, replay::replayed, snapshot, ui_text, words};
 
 /// icc-etcd-3 has lost its data, and a setting has changed: remove, add, promote, two restarts.
 pub(super) const REPAIR: &str = include_str!("../fixtures/screens/repair.ndjson");
 /// Written before the engine reported its progress.
 const OLD_REPAIR: &str = include_str!("../fixtures/0.2-dev/repair.ndjson");
-
-fn events(log: &str) -> Vec<Record> {
-    log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
-}
 
 /// When `task` began on `node`.
 pub(super) fn start_of(log: &str, node: &str, task: &str) -> u64 {
@@ -29,12 +25,12 @@ pub(super) fn start_of(log: &str, node: &str, task: &str) -> u64 {
         matches!(&record.event, RunEvent::TaskStarted { node: n, task: t }
             if n.as_str() == node && t.to_string().starts_with(task))
     };
-    events(log).into_iter().find(is_start).expect("a task").ms
+    records(log).find(is_start).expect("a task").ms
 }
 
 /// The live screen, the replay and the export, `ms` into the run.
 fn screens(log: &'static str, ms: u64) -> [String; 3] {
-    let still = render_still(&events(log), ms, &RenderOptions::default());
+    let still = render_still(&parse_once(log), ms, &RenderOptions::default());
     let exported = still.content.iter().map(ratatui::buffer::Cell::symbol).collect();
     [ui_text(&model_at(log, ms)), ui_text(&replayed(log, ms)), exported].map(|text| words(&text))
 }
@@ -64,7 +60,7 @@ fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
 #[test]
 fn a_serving_cluster_is_never_shown_without_its_quorum() {
     for log in [REPAIR, OLD_REPAIR] {
-        let events = events(log);
+        let events = parse_once(log);
         let went = events.iter().position(|record| record.event == RunEvent::Went).expect("go");
         let mut times: Vec<_> = events[went..].iter().map(|record| record.ms).collect();
         times.dedup_by_key(|ms| *ms / 500);
@@ -113,10 +109,10 @@ fn files_that_were_not_copied_are_not_counted() {
 
 #[test]
 fn the_transcript_has_the_plan_and_the_members_step() {
-    let text = transcript::markdown(&events(REPAIR), &[]);
+    let text = transcript::markdown(&parse_once(REPAIR), &[]);
     let row = "| 1 | Remove icc-etcd-3's old entry | 0:00 | 2 of 3 up, 2 needed | done in ";
     assert!(text.contains(row), "{text}");
-    for text in [text, transcript::markdown(&events(OLD_REPAIR), &[])] {
+    for text in [text, transcript::markdown(&parse_once(OLD_REPAIR), &[])] {
         for part in [" Members\n", "member remove", "member add", "| 2 | Add icc-etcd-3"] {
             assert!(text.contains(part), "{part}\n{text}");
         }

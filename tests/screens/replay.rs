@@ -131,7 +131,7 @@ proptest! {
         let log = [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, BY_HAND, DRILL][which];
         let tape = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
         let events: Vec<Record> =
-            log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
+            crate::records(log).collect();
         let mut model = replayed(log, 0);
         let mut now = 0;
         for (after, code) in deeds {

@@ -61,8 +61,7 @@ fn review(log: &str, numbered: RunEvent) -> Model {
     let mut model = super::model_at(log, 0);
     model.capabilities.save = true;
     let mut numbered = Some(numbered);
-    for line in log.lines().skip(1) {
-        let record: Record = serde_json::from_str(line).expect("an event of a run");
+    for record in crate::records(log).skip(1) {
         if record.event == RunEvent::Went {
             break;
         }

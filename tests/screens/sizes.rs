@@ -5,7 +5,7 @@ use std::thread;
 use crossterm::event::KeyCode;
 use quorate::{
     event::RunEvent,
-    logic::{record::Record, spec::Spec},
+    logic::spec::Spec,
     ui::screen::{
         Context, Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary,
     },
@@ -159,11 +159,8 @@ fn disposable() -> Model {
 
 /// A step being done by hand, with the focus on the shell or on the lesson.
 fn by_hand(in_shell: bool) -> Model {
-    let watched = BY_HAND.lines().find_map(|line| {
-        let record: Record = serde_json::from_str(line).expect("an event of a run");
-        matches!(record.event, RunEvent::Watched { .. }).then_some(record.ms)
-    });
-    let mut model = model_at(BY_HAND, watched.expect("a look"));
+    let watched = crate::records(BY_HAND).find(|r| matches!(r.event, RunEvent::Watched { .. }));
+    let mut model = model_at(BY_HAND, watched.expect("a look").ms);
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
     let watch = model.run.nodes.iter().find_map(|n| n.watch.as_ref());
     model.pages.guided.step = watch.map(|watch| watch.step);
@@ -254,8 +251,7 @@ fn every_moment_of_a_run_can_be_drawn() {
     for log in [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, DRILL] {
         let mut model = Model::default();
         let mut moments = sweep(0..).peekable();
-        for (index, line) in log.lines().enumerate() {
-            let record: Record = serde_json::from_str(line).expect("an event of a run");
+        for (index, record) in crate::records(log).enumerate() {
             update(&mut model, Msg::Run(Box::new(record)));
             if moments.next_if_eq(&index).is_some() {
                 draw(&model, 80, 24);

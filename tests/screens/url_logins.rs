@@ -7,8 +7,8 @@ use quorate::ui::screen::{
 
 use super::{
     draw,
-    edits::{enter, type_text, unreadable, upgrading},
-    wizard,
+    edits::{type_text, unreadable, upgrading},
+    enter, wizard,
 };
 
 const URL: &str = "https://jo:Zq9@m.example";

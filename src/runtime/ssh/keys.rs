@@ -220,7 +220,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("key");
         let keygen = Command::new("ssh-keygen")
-            .args(["-q", "-N", passphrase, "-f"])
+            .args(["-q", "-a", "1", "-N", passphrase, "-f"])
             .arg(&file)
             .args(kind)
             .status();
@@ -235,7 +235,7 @@ mod tests {
             let key = ssh_key::PrivateKey::from_openssh(file.text.reveal()).unwrap();
             key.decrypt(passphrase.reveal()).is_err()
         };
-        let generate = |_| generate_key(&["-t", "ecdsa", "-b", "521", "-a", "1"], "open sesame");
+        let generate = |_| generate_key(&["-t", "ecdsa", "-b", "521"], "open sesame");
         let locked = (0..100).map(generate).find(is_short).unwrap();
         assert!(locked.decrypt(&Secret::from("wrong".to_owned())).is_none());
 
@@ -249,7 +249,8 @@ mod tests {
     #[test]
     fn every_key_format_is_detected_and_decrypted() {
         for kind in [
-            &["-t", "ed25519"][..],
+            // The default number of rounds is slow, so only one key has it.
+            &["-t", "ed25519", "-a", "16"][..],
             &["-t", "ed25519", "-Z", "chacha20-poly1305@openssh.com"],
             &["-t", "ecdsa"],
             &["-t", "rsa", "-b", "2048"],

@@ -16,15 +16,13 @@ use std::{
 use quorate::{
     event::Ended,
     logic::machine_list::Machine,
-    runtime::{
-        backup::Metadata,
-        history::{cluster_lock, connections},
-    },
+    runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, answers::nodes::Row},
 };
-use serde_json::Value;
 
-use super::{assert_has_line, copy_folder, folded, resume_draft, says, says_all, screen, text};
+use super::{
+    assert_has_line, assert_plans_saved_members, folded, resume_draft, says, screen, text,
+};
 
 const CLUSTER_ID: &str = "8f7224ac6a0b5df5";
 
@@ -62,24 +60,7 @@ fn a_move_to_a_new_ca_is_still_known_to_be_halfway() {
 
 #[test]
 fn the_cluster_file_gives_the_ids_of_its_saved_plan() {
-    let dir = copy_folder(&sample("operator"), |text, _| text.to_owned());
-    let plan = says(&dir, &["plan", "cluster.toml"]);
-
-    let saved = text(&sample("operator/plan-4aba-e450.txt"));
-    let rows: Vec<_> = saved.lines().filter(|line| line.contains("| started |")).collect();
-    assert_eq!(rows.len(), 3);
-    for row in rows {
-        assert_has_line(&plan, &[row]);
-    }
-}
-
-#[test]
-fn a_backups_metadata_loses_nothing() {
-    let stored = text(&sample("operator/backup.json"));
-    let metadata: Metadata = serde_json::from_str(&stored).unwrap();
-
-    let old: Value = serde_json::from_str(&stored).unwrap();
-    assert!(says_all(&serde_json::to_value(&metadata).unwrap(), &old), "{metadata:?}");
+    assert_plans_saved_members(&sample("operator"), "plan-4aba-e450.txt");
 }
 
 #[test]

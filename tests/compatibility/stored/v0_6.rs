@@ -16,17 +16,13 @@ use quorate::{
         steps::{NodeFiles, SurveyedNode},
         survey::Facts,
     },
-    runtime::{
-        backup::Metadata,
-        history::{cluster_lock, connections},
-    },
+    runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, answers::etcd},
 };
-use serde_json::Value;
 
 use super::{
-    assert_has_answers, assert_has_line, copy_folder, folded, lines, resume_draft, says, says_all,
-    screen, text,
+    assert_has_answers, assert_has_line, assert_plans_saved_members, folded, lines, resume_draft,
+    says, screen,
 };
 
 fn sample(name: &str) -> PathBuf {
@@ -110,21 +106,5 @@ fn an_operators_folder_keeps_its_cluster_and_its_application() {
     assert_eq!(patroni.client.label(), "patroni");
     assert_eq!((patroni.way_in.hosts.len(), patroni.way_in.trusted_cas.len()), (3, 1));
 
-    let dir = copy_folder(&sample("operator"), |text, _| text.to_owned());
-    let plan = says(&dir, &["plan", "cluster.toml"]);
-    let saved = text(&sample("operator/plan-5e4a-2fa0.txt"));
-    let rows: Vec<_> = saved.lines().filter(|line| line.contains("| started |")).collect();
-    assert_eq!(rows.len(), 3);
-    for row in rows {
-        assert_has_line(&plan, &[row]);
-    }
-}
-
-#[test]
-fn a_backups_metadata_loses_nothing() {
-    let stored = text(&sample("operator/backup.json"));
-    let metadata: Metadata = serde_json::from_str(&stored).unwrap();
-
-    let old: Value = serde_json::from_str(&stored).unwrap();
-    assert!(says_all(&serde_json::to_value(&metadata).unwrap(), &old), "{metadata:?}");
+    assert_plans_saved_members(&sample("operator"), "plan-5e4a-2fa0.txt");
 }

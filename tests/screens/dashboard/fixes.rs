@@ -20,7 +20,7 @@ use super::{
     scene::{SHORT, Scene},
     starts_check,
 };
-use crate::{edits::enter, key, operations::emit};
+use crate::{enter, key, operations::emit};
 
 fn node(number: usize) -> MemberName {
     format!("{SHORT}{number}").parse().expect("a name")

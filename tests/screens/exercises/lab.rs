@@ -79,8 +79,7 @@ impl Lab {
     }
 
     pub(super) fn play(&mut self, log: &str) {
-        for line in log.lines() {
-            let Record { ms, event, .. } = serde_json::from_str(line).expect("an event");
+        for Record { ms, event, .. } in crate::records(log) {
             self.model.now = Duration::from_millis(ms);
             self.emit(event);
         }
@@ -215,7 +214,7 @@ impl Lab {
         if self.model.page == PageId::Cluster {
             self.choose(ClusterAction::Exercises);
         }
-        self.press(&[KeyCode::Up; MAX_ROWS]);
+        self.press(&[KeyCode::Home]);
         self.move_to(&format!("▸ {}", exercise.public_title()));
     }
 
