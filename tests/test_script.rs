@@ -1,11 +1,11 @@
-//! How `scripts/test --all` and its parts provide the older build for the `setup::baseline` tests.
+//! How `scripts/test` counts, keeps results, and provides the older build.
 //!
 //! The scripts run in a temporary folder, with real git and a stand-in for cargo.
 #![expect(clippy::unwrap_used, reason = "helpers that clippy does not see as tests")]
 
 use std::{
     env, fs,
-    os::unix::fs::symlink,
+    os::unix::{fs::symlink, process::CommandExt},
     path::{Path, PathBuf},
     process::Command,
 };
@@ -18,7 +18,7 @@ const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.
 struct Checkout {
-    _dir: TempDir,
+    dir: TempDir,
     root: PathBuf,
 }
 
@@ -29,6 +29,16 @@ struct Run {
     build: Option<String>,
     /// `QUORATE_BASELINE` as `cargo test` got it, or `unset`; `None` if the tests did not start.
     baseline: Option<String>,
+    /// The letters of the tests that have started.
+    ran: String,
+}
+
+impl Run {
+    #[track_caller]
+    fn assert(&self, code: i32, ran: &str, end: &str) {
+        assert_eq!((self.code, self.ran.as_str()), (Some(code), ran), "{}", self.stdout);
+        assert!(self.stdout.trim_end().ends_with(end), "{}", self.stdout);
+    }
 }
 
 impl Checkout {
@@ -41,13 +51,15 @@ impl Checkout {
             ("scripts/packages", "tests/shared/build_stand_in.sh"),
             ("scripts/etcd-releases", "tests/shared/build_stand_in.sh"),
             ("bin/cargo", "tests/shared/build_stand_in.sh"),
+            ("scripts/testing", "scripts/testing"),
+            ("bin/unshare", "tests/shared/build_stand_in.sh"),
             ("bin/sudo", "tests/shared/build_stand_in.sh"),
         ] {
             let link = root.join(link);
             fs::create_dir_all(link.parent().unwrap()).unwrap();
             symlink(Path::new(env!("CARGO_MANIFEST_DIR")).join(original), link).unwrap();
         }
-        Self { _dir: dir, root }
+        Self { dir, root }
     }
 
     /// A repository that lacks the baseline's commit.
@@ -83,11 +95,14 @@ impl Checkout {
 
     fn test(&self, arguments: &str, variables: &[(&str, &str)]) -> Run {
         let mut command = self.command("bash");
-        command.arg("scripts/test").args(arguments.split(' ')).envs(variables.iter().copied());
-        let output = command.output().unwrap();
+        command
+            .arg("scripts/test")
+            .args(arguments.split_whitespace())
+            .envs(variables.iter().copied());
+        let output = command.env("CALLS", self.dir.path()).process_group(0).output().unwrap();
         let take = |name: &str| {
-            let text = fs::read_to_string(self.root.join(name)).ok()?;
-            fs::remove_file(self.root.join(name)).unwrap();
+            let text = fs::read_to_string(self.dir.path().join(name)).ok()?;
+            fs::remove_file(self.dir.path().join(name)).unwrap();
             Some(text)
         };
         Run {
@@ -95,6 +110,7 @@ impl Checkout {
             stdout: String::from_utf8(output.stdout).unwrap(),
             build: take("built"),
             baseline: take("tested"),
+            ran: take("ran").unwrap_or_default(),
         }
     }
 }
@@ -120,13 +136,9 @@ fn all_builds_the_old_commit_apart_and_hands_it_to_the_tests() {
         assert!(!run.stdout.contains(LEFT_OUT), "{arguments}: {}", run.stdout);
     }
     assert_eq!(fs::read_to_string(folder.join("source/Cargo.toml")).unwrap(), "old");
-}
 
-#[test]
-fn the_next_run_keeps_the_source_so_that_cargo_builds_nothing() {
-    let checkout = Checkout::with_history();
-    checkout.test("--all", &[]);
-    let marker = checkout.root.join(FOLDER).join("source/marker");
+    // The next run keeps the source, so that cargo builds nothing.
+    let marker = folder.join("source/marker");
     fs::write(&marker, "").unwrap();
     assert_eq!(checkout.test("--all", &[]).code, Some(0));
     assert!(marker.exists());
@@ -151,7 +163,7 @@ fn without_history_all_ends_by_saying_what_it_left_out() {
     for checkout in [Checkout::without_history(), Checkout::shallow()] {
         for status in [0, 101] {
             let run = checkout.test("--all", &[("TEST_STATUS", &status.to_string())]);
-            assert_eq!(run.code, Some(status));
+            assert_eq!(run.code, Some(status.min(1)));
             assert_eq!((run.build, run.baseline.as_deref()), (None, Some("unset")));
             let (_, end) = run.stdout.split_once("test result").unwrap();
             assert!(end.contains(LEFT_OUT) && end.contains("git history"), "{}", run.stdout);
@@ -184,10 +196,55 @@ fn the_gate_and_other_test_programs_build_no_baseline() {
 }
 
 #[test]
-fn a_part_that_does_not_exist_runs_no_test_and_fails() {
+fn a_part_or_time_that_does_not_exist_runs_no_test_and_fails() {
     let checkout = Checkout::without_history();
-    for arguments in ["--part", "--part 0", "--all --part 99", "--part two"] {
+    for arguments in ["--part", "--part 0", "--all --part 99", "--part two", "--for", "--for 20"] {
         let run = checkout.test(arguments, &[]);
         assert_eq!((run.code, run.baseline), (Some(2), None), "{arguments}");
+    }
+}
+
+#[test]
+fn a_killed_run_continues_and_hides_no_failure() {
+    let checkout = Checkout::shallow();
+    assert_eq!(checkout.test("--all", &[("b", "kill -KILL 0")]).code, None);
+    checkout.command("flock").args(["target/tests/.records", "true"]).status().unwrap();
+
+    let run = checkout.test("--all", &[("MOUNT_STATUS", "1")]);
+    run.assert(1, "", "run:\n  ssh/b\n  ssh/c\n\n1 passed, 0 failed, 2 could not run");
+    let run = checkout.test("--all", &[("b", "echo the reason; false")]);
+    run.assert(1, "bc", "Failed:\n  ssh/b\n\n2 passed, 1 failed, 0 could not run");
+    assert!(run.stdout.contains("the reason"));
+    let run = checkout.test("--all", &[]);
+    run.assert(0, "b", "earlier on the same code:\n  ssh/b\n\n3 passed, 0 failed, 0 could not run");
+}
+
+#[test]
+fn an_edit_reaches_only_the_next_run_which_starts_over() {
+    let checkout = Checkout::shallow();
+    let edit = ("a", r#"echo edited >"$CALLS/a checkout/Cargo.toml""#);
+    checkout.test("--all", &[edit, ("b", "grep new Cargo.toml")]).assert(0, "abc", "");
+    checkout.test("--all", &[("b", "grep edited Cargo.toml")]).assert(0, "abc", "");
+    checkout.test("--all", &[("QUORATE_BIN", "other")]).assert(0, "abc", "");
+}
+
+#[test]
+fn for_begins_with_unknown_tests_and_then_takes_the_oldest() {
+    let checkout = Checkout::without_history();
+    fs::create_dir_all(checkout.root.join("target/tests")).unwrap();
+    let results = ["a", "b", "a"].map(|name| format!("\t\t\tpassed\t1\tssh/{name}\n"));
+    fs::write(checkout.root.join("target/tests/results"), results.concat()).unwrap();
+    assert_eq!(checkout.test("--for 20m", &[]).ran, "cba");
+}
+
+#[test]
+fn only_a_failed_group_shows_its_output_and_the_total_comes_last() {
+    let failure = "echo test result: FAILED. 1 passed 3 failed; false";
+    for (screens, failed) in [("true", 0), (failure, 3), ("kill $$", 1)] {
+        let screens = format!("echo details; {screens}");
+        let run = Checkout::without_history().test("", &[("SCREENS", &screens)]);
+        let passed = 2 * run.stdout.matches("\nok ").count() + usize::from(failed == 3);
+        run.assert(failed.min(1), "", &format!("\n{passed} passed, {failed} failed"));
+        assert_eq!(run.stdout.contains("details"), failed > 0, "{}", run.stdout);
     }
 }

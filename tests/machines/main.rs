@@ -15,6 +15,7 @@
 mod advice;
 mod gate;
 mod parts;
+mod queue;
 mod speed;
 mod suite;
 
@@ -206,9 +207,10 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
+    time::Instant,
 };
 
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::{Arguments, Completion, Trial};
 use signal_hook::{consts::TERM_SIGNALS, flag};
 use support::pool::{self, Pool};
 
@@ -222,20 +224,35 @@ fn main() -> ExitCode {
     tests.retain(|test| speed::selects(test.fixture.role));
     // Between the others, each test that runs alone would wait for all labs to finish.
     tests.sort_by_key(|test| test.fixture.alone);
+    queue::select(&mut tests);
+    let started_at = Instant::now();
     let trials = tests.into_iter().map(|test| {
         let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
         let kind = if test.fixture.in_gate { "gate" } else { "" };
-        let trial = Trial::test(test.name.clone(), move || {
+        let trial = Trial::ignorable_test(test.name.clone(), move || {
             if quorate::runtime::practice::needs_root() {
                 return Err("practice machines need root".into());
             }
             if interrupted.load(Ordering::Relaxed) {
                 return Err("interrupted".into());
             }
-            pool.run(&test).map_err(|payload| panic::resume_unwind(payload))
+            if !queue::has_time_for(&test, started_at.elapsed()) {
+                return Ok(Completion::ignored());
+            }
+            let result = panic::catch_unwind(panic::AssertUnwindSafe(|| pool.run(&test))).flatten();
+            // Ctrl-C also ends a test's programs, so the result would mean nothing.
+            if queue::exists() && !interrupted.load(Ordering::Relaxed) {
+                queue::record(&test.name, result.is_ok(), pool.time_of(&test));
+            }
+            result.map(|()| Completion::Completed).map_err(|payload| panic::resume_unwind(payload))
         });
         trial.with_kind(kind).with_ignored_flag(true)
     });
+    if queue::exists() {
+        // The script sums up the results.
+        let _ = libtest_mimic::run(&Arguments { quiet: true, ..args }, trials.collect());
+        return ExitCode::from(u8::from(interrupted.load(Ordering::Relaxed)));
+    }
     let coverage =
         advice::coverage_tests().into_iter().chain([gate::coverage_test(), parts::coverage_test()]);
     let conclusion = libtest_mimic::run(&args, trials.chain(coverage).collect());

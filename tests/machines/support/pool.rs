@@ -95,6 +95,10 @@ impl Pool {
         })
     }
 
+    pub(crate) fn time_of(&self, test: &Test) -> Duration {
+        self.times.lock().expect("the times").get(&test.name).copied().unwrap_or_default()
+    }
+
     pub(crate) fn print_slowest(&self, count: usize) {
         let times = self.times.lock().expect("the times");
         let mut times: Vec<_> = times.iter().map(|(name, time)| (time.as_secs(), name)).collect();
