@@ -14,8 +14,7 @@ use quorate::{
 };
 
 use super::{
-    AGREES, FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, edits::enter, key, model_at, ui_text,
-    words,
+    AGREES, FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, enter, key, model_at, ui_text, words,
 };
 
 const RESTORE: &str = include_str!("../fixtures/0.3-dev/restore.ndjson");
@@ -107,8 +106,7 @@ fn the_plan_of_a_restore_shows_its_snapshot_and_no_old_id() {
 #[test]
 fn a_finished_restore_names_its_revision_and_warns_no_longer() {
     let mut model = Model::default();
-    for line in RESTORE.lines() {
-        let record: Record = serde_json::from_str(line).expect("a record");
+    for record in crate::records(RESTORE) {
         match &record.event {
             RunEvent::Found { finding } if finding.id == FindingId::RestoreLosesWrites => {
                 model.run.operation = Some(OperationKind::Restore);
