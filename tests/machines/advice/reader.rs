@@ -291,7 +291,7 @@ impl Reader<'_> {
     /// Checks the problem that was reported last.
     fn check_resolved(&mut self, shell: Option<&Shell>, exit_codes: &[i32]) -> Result<(), String> {
         let Problem { reported_by, sign } = self.problems.pop().ok_or("no problem is open")?;
-self.joined.clear();
+        self.joined.clear();
         self.run(shell.unwrap_or(&reported_by), exit_codes)?;
         sign.find_in(&self.last_output).map_or(Ok(()), |_| Err("still reported".to_owned()))
     }
