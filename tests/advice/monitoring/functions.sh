@@ -69,7 +69,7 @@ is_no_worse_than_before() {
   done
 }
 
-# stays_green CHANGE USER: one case of the comparison with older releases. The scripts `compared_*` together
+# stays_green CHANGE USER: one case of the comparison with older releases. The scripts `baseline_*` together
 # cover every pair of a change, a user, a firewall and a place of the application.
 stays_green() {
   change "$1" >change.txt || { cat change.txt && return 1; }
