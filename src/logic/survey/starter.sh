@@ -94,14 +94,16 @@ find_other_units() {
   done
 }
 
-# find_stray_data OWN: prints the other data directories in the places where people start etcd by hand.
-# A home folder on NFS can hang, and any user can choose a name in /tmp.
+# find_stray_data OWN: prints the other data directories near the top of the file system. Only this finds the data
+# behind a start script, a template or a masked unit. A folder on NFS can hang, and any user can choose a name in /tmp.
 find_stray_data() {
   # shellcheck disable=SC2016 # the inner shell expands them
-  timeout 3 sh -c 'for base in "" /root /home/* /tmp /data /srv /opt /usr/local /usr/local/bin /var/lib; do
-    for dir in "$base"/*etcd* "$base"/*etcd*/*; do
-      case $dir in */aside.* | *[!A-Za-z0-9_./@-]*) continue ;; esac
-      [ ! -f "$dir/member/snap/db" ] || [ "$dir" -ef "$0" ] || echo "stray-data $dir"
+  timeout 3 sh -c 'db=member/snap/db
+  for base in /* /usr/local /var/lib/docker/volumes; do
+    case $base in /bin | /dev | /lib* | /proc | /run | /sbin | /sys | /usr) continue ;; esac
+    for file in "$base"/$db "$base"/*/$db "$base"/*/*/$db "$base"/*/*etcd*/*/$db; do
+      case $file in */aside.* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
+      [ ! -f "$file" ] || [ "$file" -ef "$0/$db" ] || echo "stray-data ${file%/$db}"
     done
   done' "$1" | head -n 10
 }
