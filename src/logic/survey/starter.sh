@@ -96,13 +96,14 @@ find_other_units() {
 
 # find_stray_data OWN: prints the other data directories near the top of the file system. Only this finds the data
 # behind a start script, a template or a masked unit. A folder on NFS can hang, and any user can choose a name in /tmp.
+# What quorate has moved aside is left out.
 find_stray_data() {
   # shellcheck disable=SC2016 # the inner shell expands them
   timeout 3 sh -c 'db=member/snap/db
   for base in /* /usr/local /var/lib/docker/volumes; do
     case $base in /bin | /dev | /lib* | /proc | /run | /sbin | /sys | /usr) continue ;; esac
     for file in "$base"/$db "$base"/*/$db "$base"/*/*/$db "$base"/*/*etcd*/*/$db; do
-      case $file in */aside.* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
+      case $file in */aside.* | *.????????T??????Z* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
       [ ! -f "$file" ] || [ "$file" -ef "$0/$db" ] || echo "stray-data ${file%/$db}"
     done
   done' "$1" | head -n 10
