@@ -36,9 +36,12 @@ back_up() {
 }
 
 # Each member answers with its certificate in the folder. Works only from an admitted address.
+# A handshake without a certificate would count as a refused application for the next minute.
 serves_current_certificates() {
   for n in $(members); do
-    served=$(openssl s_client -connect "$(address "$n"):2379" </dev/null 2>/dev/null | openssl x509 -noout -serial)
+    # shellcheck disable=SC1091 # quorate has written it.
+    served=$(. ./app/etcdctl.env && openssl s_client -connect "$(address "$n"):2379" \
+      -cert "$ETCDCTL_CERT" -cert_chain "$ETCDCTL_CERT" -key "$ETCDCTL_KEY" </dev/null 2>/dev/null | openssl x509 -noout -serial)
     [ "$served" = "$(openssl x509 -noout -serial -in "$FOLDER"/*etcd*"$n".pem)" ]
   done
 }
