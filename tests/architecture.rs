@@ -281,7 +281,7 @@ const PORTABLE_RUSTIX: &str = "
     set_socket_keepalive set_socket_recv_buffer_size set_socket_send_buffer_size set_tcp_keepcnt
     set_tcp_keepidle set_tcp_keepintvl set_tcp_nodelay shutdown socket sockopt statvfs stdin stdio
     QueueSelector system tcflush tcgetattr tcsetattr termios umask uname
-    HOSTUNREACH INVAL IO NETUNREACH NOTSUP NOTTY OPNOTSUPP from_io_error fsync";
+    HOSTUNREACH INVAL IO NETUNREACH NOTSUP NOTTY OPNOTSUPP from_io_error fsync test_kill_process";
 
 /// The words in each path or `use` tree of rustix, and the names of the flags that are used.
 fn rustix_names(code: &str) -> BTreeSet<&str> {

@@ -66,6 +66,7 @@ pub(crate) fn promise_2_probe_change_probe_a_second_run_changes_nothing(lab: &La
 pub(crate) fn promise_8_the_run_log_equals_the_json_output(lab: &Lab) {
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let logs = fs::read_dir(lab.state().join("runs/practice")).expect("logs").flatten();
+    let logs = logs.filter(|file| file.path().extension().is_some_and(|end| end == "ndjson"));
     let newest = logs.max_by_key(|log| log.metadata().and_then(|m| m.modified()).ok());
     let log = fs::read_to_string(newest.expect("a log").path()).expect("a log");
     assert_eq!(log, ran.assert_exit(0).stdout);
