@@ -13,7 +13,7 @@ pub struct Obstacles {
     pub unit: Option<LocalUnit>,
     /// Not looked for beside a member that quorate runs.
     pub starters: Vec<Starter>,
-    /// The services that run etcd, enabled or not, apart from the package's and quorate's. Like `starters`.
+    /// The stopped services for etcd, enabled or not, apart from the package's and quorate's. Like `starters`.
     pub other_units: Vec<String>,
     /// Data directories in the usual places, apart from the cluster file's. Like `starters`.
     pub stray_data: Vec<String>,

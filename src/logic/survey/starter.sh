@@ -77,7 +77,7 @@ is_usual_unit() {
     grep -qxE 'ExecStart=(/usr/bin/etcd [$]DAEMON_ARGS|/opt/etcd/current/etcd[^-]*)' "$1"
 }
 
-# find_other_units FOLDER…: prints the services that run etcd, enabled or not, apart from the usual one.
+# find_other_units FOLDER…: prints the stopped services that would run etcd, enabled or not, apart from the usual one.
 find_other_units() {
   for folder; do
     shift
@@ -90,6 +90,8 @@ find_other_units() {
     esac
     # A link with another name is an alias.
     [ ! -L "$file" ] || file=$(readlink -f "$file" | grep -F "/${file##*/}") || continue
+    # It may run an unrelated etcd on other ports, whose data must stay where it is.
+    [ "$(systemctl show -p MainPID --value "${file##*/}")" = 0 ] || continue
     echo "other-unit ${file##*/}"
   done
 }
