@@ -103,7 +103,10 @@ impl fmt::Display for Mismatch {
                 return write!(f, "this folder's certificate for the operator is not on {nodes}");
             }
             Topic::Process => {
-                return write!(f, "etcd on {nodes} has not restarted since its settings changed");
+                return write!(
+                    f,
+                    "the etcd on {nodes} has not restarted since its settings changed"
+                );
             }
         };
         let [on_nodes, in_file] =
