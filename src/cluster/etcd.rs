@@ -128,8 +128,3 @@ impl FromStr for Source {
 pub fn variable(flag: &str) -> String {
     format!("ETCD_{}", flag.to_ascii_uppercase().replace('-', "_"))
 }
-
-/// The flag for an environment variable; the reverse of [`variable`].
-pub(crate) fn flag(variable: &str) -> String {
-    variable.trim_start_matches("ETCD_").to_ascii_lowercase().replace('_', "-")
-}

@@ -8,7 +8,7 @@ use super::{
     firewall, restore, round, takeover, tls_move,
 };
 use crate::{
-    cluster::{Cluster, EtcdVersion, Member, MemberName, etcd::flag},
+    cluster::{Cluster, EtcdVersion, Member, MemberName, file::flag_name},
     event::observation::KnownMember,
     logic::{
         findings::{Diagnosis, Key, found, values},
@@ -239,8 +239,8 @@ fn reasons(
             let kept_keys = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
             let flags: Vec<_> = kept::of_member(member, facts, inputs)
                 .into_keys()
-                .map(flag)
-                .chain(kept_keys.map(flag))
+                .map(flag_name)
+                .chain(kept_keys.map(flag_name))
                 .collect();
             if flags.is_empty() { Vec::new() } else { only(Subject::KeptSettings { flags }) }
         }

@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use crate::{
     cluster::{
-        Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy, etcd::flag,
+        Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy, file::flag_name,
     },
     event::{Step, TaskId, observation::KnownMember},
     logic::{
@@ -189,7 +189,7 @@ fn changed_settings(
             None => env_file::value(facts, key),
         };
         if old != new && !is_implied_setting(key, member, facts, inputs) {
-            let subject = Subject::Setting { flag: flag(key) };
+            let subject = Subject::Setting { flag: flag_name(key) };
             changed.push(Difference::new(subject, old.map(str::to_owned), new.map(str::to_owned)));
         }
     }

@@ -98,7 +98,7 @@ impl ClientPorts<'_> {
         findings.collect()
     }
 
-    /// Rules that could not be read are no evidence.
+    /// Reports nothing if the firewall's rules could not be read.
     fn closure(&self, node: &MemberName, port: &ClientPort) -> Option<Closure> {
         let firewall = port.survey.firewall.as_ref().filter(|firewall| !firewall.is_stopped)?;
         let mut wanted = self.policy.iter().flat_map(|policy| &policy.clients);

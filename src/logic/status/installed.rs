@@ -11,7 +11,7 @@ use super::{
     node_report::NodeReport,
 };
 use crate::{
-    cluster::{Address, Digest, Etcd, MemberName, etcd::flag, kubeadm, url::host_of},
+    cluster::{Address, Digest, Etcd, MemberName, file::flag_name, kubeadm, url::host_of},
     event::observation::MemberSeen,
     logic::{
         script::{
@@ -109,7 +109,7 @@ impl InstalledFiles {
         let wanted: BTreeMap<_, _> = etcd.variables().collect();
         let keys: BTreeSet<_> = wanted.keys().chain(listed).collect();
         let readings = keys.into_iter().map(|key| {
-            Reading::new(Topic::Setting(flag(key)), self.settings.get(key), wanted.get(key))
+            Reading::new(Topic::Setting(flag_name(key)), self.settings.get(key), wanted.get(key))
         });
         readings.filter(|reading| reading.on_node != reading.in_file).collect()
     }

@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{exercises, paths::state_dir, run_log_reader, runs};
+use super::{exercises, paths::runs_dir, run_log_reader, runs};
 use crate::{cluster::ClusterName, logic::run_view::RunView};
 
 /// Returns the final state of the cluster's most recent run, if any.
@@ -27,7 +27,7 @@ pub fn open_exercise(cluster: &ClusterName) -> Option<String> {
 
 /// Oldest first.
 fn logs(cluster: &ClusterName) -> Option<Vec<PathBuf>> {
-    Some(runs::logs_in(&state_dir().ok()?.join("runs").join(cluster.as_str())))
+    Some(runs::logs_in(&runs_dir(cluster).ok()?))
 }
 
 /// Folds a log into a state, stopping at the first unreadable line.

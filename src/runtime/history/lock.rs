@@ -12,7 +12,7 @@ use rustix::{
     process::{Pid, test_kill_process},
 };
 
-use super::paths::state_dir;
+use super::paths::runs_dir;
 use crate::cluster::ClusterName;
 
 const FILE: &str = ".lock";
@@ -51,7 +51,7 @@ pub enum Activity {
 
 /// Reads the holder's process ID, because a test of the lock itself could make a run fail to get it.
 pub fn activity(cluster: &ClusterName) -> Activity {
-    let Ok(path) = folder(cluster).map(|dir| dir.join(FILE)) else { return Activity::Idle(None) };
+    let Ok(path) = runs_dir(cluster).map(|dir| dir.join(FILE)) else { return Activity::Idle(None) };
     let holder = fs::read_to_string(&path).ok().and_then(|text| text.parse::<u32>().ok());
     let holder = holder.and_then(|id| Pid::from_raw(id.try_into().ok()?));
     if holder.is_some_and(|pid| test_kill_process(pid).is_ok()) {
@@ -60,17 +60,14 @@ pub fn activity(cluster: &ClusterName) -> Activity {
     Activity::Idle(fs::metadata(path).and_then(|file| file.modified()).ok())
 }
 
-fn folder(cluster: &ClusterName) -> io::Result<PathBuf> {
-    Ok(state_dir()?.join("runs").join(cluster.as_str()))
-}
-
 /// Locks the cluster without blocking.
 ///
 /// # Errors
 /// If another process has the lock, or the lock file cannot be used.
 pub fn acquire(cluster: &ClusterName) -> Result<RunLock, LockError> {
     let io = |path: &PathBuf, error| LockError::Io { path: path.clone(), error };
-    let dir = folder(cluster).map_err(|error| io(&PathBuf::from("the state directory"), error))?;
+    let dir =
+        runs_dir(cluster).map_err(|error| io(&PathBuf::from("the state directory"), error))?;
     fs::create_dir_all(&dir).map_err(|error| io(&dir, error))?;
     let path = dir.join(FILE);
     let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path);

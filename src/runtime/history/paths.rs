@@ -4,6 +4,8 @@ use std::{env, io, path::PathBuf};
 
 use directories::BaseDirs;
 
+use crate::cluster::ClusterName;
+
 /// The environment variable that overrides the state directory.
 pub const STATE_DIR_ENV: &str = "QUORATE_STATE";
 
@@ -21,4 +23,9 @@ pub fn state_dir() -> io::Result<PathBuf> {
     // A system without a state directory of its own, such as macOS, gets XDG's default.
     let default = dirs.home_dir().join(".local/state");
     Ok(dirs.state_dir().unwrap_or(&default).join("quorate"))
+}
+
+/// The folder with a cluster's run logs and its lock.
+pub(super) fn runs_dir(cluster: &ClusterName) -> io::Result<PathBuf> {
+    Ok(state_dir()?.join("runs").join(cluster.as_str()))
 }

@@ -11,7 +11,7 @@ use std::{
     time::Instant,
 };
 
-use super::paths::state_dir;
+use super::paths::runs_dir;
 use crate::{
     cluster::ClusterName,
     event::RunEvent,
@@ -60,7 +60,7 @@ impl RunLog {
     /// # Errors
     /// If the state directory cannot be written.
     pub fn create(cluster: &ClusterName, started_at: &str) -> io::Result<Self> {
-        let dir = state_dir()?.join("runs").join(cluster.as_str());
+        let dir = runs_dir(cluster)?;
         fs::create_dir_all(&dir)?;
         let stem: String = started_at.chars().filter(|c| !matches!(c, '-' | ':')).collect();
         // Two runs may begin in the same second.

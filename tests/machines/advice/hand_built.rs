@@ -35,7 +35,7 @@ const FACTORS: [(&str, &[&str]); 13] = [
     ("BOOT", &["enabled", "disabled"]),
 ];
 
-/// Without TLS, there is no certificate that could expire. A cluster of one dies with its machine.
+/// A cluster without TLS has no certificates. A cluster of one dies with its machine.
 const IMPOSSIBLE: [Pair; 4] =
     [["expired", "plain"], ["dead", "one"], ["reinstalled", "one"], ["twodead", "one"]];
 /// The gate runs the first case with each pair.
