@@ -21,6 +21,7 @@ use crate::{
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values},
         machine_list,
+        script::quote,
         script::layout::{
             self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
         },
@@ -362,6 +363,14 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
         Some(*dir) != own.as_ref() && !Path::new(dir).starts_with(&node.cluster.data_dir)
     };
     let stray = facts.obstacles.stray_data.iter().filter(is_uncovered);
+    let stray: Vec<_> = stray.collect();
+    if let Some(unit) = facts.obstacles.opaque_unit.as_ref().filter(|_| !stray.is_empty()) {
+        let renames = stray.iter().map(|dir| format!("mv -T {0}/member {0}/member.old", quote(dir)));
+        let command = renames.collect::<Vec<_>>().join(" && ");
+        let values = values!(dir = words::list(&stray), unit = unit, command = command);
+        return Some(node_finding(node, Key::STOPPED_ETCD, values));
+    }
+
     let dirs: Vec<_> = own.iter().filter(|_| facts.running().is_none()).chain(stray).collect();
     (!dirs.is_empty())
         .then(|| node_finding(node, Key::DATA_ELSEWHERE, values!(dir = words::list(&dirs))))

@@ -77,13 +77,16 @@ is_usual_unit() {
     grep -qxE 'ExecStart=(/usr/bin/etcd [$]DAEMON_ARGS|/opt/etcd/current/etcd[^-]*)' "$1"
 }
 
+# The line of a unit that starts etcd itself.
+direct_start='^ExecStart=.*/etcd([^[:alnum:]_/.-]|$)'
+
 # find_other_units FOLDER…: prints the stopped services that would run etcd, enabled or not, apart from the usual one.
 find_other_units() {
   for folder; do
     shift
     [ ! -d "$folder" ] || set -- "$@" "$folder"/*.service
   done
-  grep -lsE '^ExecStart=.*/etcd([^[:alnum:]_/.-]|$)' "$@" </dev/null | while read -r file; do
+  grep -lsE "$direct_start" "$@" </dev/null | while read -r file; do
     case $file in
       *@.service) continue ;;
       */etcd.service) ! is_usual_unit "$file" || continue ;;
@@ -96,9 +99,26 @@ find_other_units() {
   done
 }
 
-# find_stray_data OWN: prints the other data directories near the top of the file system. Only this finds the data
-# behind a start script, a template or a masked unit. A folder on NFS can hang, and any user can choose a name in /tmp.
-# What quorate has moved aside is left out.
+# find_opaque_units FOLDER…: prints the services for etcd whose settings systemd cannot show: a template, a masked
+# unit, or one with a start script.
+find_opaque_units() {
+  for folder; do
+    grep -lsE '^ExecStart=.*(etcd|\.sh)' "$folder"/*.service
+  done | while read -r file; do
+    unit=${file##*/}
+    if is_usual_unit "$file"; then
+      continue
+    elif grep -qE "$direct_start" "$file"; then
+      [ "${unit%@.service}" != "$unit" ] || [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = masked ] || continue
+    else
+      (set -f && starts_etcd "$(grep '^ExecStart=' "$file")") || continue
+    fi
+    echo "opaque-unit $unit"
+  done
+}
+
+# find_stray_data OWN: prints the other data directories near the top of the file system, unless quorate has moved
+# them aside, or a running etcd has locked them. A folder on NFS can hang, and any user can choose a name in /tmp.
 find_stray_data() {
   # shellcheck disable=SC2016 # the inner shell expands them
   timeout 3 sh -c 'db=member/snap/db
@@ -106,7 +126,7 @@ find_stray_data() {
     case $base in /bin | /dev | /lib* | /proc | /run | /sbin | /sys | /usr) continue ;; esac
     for file in "$base"/$db "$base"/*/$db "$base"/*/*/$db "$base"/*/*etcd*/*/$db; do
       case $file in */aside.* | *.????????T??????Z* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
-      [ ! -f "$file" ] || [ "$file" -ef "$0/$db" ] || echo "stray-data ${file%/$db}"
+      [ ! -f "$file" ] || [ "$file" -ef "$0/$db" ] || ! flock -sn "$file" true || echo "stray-data ${file%/$db}"
     done
   done' "$1" | head -n 10
 }
