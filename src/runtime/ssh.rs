@@ -4,10 +4,12 @@
 
 pub mod aliases;
 mod auth;
+mod bash_relay;
 pub mod cancel;
 mod channel_io;
 mod channel_source;
 pub mod connect;
+mod dialer;
 mod download;
 pub mod etcd_login;
 pub mod frame;
@@ -162,14 +164,6 @@ pub trait Host: Send {
     /// If there is no other login to try.
     fn next_etcd_login(&mut self, _: Denial) -> Result<(), LoginError> {
         Err(LoginError::Missing)
-    }
-
-    /// Called every few seconds while nothing runs, so that the server does not hang up.
-    ///
-    /// # Errors
-    /// If the connection is gone.
-    fn keep_alive(&mut self) -> Result<(), HostError> {
-        Ok(())
     }
 
     /// Uploads a local file to the node, reporting the number of bytes sent to `sink`.

@@ -104,19 +104,25 @@ fn max_sessions_leads_to_a_second_login() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_tunnel_that_hangs_does_not_fail_another_users_tunnel() {
-    // With its queue full, a listener drops further attempts, as a firewall does.
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    rustix::net::listen(&listener, 0).unwrap();
-    let silent = listener.local_addr().unwrap();
-    let _queued = TcpStream::connect(silent).unwrap();
+    // A tunnel to the node itself takes sshd's forwarding, as a jump host's does.
+    for (ip, user, logins) in
+        [("127.0.8.2", "root", 1), ("127.0.0.1", "root", 2), ("127.0.0.1", "erin", 1)]
+    {
+        // With its queue full, a listener drops further attempts, as a firewall does.
+        let listener = TcpListener::bind((ip, 0)).unwrap();
+        rustix::net::listen(&listener, 0).unwrap();
+        let silent = listener.local_addr().unwrap();
+        let _queued = TcpStream::connect(silent).unwrap();
 
-    let server = Server::start();
-    let (connector, _) = connector(&[]);
-    let [mut first, mut second] = [(); 2].map(|()| host(&connector, &member(&server, "root")));
-    assert!(first.dial(silent, Duration::from_millis(100)).is_err());
-    assert!(second.dial(server.address, super::client::TIMEOUT).is_ok());
-    assert_eq!(server.count(LOGIN), 2);
-    assert_eq!(run(&mut *first, "echo here").unwrap().stdout, "here\n");
+        let server =
+            Server::with_config(if user == "erin" { "PubkeyAuthentication no" } else { "" });
+        let (connector, _) = connector(&[PASSWORD, CODE]);
+        let [mut first, mut second] = [(); 2].map(|()| host(&connector, &member(&server, user)));
+        assert!(first.dial(silent, Duration::from_millis(100)).is_err());
+        assert!(second.dial(server.address, super::client::TIMEOUT).is_ok());
+        assert_eq!(server.count(LOGIN), logins, "{ip} {user}");
+        assert_eq!(run(&mut *first, "echo here").unwrap().stdout, "here\n");
+    }
 }
 
 #[test]

@@ -65,7 +65,7 @@ impl RemoteShell {
             match self.event() {
                 ShellEvent::Output(bytes) => self.seen.push_str(&String::from_utf8_lossy(&bytes)),
                 ShellEvent::Ended(end) => return end,
-                ShellEvent::Opened => panic!("opened twice"),
+                other => panic!("{other:?}"),
             }
         }
     }
@@ -146,7 +146,7 @@ fn a_flood_gets_backpressure_and_loses_no_output() {
         match remote.event() {
             ShellEvent::Output(chunk) => bytes += chunk.len(),
             ShellEvent::Ended(end) => break end,
-            ShellEvent::Opened => panic!("opened twice"),
+            other => panic!("{other:?}"),
         }
         // The SSH window and the socket buffers bound the data in flight.
         assert!(bytes > 8_000_000 || !done.exists(), "all was written, {bytes} bytes were read");

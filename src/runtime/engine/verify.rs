@@ -83,8 +83,6 @@ type EventSink<'a> = dyn FnMut(Entry) + 'a;
 /// A replaceable SSH connection to the member's node.
 pub struct NodeConnection<'a> {
     pub host: &'a mut Box<dyn Host>,
-    /// Opens a replacement connection. A tunnel that hangs blocks the connection it was opened on.
-    pub reconnect: &'a dyn Fn() -> Option<Box<dyn Host>>,
     /// The etcd that was last seen active on this node.
     pub active_pid: Option<u32>,
     /// When this run last changed the node's firewall.

@@ -564,6 +564,7 @@ impl Authenticator<'_> {
             WaitError::TimedOut(after) => {
                 ConnectError::TimedOut { endpoint: self.settings.host.clone(), after }
             }
+            WaitError::Silent => ConnectError::Silent { host: self.settings.host.clone() },
             WaitError::Flooded => ConnectError::Flooded { endpoint: self.settings.host.clone() },
             WaitError::Failed(e) if e.code() == DISCONNECTED && !self.tried.is_empty() => {
                 self.refused("no more attempts (MaxAuthTries); set the right key as identity")
@@ -605,6 +606,7 @@ fn log_attempt(name: &str, result: &Result<(), WaitError>) {
         }
         Err(WaitError::Failed(e)) => format!("failed ({})", reason(e)),
         Err(WaitError::TimedOut(_)) => "timed out".to_owned(),
+        Err(WaitError::Silent) => "failed (no answer)".to_owned(),
         Err(WaitError::Flooded) => "failed (the server sends too much data)".to_owned(),
         Err(WaitError::Cancelled) => "stopped".to_owned(),
     };

@@ -43,6 +43,15 @@ impl ChannelSource {
         }
     }
 
+    /// Continues as a new user of the connection, who does not wait for the old one's tunnel.
+    pub(super) fn leave_hanging_tunnel(&mut self) {
+        if self.overflow.is_some()
+            && let Ok(session) = self.session.share(self.session.cancel.clone())
+        {
+            self.session = session;
+        }
+    }
+
     /// Opens a channel for a command, unless sshd's `MaxSessions` is reached.
     pub(super) fn try_command_channel(&self) -> Result<Channel, HostError> {
         self.session.open(&ChannelKind::Command, REQUEST_TIMEOUT).map_err(command_error)

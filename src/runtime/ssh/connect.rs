@@ -136,6 +136,9 @@ pub enum ConnectError {
     Refused { address: SocketAddr },
     #[error("{endpoint} did not answer within {} s; the machine may be off, or the address wrong", after.as_secs())]
     TimedOut { endpoint: String, after: Duration },
+    /// An open connection has an outage.
+    #[error("{host} has stopped answering; the network or the machine is down")]
+    Silent { host: String },
     #[error("{address} cannot be reached: {reason}")]
     Unreachable {
         address: SocketAddr,
@@ -340,6 +343,7 @@ impl ConnectError {
         match self {
             Self::Refused { .. }
             | Self::TimedOut { .. }
+            | Self::Silent { .. }
             | Self::Unreachable { .. }
             | Self::NotForwarded { .. }
             | Self::Busy { .. }

@@ -19,6 +19,7 @@ pub(super) fn receive(
     channel: &mut Channel,
     call: Call<'_>,
     sink: &mut dyn FnMut(&[u8]) -> bool,
+    keep_lock: &mut dyn FnMut() -> Result<(), HostError>,
 ) -> Result<ScriptOutput, HostError> {
     let marker = script_runner::nonce()?;
     let begin = format!("\x1e{marker} begin\n");
@@ -33,6 +34,7 @@ pub(super) fn receive(
     let mut eof = false;
     let mut deadline = started_at + call.timeout;
     while !eof {
+        keep_lock()?;
         eof = channel_io::pump(channel, &mut input, deadline, &mut |stream, bytes| {
             if stream == Stream::Err {
                 stderr.feed(bytes, &mut |_| ());

@@ -219,10 +219,6 @@ impl<H: Host> Host for LoginHost<H> {
         Ok(())
     }
 
-    fn keep_alive(&mut self) -> Result<(), HostError> {
-        self.host.keep_alive()
-    }
-
     fn upload(&mut self, upload: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         self.host.upload(upload, sink)
     }

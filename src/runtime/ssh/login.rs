@@ -278,6 +278,10 @@ impl SshRoute<'_> {
         };
         let (auth_method, needs) = authenticator.run()?;
         session.finish_login(needs == Needs::User)?;
+        // A jump host may carry a shell, and behind one or a proxy, TCP cannot notice an outage.
+        if needs == Needs::User || depth > 0 || address.is_none() {
+            session.keep();
+        }
         let user = settings.user.clone();
         info!("logged in as {}", printable(&user));
         Ok(AuthenticatedSession {
@@ -336,7 +340,7 @@ impl SshRoute<'_> {
     ) -> Result<Transport, ConnectError> {
         if let Some(command) = proxy::through_master(hop, to) {
             debug!("ssh's ControlMaster connection to the jump host is used");
-            let (socket, proxy) = Proxy::start(&command, false, self.cancel)?;
+            let (socket, proxy) = Proxy::start_without_terminal(&command)?;
             return Ok(Transport { socket, address: None, proxy: Some(proxy.into()) });
         }
 
@@ -560,6 +564,7 @@ fn handshake_error(stop: WaitError, banner: &[u8], endpoint: String) -> ConnectE
         }
         WaitError::Flooded => ConnectError::Flooded { endpoint },
         WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint, after },
+        WaitError::Silent => ConnectError::Silent { host: endpoint },
         WaitError::Failed(e) if e.code() == NO_COMMON_ALGORITHM => {
             ConnectError::NoCommonAlgorithm { endpoint }
         }
@@ -606,7 +611,11 @@ fn forward_error(error: OpenError, hop: &Settings, to: &Settings) -> ConnectErro
     match error {
         OpenError::Wait(WaitError::Cancelled) => ConnectError::Cancelled,
         OpenError::Wait(WaitError::Flooded) => ConnectError::Flooded { endpoint: hop.host.clone() },
-        OpenError::Wait(WaitError::TimedOut(_)) | OpenError::Crowded | OpenError::Pending => {
+        OpenError::Wait(WaitError::Silent) => ConnectError::Silent { host: hop.host.clone() },
+        OpenError::Wait(WaitError::TimedOut(after)) => {
+            ConnectError::TimedOut { endpoint: to.host.clone(), after }
+        }
+        OpenError::Crowded | OpenError::Pending => {
             ConnectError::TimedOut { endpoint: to.host.clone(), after: REQUEST_TIMEOUT }
         }
         OpenError::Wait(WaitError::Failed(e)) | OpenError::Refused(e) => {

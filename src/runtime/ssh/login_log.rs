@@ -75,6 +75,7 @@ pub(super) fn describe(error: &ConnectError) -> String {
         | ConnectError::NameNotResolved { .. }
         | ConnectError::Refused { .. }
         | ConnectError::TimedOut { .. }
+        | ConnectError::Silent { .. }
         | ConnectError::Unreachable { .. }
         | ConnectError::Flooded { .. }
         | ConnectError::Handshake { .. }

@@ -5,19 +5,21 @@
 //! calls, which keeps timeouts and cancellation working whatever the server sends.
 
 use std::{
+    fs::File,
     io,
     ops::Range,
-    os::fd::OwnedFd,
-    sync::{Mutex, MutexGuard, PoisonError},
+    os::fd::{AsRawFd, OwnedFd, RawFd},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use rustix::{
     buffer::spare_capacity,
     event::{PollFd, PollFlags},
-    io::{Errno, ioctl_fionbio},
+    io::{Errno, FdFlags, dup2, fcntl_setfd, ioctl_fionbio},
     net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown},
 };
 
+use super::socket;
 use crate::base::platform;
 
 /// About a millisecond of work for libssh2.
@@ -37,7 +39,21 @@ pub(super) struct MeteredSocket {
     relay_end: OwnedFd,
     /// A duplicate of libssh2's end, used to check for unread data.
     libssh2_end: OwnedFd,
+    descriptor: Descriptor,
     flow: Mutex<Flow>,
+}
+
+/// The descriptor that libssh2 uses.
+#[derive(Clone)]
+pub(super) struct Descriptor {
+    number: RawFd,
+    owner: Arc<Mutex<OwnedFd>>,
+}
+
+impl AsRawFd for Descriptor {
+    fn as_raw_fd(&self) -> RawFd {
+        self.number
+    }
 }
 
 #[derive(Default)]
@@ -59,9 +75,11 @@ pub(super) struct Flooded;
 
 impl MeteredSocket {
     /// Wraps a connected socket, and also returns the descriptor to pass to libssh2.
-    pub(super) fn new(network: OwnedFd) -> io::Result<(Self, OwnedFd)> {
+    pub(super) fn new(network: OwnedFd) -> io::Result<(Self, Descriptor)> {
         let (relay_end, libssh2_end) = platform::CURRENT.socket_pair()?;
-        let for_libssh2 = libssh2_end.try_clone()?.into();
+        let owner = OwnedFd::from(libssh2_end.try_clone()?);
+        let descriptor = Descriptor { number: owner.as_raw_fd(), owner: Arc::new(owner.into()) };
+        let for_libssh2 = descriptor.clone();
         let relay_end = OwnedFd::from(relay_end);
         let libssh2_end = OwnedFd::from(libssh2_end);
 
@@ -69,7 +87,10 @@ impl MeteredSocket {
         for socket in [&network, &relay_end, &libssh2_end] {
             ioctl_fionbio(socket, true)?;
         }
-        Ok((Self { network, relay_end, libssh2_end, flow: Mutex::default() }, for_libssh2))
+        Ok((
+            Self { network, relay_end, libssh2_end, descriptor, flow: Mutex::default() },
+            for_libssh2,
+        ))
     }
 
     /// Relays one chunk in each direction without blocking. Returns `true` on progress.
@@ -120,9 +141,29 @@ impl MeteredSocket {
         total > backlog
     }
 
+    /// Whether data from the server waits for libssh2.
+    pub(super) fn has_backlog(&self) -> bool {
+        !self.flow().inbound.is_empty()
+    }
+
     /// Whether the channels have to wait with further data.
     pub(super) fn is_congested(&self) -> bool {
         self.flow().outbound.len() >= CHUNK_BYTES
+    }
+
+    /// Gives libssh2 something that is no socket, during `call`. No data is lost.
+    pub(super) fn with_failing_reads<T>(&self, call: impl FnOnce() -> T) -> io::Result<T> {
+        let mut owner = self.descriptor.owner.lock().unwrap_or_else(PoisonError::into_inner);
+        dup2(File::open("/dev/null")?, &mut owner)?;
+        let result = call();
+        dup2(&self.libssh2_end, &mut owner)?;
+        fcntl_setfd(&*owner, FdFlags::CLOEXEC)?;
+        Ok(result)
+    }
+
+    pub(super) fn outlast_outages(&self) {
+        // This fails for the socket pair of a proxy, which has no timeouts.
+        drop(socket::remove_timeouts(&self.network));
     }
 
     pub(super) fn hang_up(&self) {

@@ -6,7 +6,7 @@ use std::{
     net::SocketAddr,
     path::PathBuf,
     sync::{Arc, Mutex, OnceLock, PoisonError},
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use ssh_key::PublicKey;
@@ -24,6 +24,10 @@ use super::{
     sudo::SudoError,
     turn::Turns,
 };
+
+/// How long a silent connection is awaited, before a new login is tried. That may be the only way
+/// back, because this computer can have another address by now.
+const OUTAGE_PATIENCE: Duration = Duration::from_secs(30);
 
 /// Dropping it closes the connections that have no user.
 #[derive(Default)]
@@ -123,7 +127,14 @@ impl LoginPool {
         let mut slot = slots().get(&name).cloned().unwrap_or_default();
         if let Some(shared) = slot.share(request)? {
             debug!("an open connection is used");
+            slots().remove(&name);
+            // The others were opened during a fault, or while this one was full.
+            slot.open.retain(|open| open.needs == Needs::User || !open.session.is_unused());
+            slots().insert(name, slot);
             return Ok(shared);
+        }
+        if slot.awaits_end_of_outage(attendance) {
+            return Err(ConnectError::Silent { host: request.host.to_owned() });
         }
         if let Some(failure) = slot.failure.take().filter(|f| f.answers(attendance, asked_at)) {
             debug!("the last login has failed, and is not repeated");
@@ -153,6 +164,12 @@ impl LoginPool {
 }
 
 impl Slot {
+    fn awaits_end_of_outage(&self, attendance: Attendance) -> bool {
+        let has_no_choice = self.needs == Some(Needs::User) && attendance == Attendance::Background;
+        let mut outages = self.open.iter().filter_map(|open| open.session.overdue());
+        outages.any(|outage| has_no_choice || outage < OUTAGE_PATIENCE)
+    }
+
     fn share(
         &mut self,
         request: &LoginRequest<'_>,
@@ -183,6 +200,7 @@ impl Slot {
         match result {
             Ok(login) => {
                 self.needs = Some(login.needs);
+                self.open.retain(|open| open.session.overdue() < Some(OUTAGE_PATIENCE));
                 self.open.push(login.clone());
                 if let Some(history) = history {
                     history.record_success(login.needs, attendance == Attendance::Background);

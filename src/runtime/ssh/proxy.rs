@@ -6,15 +6,17 @@ use std::{
     mem::MaybeUninit,
     os::{
         fd::OwnedFd,
-        unix::{fs::FileExt, net::UnixStream},
+        unix::{fs::FileExt, net::UnixStream, process::CommandExt},
     },
     process::{Child, Command, Stdio},
+    thread,
     time::Duration,
 };
 
 use rustix::{
     io::{FdFlags, fcntl_setfd},
     net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg},
+    process::{Pid, Signal, kill_process},
 };
 
 use super::{Cancel, connect::ConnectError, ssh_config::Settings};
@@ -24,6 +26,12 @@ use crate::base::{platform, sanitize};
 const FD_PASSING_TIMEOUT: Duration = Duration::from_secs(15);
 /// The end of the error output in which its last line is looked for.
 const TAIL_BYTES: u64 = 1024;
+
+/// The command may ask for a password, so it stays in the terminal's process group, which gets Ctrl-C.
+/// ssh behind a `ControlMaster` handles even an ignored signal, but not one that GNU's env has blocked.
+const WITHOUT_INTERRUPTS: &str =
+    "trap '' INT; set -- env --block-signal=INT; \"$@\" true 2>/dev/null || set --; exec \"$@\"";
+const EXIT_WAIT_MS: u32 = 50;
 
 /// A running proxy command, killed and reaped when dropped.
 pub(super) struct Proxy {
@@ -40,19 +48,8 @@ impl Proxy {
         passes_socket: bool,
         cancel: &Cancel,
     ) -> Result<(OwnedFd, Self), ConnectError> {
-        let local = |e: io::Error| ConnectError::Local(format!("start the proxy command: {e}"));
-        let (ours, theirs) = platform::CURRENT.socket_pair().map_err(local)?;
-        let errors = tempfile::tempfile().map_err(local)?;
-        let child = Command::new("sh")
-            .arg("-c")
-            .arg(format!("exec {command}"))
-            .stdin(Stdio::from(OwnedFd::from(theirs.try_clone().map_err(local)?)))
-            .stdout(Stdio::from(OwnedFd::from(theirs)))
-            .stderr(errors.try_clone().map_err(local)?)
-            .spawn()
-            .map_err(local)?;
-        let proxy = Self { child, errors };
-
+        let script = format!("{WITHOUT_INTERRUPTS} {command}");
+        let (ours, proxy) = Self::spawn(Command::new("sh").args(["-c", &script]))?;
         if !passes_socket {
             return Ok((ours.into(), proxy));
         }
@@ -66,6 +63,26 @@ impl Proxy {
                 message: "it passed no socket, although ProxyUseFdpass is set".to_owned(),
             })),
         }
+    }
+
+    /// Starts a command that never prompts, out of the reach of Ctrl-C.
+    pub(super) fn start_without_terminal(command: &str) -> Result<(OwnedFd, Self), ConnectError> {
+        let script = format!("exec {command}");
+        let (ours, proxy) = Self::spawn(Command::new("sh").args(["-c", &script]).process_group(0))?;
+        Ok((ours.into(), proxy))
+    }
+
+    fn spawn(shell: &mut Command) -> Result<(UnixStream, Self), ConnectError> {
+        let local = |e: io::Error| ConnectError::Local(format!("start the proxy command: {e}"));
+        let (ours, theirs) = platform::CURRENT.socket_pair().map_err(local)?;
+        let errors = tempfile::tempfile().map_err(local)?;
+        let child = shell
+            .stdin(Stdio::from(OwnedFd::from(theirs.try_clone().map_err(local)?)))
+            .stdout(Stdio::from(OwnedFd::from(theirs)))
+            .stderr(errors.try_clone().map_err(local)?)
+            .spawn()
+            .map_err(local)?;
+        Ok((ours, Self { child, errors }))
     }
 
     /// Replaces a failure to connect by the command's own last line, if it has printed one.
@@ -87,7 +104,14 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        // The process may have exited already.
+        // At a password prompt, ssh has to turn the terminal's echo back on. It may also have exited.
+        let _ = kill_process(Pid::from_child(&self.child), Signal::TERM);
+        for _ in 0..EXIT_WAIT_MS {
+            if !matches!(self.child.try_wait(), Ok(None)) {
+                return;
+            }
+            thread::sleep(Duration::from_millis(1));
+        }
         drop(self.child.kill());
         drop(self.child.wait());
     }

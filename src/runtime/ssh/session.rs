@@ -6,6 +6,7 @@
 mod channel;
 mod connection;
 mod opening;
+mod silence;
 
 use std::{
     io::{self, Read},
@@ -70,9 +71,12 @@ pub(super) enum WaitError {
     TimedOut(Duration),
     /// The server sent too much unsolicited data.
     Flooded,
+    /// The server has stopped answering. The connection stays open, and may work again.
+    Silent,
     Failed(ssh2::Error),
 }
 
+const SILENT: &str = "the network or the machine has stopped answering";
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl SshSession {
@@ -97,6 +101,35 @@ impl SshSession {
         state.is_costly = is_costly;
         state.answered_at = Some(Instant::now());
         self.connection.start_upkeep()
+    }
+
+    /// Keeps the connection open through an outage, for as long as ssh would.
+    pub(super) fn keep(&self) {
+        self.connection.lock().is_kept = true;
+        self.connection.socket.outlast_outages();
+    }
+
+    pub(super) fn is_kept(&self) -> bool {
+        self.connection.lock().is_kept
+    }
+
+    /// Whether a kept connection has an outage. The question itself starts the pings that find out.
+    pub(super) fn is_silent(&self) -> bool {
+        let mut state = self.connection.lock();
+        if state.is_kept && state.has_had_channel {
+            state.silence.begin_waiting();
+        }
+        state.silence.is_outage()
+    }
+
+    /// How long a kept connection has owed an answer.
+    pub(super) fn overdue(&self) -> Option<Duration> {
+        Some(Duration::from_secs(self.connection.lock().silence.overdue_secs()?.into()))
+    }
+
+    /// Whether no other session or channel has this connection.
+    pub(super) fn is_unused(&self) -> bool {
+        Arc::strong_count(&self.connection) == 1
     }
 
     /// A session on the same connection, for another thread.
@@ -149,10 +182,13 @@ impl SshSession {
 
     /// Waits for the socket until `deadline`, but for one poll interval at most.
     pub(super) fn wait(&self, deadline: Instant) -> Result<(), WaitError> {
+        if self.is_silent() && !self.cancel.is_cancelled() {
+            return Err(WaitError::Silent);
+        }
         self.wait_with_fd(deadline, None)
     }
 
-    /// Like [`Self::wait`], but also wakes up when `extra_fd` is ready.
+    /// Like [`Self::wait`], but outlasts silence, and also wakes up when `extra_fd` is ready.
     pub(super) fn wait_with_fd(
         &self,
         deadline: Instant,
@@ -231,6 +267,7 @@ impl From<WaitError> for HostError {
             WaitError::Cancelled => Self::Cancelled,
             WaitError::TimedOut(after) => Self::TimedOut { after },
             WaitError::Flooded => Self::Flooded,
+            WaitError::Silent => Self::Lost { reason: SILENT.to_owned() },
             WaitError::Failed(error) => Self::Lost { reason: reason(&error) },
         }
     }

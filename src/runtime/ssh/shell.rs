@@ -81,6 +81,9 @@ impl SshHost {
         let sudo = if needs_sudo { Some(SudoPromptFilter::new()?) } else { None };
 
         let mut channel = self.channels.command_channel()?;
+        channel.session.keep();
+        // As in ssh, a server may refuse the variable. The user's own locale may not exist there.
+        drop(channel.request(REQUEST_TIMEOUT, |channel| channel.setenv("LANG", "C.UTF-8")));
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));
         channel.request(REQUEST_TIMEOUT, |channel| channel.request_pty(TERM, None, cells))?;
         match &sudo {
@@ -111,6 +114,11 @@ impl Shell {
             Err(e) if e.kind() == ErrorKind::WouldBlock => Ok(ReadOutcome::Pending),
             Err(error) => Err(HostError::Lost { reason: error.to_string() }),
         }
+    }
+
+    /// Whether the connection has an outage. The shell continues after it.
+    pub fn is_silent(&self) -> bool {
+        self.channel.session.is_silent()
     }
 
     /// Queues input, usually keystrokes.

@@ -107,6 +107,13 @@ fn set_tcp_options(socket: &TcpStream) -> io::Result<()> {
     platform::CURRENT.set_tcp_user_timeout(socket, Duration::from_secs(8))
 }
 
+/// Goes back to the system's limit, which is about 15 minutes on Linux (tcp(7), `tcp_retries2`).
+pub(super) fn remove_timeouts(socket: &OwnedFd) -> io::Result<()> {
+    let socket = TcpStream::from(socket.try_clone()?);
+    sockopt::set_socket_keepalive(&socket, false)?;
+    platform::CURRENT.set_tcp_user_timeout(&socket, Duration::ZERO)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

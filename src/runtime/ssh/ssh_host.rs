@@ -3,7 +3,7 @@
 //! One thread owns each host. This module ties the other `ssh` modules together.
 
 use std::{
-    net::SocketAddr,
+    net::{IpAddr, SocketAddr},
     sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
@@ -15,6 +15,7 @@ use super::{
     auth::Needs,
     channel_source::{ChannelSource, Overflow},
     connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
+    dialer::Dialer,
     download, host_keys,
     keys::KeyCache,
     login,
@@ -24,9 +25,8 @@ use super::{
     pool::{AuthenticatedSession, LoginPool},
     prompt::{Attendance, NoPrompter, Prompter},
     script_runner::{REQUEST_TIMEOUT, ScriptRunner},
-    session::{Channel, ChannelKind, OpenError, WaitError},
+    session::Channel,
     sudo::{self, SudoError},
-    tunnel::{self, Tunnel},
     upload,
 };
 use crate::cluster::Secret;
@@ -35,13 +35,15 @@ use crate::cluster::Secret;
 /// network.
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_mins(1);
 
+/// The root shell has the node's lock, which expires after a minute without a script.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
+
 /// An authenticated connection to a node.
 pub struct SshHost {
     sudo_runner: Option<ScriptRunner>,
     user_runner: Option<ScriptRunner>,
     pub(super) channels: ChannelSource,
-    /// Set once the server refuses port forwarding, so that it is not requested again.
-    no_forwarding: bool,
+    dialer: Dialer,
     /// See [`AuthenticatedSession`].
     destination: String,
     sudo_refusal: Arc<OnceLock<SudoError>>,
@@ -93,12 +95,19 @@ impl SshHost {
         Ok(Self::new(spec, logged_in, Some(overflow)))
     }
 
+    /// Tells connections to the node itself from those to other machines.
+    #[must_use]
+    pub fn with_own_address(mut self, address: IpAddr) -> Self {
+        self.dialer.own_address = Some(address);
+        self
+    }
+
     fn new(spec: &HostSpec, logged_in: AuthenticatedSession, overflow: Option<Overflow>) -> Self {
         Self {
             sudo_runner: None,
             user_runner: None,
             channels: ChannelSource { session: logged_in.session, overflow },
-            no_forwarding: false,
+            dialer: Dialer::default(),
             destination: logged_in.destination,
             sudo_refusal: logged_in.sudo_refusal,
             spec: spec.clone(),
@@ -237,6 +246,22 @@ impl SshHost {
         Ok(runner.into_channel())
     }
 
+    /// Returns a function that a transfer calls often, to keep the node's lock.
+    fn heartbeat(&mut self) -> impl FnMut() -> Result<(), HostError> {
+        let root = self.connection_info.user == "root";
+        let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
+        let mut sent_at = Instant::now();
+        move || {
+            if let Some(mut runner) = cached.take_if(|_| sent_at.elapsed() >= HEARTBEAT_INTERVAL) {
+                let no_op = Call { script: b"", as_root: true, timeout: HEARTBEAT_TIMEOUT };
+                runner.run(&[no_op], 0, &mut |_, _, _| ())?;
+                *cached = Some(runner);
+                sent_at = Instant::now();
+            }
+            Ok(())
+        }
+    }
+
     pub(super) fn close_runners(&mut self) {
         self.sudo_runner = None;
         self.user_runner = None;
@@ -266,8 +291,10 @@ impl SshHost {
             }
             Err(error) => {
                 // A slow script is not worth a new login. The pool tests a connection before reuse.
-                if !matches!(error, HostError::Cancelled | HostError::TimedOut { .. }) {
-                    runner.into_channel().session.retire();
+                let session = &runner.into_channel().session;
+                let is_slow = matches!(error, HostError::Cancelled | HostError::TimedOut { .. });
+                if !is_slow && !session.is_kept() {
+                    session.retire();
                 }
                 Err(error)
             }
@@ -289,29 +316,9 @@ impl Host for SshHost {
         Ok(answers)
     }
 
-    fn keep_alive(&mut self) -> Result<(), HostError> {
-        Ok(self
-            .channels
-            .session
-            .with_retry(REQUEST_TIMEOUT, ssh2::Session::keepalive_send)
-            .map(drop)?)
-    }
-
     fn upload(&mut self, file: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         let mut channel = self.open_root_channel()?;
-        let root = self.connection_info.user == "root";
-        let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
-
-        upload::send(&mut channel, file, sink, &mut || {
-            let Some(mut runner) = cached.take() else { return Ok(()) };
-            runner.run(
-                &[Call { script: b"", as_root: true, timeout: HEARTBEAT_TIMEOUT }],
-                0,
-                &mut |_, _, _| (),
-            )?;
-            *cached = Some(runner);
-            Ok(())
-        })
+        upload::send(&mut channel, file, sink, &mut self.heartbeat())
     }
 
     fn download(
@@ -320,7 +327,7 @@ impl Host for SshHost {
         sink: &mut dyn FnMut(&[u8]) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         let mut channel = self.open_root_channel()?;
-        download::receive(&mut channel, call, sink)
+        download::receive(&mut channel, call, sink, &mut self.heartbeat())
     }
 
     fn dial(
@@ -337,44 +344,7 @@ impl Host for SshHost {
         to: &[SocketAddr],
         timeout: Duration,
     ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
-        let mut dialed: Vec<Result<Box<dyn ByteStream + '_>, HostError>> =
-            Vec::with_capacity(to.len());
-        for &to in to {
-            if !self.no_forwarding {
-                let kind = ChannelKind::Tunnel(to.ip().to_string(), to.port());
-                let opened = self.channels.open(&kind, timeout);
-                let is_blocked = matches!(
-                    opened,
-                    Err(_) | Ok(Err(OpenError::Pending | OpenError::Wait(WaitError::TimedOut(_))))
-                );
-                match opened
-                    .and_then(|opened| opened.map_err(|e| tunnel::classify_open_error(e, to)))
-                {
-                    Err(HostError::NoForwarding { .. }) => self.no_forwarding = true,
-                    channel => {
-                        dialed.push(
-                            channel.map(|channel| Box::new(Tunnel::new(channel, timeout)) as _),
-                        );
-                        if is_blocked {
-                            break;
-                        }
-                        continue;
-                    }
-                }
-            }
-
-            let channel = if dialed.is_empty() {
-                self.channels.command_channel()
-            } else {
-                match self.channels.try_command_channel() {
-                    // The caller dials the rest once it has closed these.
-                    Err(HostError::SessionLimit) => break,
-                    channel => channel,
-                }
-            };
-            let relay = channel.and_then(|channel| tunnel::through_bash(channel, to, timeout));
-            dialed.push(relay.map(|relay| Box::new(relay) as Box<dyn ByteStream>));
-        }
-        dialed
+        let tunnels = self.dialer.dial_all(&mut self.channels, to, timeout).into_iter();
+        tunnels.map(|tunnel| Ok(Box::new(tunnel?) as Box<dyn ByteStream>)).collect()
     }
 }

@@ -12,13 +12,12 @@ use std::{
 };
 
 use rustix::event::PollFlags;
-use ssh2::ExtendedData;
 
 use super::{
-    HostError, script_runner,
+    HostError,
     session::{Channel, OpenError, WaitError, reason},
 };
-use crate::base::{platform, sanitize};
+use crate::base::platform;
 
 /// Classifies a failure to open a tunnel.
 pub(super) fn classify_open_error(error: OpenError, to: SocketAddr) -> HostError {
@@ -36,74 +35,6 @@ pub(super) fn classify_open_error(error: OpenError, to: SocketAddr) -> HostError
         OpenError::Wait(stop) => return stop.into(),
     };
     HostError::Unreachable { to, reason }
-}
-
-/// Connects to host $0 on port $1, prints $2, and relays bytes both ways. When either side closes,
-/// so does the other, and no process is left behind.
-const BASH_RELAY_SCRIPT: &str = "exec 3<>\"/dev/tcp/$0/$1\" || exit; printf %s \"$2\"; cat <&3 2>/dev/null & \
-                    exec >&- 2>&-; cat >&3; kill %1";
-
-/// The limit on login output before the connection is established.
-const MAX_BANNER_BYTES: usize = 64 * 1024;
-
-/// Opens a tunnel through bash on the node, for servers with `AllowTcpForwarding no`.
-pub(super) fn through_bash(
-    mut channel: Channel,
-    to: SocketAddr,
-    timeout: Duration,
-) -> Result<Tunnel, HostError> {
-    let nonce = script_runner::nonce()?;
-    let deadline = Instant::now() + timeout;
-    let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
-    channel.request(script_runner::REQUEST_TIMEOUT, |channel| channel.exec(&command))?;
-
-    // Unread data on stderr would hide the EOF.
-    channel.request(timeout, |channel| channel.handle_extended_data(ExtendedData::Merge))?;
-    let mut tunnel = Tunnel::new(channel, timeout);
-    skip_banner(&mut tunnel, &nonce, to, deadline)?;
-
-    // From here on, stderr must not mix with the tunneled data.
-    tunnel
-        .channel
-        .request(timeout, |channel| channel.handle_extended_data(ExtendedData::Ignore))?;
-    Ok(tunnel)
-}
-
-/// Reads up to the `nonce` that the relay prints once it has connected to `to`.
-fn skip_banner(
-    tunnel: &mut Tunnel,
-    nonce: &str,
-    to: SocketAddr,
-    deadline: Instant,
-) -> Result<(), HostError> {
-    let unreachable = |reason: String| HostError::Unreachable { to, reason };
-    let mut banner = Vec::new();
-    let mut byte = [0];
-    while !banner.ends_with(nonce.as_bytes()) {
-        match tunnel.read(&mut byte) {
-            Ok(1) if banner.len() < MAX_BANNER_BYTES && Instant::now() < deadline => {
-                banner.extend(byte);
-            }
-            Ok(1) => return Err(unreachable("the login there says too much".to_owned())),
-            Ok(_) => {
-                let mut lines = banner.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
-                let last_line = sanitize::line(lines.next_back().unwrap_or_default());
-                if last_line.contains("not found") {
-                    return Err(HostError::NoForwarding { reason: last_line });
-                }
-                return Err(unreachable(last_line));
-            }
-            Err(_) if tunnel.channel.session.cancel.is_cancelled() => {
-                return Err(HostError::Cancelled);
-            }
-            Err(e) if e.kind() == ErrorKind::TimedOut => {
-                let timeout_ms = tunnel.timeout.as_millis();
-                return Err(unreachable(format!("no answer within {timeout_ms} ms")));
-            }
-            Err(e) => return Err(HostError::Lost { reason: e.to_string() }),
-        }
-    }
-    Ok(())
 }
 
 /// A tunnel as a blocking stream with a timeout.

@@ -38,9 +38,6 @@ const CHUNK_BYTES: usize = 256 * 1024;
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// Extends the total timeout, which allows links as slow as 16 KiB/s.
 const TIME_PER_BYTE: Duration = Duration::from_micros(61);
-/// How often to ping the connection's other shell. That shell holds the node lock, which expires
-/// after a minute of silence.
-const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The limit on buffered output from the receiver, per stream.
 const MAX_OUTPUT_BYTES: usize = 64 * 1024;
@@ -81,7 +78,6 @@ pub(super) fn send(
     let timeout = STALL_TIMEOUT + TIME_PER_BYTE * u32::try_from(upload.bytes).unwrap_or(u32::MAX);
     let deadline = Instant::now() + timeout;
     let mut buffer = vec![0; CHUNK_BYTES];
-    let mut last_heartbeat = Instant::now();
     while sent < upload.bytes && !receiver.eof {
         let len = usize::try_from(upload.bytes - sent).unwrap_or(CHUNK_BYTES).min(CHUNK_BYTES);
         let chunk = buffer.get_mut(..len).unwrap_or_default();
@@ -93,10 +89,7 @@ pub(super) fn send(
         if Instant::now() >= deadline {
             return Err(HostError::TimedOut { after: timeout });
         }
-        if last_heartbeat.elapsed() >= HEARTBEAT_INTERVAL {
-            keep_lock()?;
-            last_heartbeat = Instant::now();
-        }
+        keep_lock()?;
     }
 
     receiver.send_eof()?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, Job, PageId, live};
+use super::{Context, Effect, Job, PageId, findings::StatusFindings, live};
 use crate::logic::{
     connect::{Client, client_status::ClientStatus},
     findings::{Diagnosis, Fix, merge},
@@ -32,7 +32,7 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
 
     cx.applications.checked_at = Some(cx.now);
     let mut effects = vec![Effect::Job(Job::CheckApplications)];
-    if live::is_visible(cx) {
+    if live::is_visible(cx) && live::cut_off_since(cx).is_none() {
         effects.push(Effect::Job(Job::CheckStatus));
     }
     effects
@@ -40,6 +40,13 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
 
 pub(crate) fn on_checked(cx: &mut Context, statuses: Option<Vec<ClientStatus>>) {
     cx.applications.statuses = statuses;
+}
+
+/// A check that has reached no member must not replace what is known.
+pub(crate) fn on_status_checked(cx: &mut Context, mut found: StatusFindings) {
+    let known_end = cx.status_findings.as_ref().and_then(|known| known.certificate_end_unix);
+    found.certificate_end_unix = found.certificate_end_unix.or(known_end);
+    cx.status_findings = Some(found);
 }
 
 /// The findings from before a change in the cluster's health are outdated.
@@ -66,6 +73,7 @@ pub(crate) fn statuses(cx: &Context) -> &[ClientStatus] {
 /// an answer proves it, unless it took the node's own files. Before the first poll, a successful run does.
 pub(crate) fn has_file_cas(cx: &Context) -> bool {
     match &cx.run.status {
+        Some(_) if live::cut_off_since(cx).is_some() => cx.succeeded(),
         Some((_, status)) => {
             let answers = status.members.iter().filter(|member| member.response.is_ok());
             answers.count() > status.with_other_ca().len()

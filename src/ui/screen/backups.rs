@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, Job, JobError, PageId, folder};
+use super::{Context, Effect, Job, JobError, PageId, folder, live};
 use crate::logic::steps::backup::{
     snapshot::Snapshot,
     status::{BackupEntry, BackupStatus},
@@ -55,7 +55,7 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     let is_visible =
         cx.capabilities.backups && (lacks_listing || cx.page == PageId::Cluster && has_cluster);
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
-    if !is_visible || !is_due || cx.replay.is_some() {
+    if !is_visible || !is_due || cx.replay.is_some() || keeps_listing(cx) {
         return None;
     }
 
@@ -63,7 +63,15 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     Some(Effect::Job(Job::Backup(if lacks_listing { BackupJob::List } else { BackupJob::Poll })))
 }
 
+/// While no node can be asked, the last listing is the best one.
+fn keeps_listing(cx: &Context) -> bool {
+    cx.page == PageId::Cluster && live::cut_off_since(cx).is_some()
+}
+
 pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {
+    if keeps_listing(cx) {
+        return;
+    }
     let epoch_unix = now_unix - cx.now.as_secs().cast_signed();
     cx.backups = State { listing: Some(Listing { status, epoch_unix }), polled_at: Some(cx.now) };
 }

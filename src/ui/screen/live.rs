@@ -20,7 +20,7 @@ use crate::{
     },
     logic::{
         run_view::{FRESH_MS, cluster::ClusterHealth, lab_work::LabWork},
-        status::DownCause,
+        status::{DownCause, Obstacle},
         training::{course::Course, exercise::Exercise},
     },
     runtime::history::{
@@ -40,6 +40,8 @@ pub struct State {
     poll_pending: bool,
     /// The status comes from a log, not from polls.
     is_recorded: bool,
+    /// The last poll that any member has answered, with its time in the run.
+    last_answered: Option<(u64, Status)>,
     /// The exercise in progress.
     pub exercise: Option<Attempt>,
     /// The earlier exercises of this lab, oldest first.
@@ -256,8 +258,11 @@ fn apply_poll_after_run(cx: &mut Context, status: Status) -> Vec<Effect> {
     let is_first_poll = cx.run.status.is_none();
     if health != Health::Unknown {
         cx.live.vitals.add(ms, &status);
+        cx.live.last_answered = Some((ms, status.clone()));
     }
-    if cx.run.status.as_ref().is_some_and(|(_, previous)| previous.health() != health) {
+    if !reaches_no_member(&status)
+        && cx.run.status.as_ref().is_some_and(|(_, previous)| previous.health() != health)
+    {
         super::applications::on_health_changed(cx);
     }
     cx.run.set_status(ms, status);
@@ -302,6 +307,23 @@ pub fn status(cx: &Context) -> Option<&Status> {
     let (_, status) = cx.run.status.as_ref()?;
     (status.health() != Health::Unknown && cx.cluster().health != ClusterHealth::Unknown)
         .then_some(status)
+}
+
+fn reaches_no_member(status: &Status) -> bool {
+    status.health() == Health::Unknown
+        && matches!(status.obstacle(), Some(Obstacle::Network | Obstacle::NoRoute))
+}
+
+/// If this computer has lost all members: when it last heard from one, as a time in the run.
+pub(crate) fn cut_off_since(cx: &Context) -> Option<u64> {
+    cx.run.status.as_ref().filter(|(_, status)| reaches_no_member(status))?;
+    let verdict_ms = cx.run.judged_ms.filter(|_| cx.succeeded());
+    cx.live.last_answered.as_ref().map(|(ms, _)| *ms).or(verdict_ms)
+}
+
+/// The source of the details, which stay while no member answers.
+fn last_known(cx: &Context) -> Option<&Status> {
+    status(cx).or(cx.live.last_answered.as_ref().filter(|_| is_visible(cx)).map(|(_, last)| last))
 }
 
 /// The last status, unless the cluster is healthy.
@@ -370,7 +392,7 @@ pub fn member<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberStatus> {
 
 /// The database size limit in bytes: the smallest quota of any member.
 pub fn quota(cx: &Context) -> Option<u64> {
-    status(cx)?.members.iter().filter_map(|member| member.quota_bytes).min()
+    last_known(cx)?.members.iter().filter_map(|member| member.quota_bytes).min()
 }
 
 /// When the latest status arrived, as `17:04:10`.
@@ -390,7 +412,8 @@ pub fn has_vitals(cx: &Context) -> bool {
 
 /// What the member `name` last reported: to a poll, or else to the run.
 pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberSeen> {
-    if let Some(polled) = member(cx, name) {
+    let mut members = last_known(cx).into_iter().flat_map(|status| &status.members);
+    if let Some(polled) = members.find(|member| member.name == name) {
         return polled.response.as_ref().ok();
     }
     cx.run.nodes.iter().find(|node| node.plan.name.as_str() == name)?.member.as_ref()

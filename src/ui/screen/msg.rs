@@ -63,6 +63,8 @@ pub enum Msg {
     SudoPassword(MemberName, Secret),
     /// Output of the shell on a node.
     Shell(MemberName, Vec<u8>),
+    /// An outage of the shell's connection has begun (`true`), or ended.
+    ShellSilent(MemberName, bool),
     /// The shell has ended: with `exit`, or else for this reason.
     ShellEnded(MemberName, Option<String>),
     /// The window's new size, in columns and rows.

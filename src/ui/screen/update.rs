@@ -145,6 +145,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
 
         Msg::Resized(columns, rows) => cx.window = (columns, rows),
         Msg::Shell(node, bytes) => return pages.by_hand.on_output(cx, &node, &bytes),
+        Msg::ShellSilent(node, is_silent) => pages.by_hand.on_silent(cx, &node, is_silent),
         Msg::ShellEnded(node, failure) => {
             return pages.by_hand.on_ended(cx, &node, failure.as_deref());
         }
@@ -217,7 +218,7 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
 
         // Its applications.
         JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
-        JobResult::StatusChecked(found) => cx.status_findings = Some(found),
+        JobResult::StatusChecked(found) => applications::on_status_checked(cx, found),
         JobResult::ApplicationsChecked(statuses) => applications::on_checked(cx, statuses),
         JobResult::Connected(result) => {
             if let Ok(outcome) = &result {

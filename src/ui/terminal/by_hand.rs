@@ -42,6 +42,7 @@ impl OpenShell {
                 // After quorate has closed a shell, the node may already have a new one.
                 ShellEvent::Opened | ShellEvent::Ended(ShellEnd::Closed) => return true,
                 ShellEvent::Output(bytes) => Msg::Shell(name.clone(), bytes),
+                ShellEvent::Silent(is_silent) => Msg::ShellSilent(name.clone(), is_silent),
                 ShellEvent::Ended(ShellEnd::Exit(_)) => Msg::ShellEnded(name.clone(), None),
                 ShellEvent::Ended(ShellEnd::Lost(reason)) => {
                     Msg::ShellEnded(name.clone(), Some(reason))

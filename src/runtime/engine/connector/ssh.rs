@@ -242,7 +242,8 @@ impl SshConnector {
 
         let spec = self.login_spec(member);
         let ssh = SshHost::from_pool(&spec, &self.pool, Arc::new(self.prompter(cancel)), cancel)
-            .map_err(|error| failure(member, &error))?;
+            .map_err(|error| failure(member, &error))?
+            .with_own_address(member.address.ip());
 
         if let Some(allows) = &self.guard
             && !allows(member, &ssh.connection_info.fingerprint)
@@ -319,6 +320,10 @@ impl Connector for SshConnector {
         }?;
         let address = ssh.connection_info.address.map(|address| address.ip());
         Ok(Tunnel { host: self.with_etcd_login(ssh, &cancel), address })
+    }
+
+    fn connect_silently(&self, member: &Member, cancel: &Cancel) -> Option<Box<dyn Host>> {
+        Some(self.non_interactive().connect(member, cancel).ok()?.host)
     }
 
     fn kept_nodes(&self) -> KeptNodes {

@@ -596,6 +596,8 @@ impl NodeProgress {
         reason: String,
         will_retry: bool,
     ) -> Vec<Entry> {
+        // The user's shell survives a long outage, so its checklist has to as well.
+        let will_retry = will_retry || self.is_manual;
         self.surveyed = None;
         self.given_up = !will_retry;
 

@@ -154,9 +154,6 @@ impl Verifier {
 
         Ok(Some(match fault {
             RequestError::NotListening(_) if started_at.elapsed() >= TIMEOUT => {
-                // sshd is still trying to connect, which blocks other tunnels on this connection.
-                let reason = "no second connection to it".to_owned();
-                *node.host = (node.reconnect)().ok_or(HostError::Lost { reason })?;
                 PathFault::Timeout(port)
             }
             RequestError::NotListening(_) => connection_fault(node.host.as_mut(), to)?,

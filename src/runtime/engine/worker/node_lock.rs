@@ -70,13 +70,9 @@ fn waiting_activity(holder: &Holder) -> String {
 }
 
 impl Worker {
-    /// Keeps the connection and the lock alive.
+    /// Keeps the lock from expiring.
     pub(super) fn keep_alive(&mut self) {
-        let Some(host) = &mut self.host else { return };
-        if !self.lock.held {
-            let _ = host.keep_alive();
-            return;
-        }
+        let Some(host) = self.host.as_mut().filter(|_| self.lock.held) else { return };
         let no_op = Call { script: b"", as_root: true, timeout: KEEP_ALIVE_TIMEOUT };
         if host.run(&[no_op], &mut |_, _, _| {}).is_err() {
             // The next job notices, and connects again.

@@ -45,10 +45,6 @@ impl Host for PatientHost {
         self.host.next_etcd_login(denial)
     }
 
-    fn keep_alive(&mut self) -> Result<(), HostError> {
-        self.host.keep_alive()
-    }
-
     fn upload(&mut self, file: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         self.host.upload(file, sink)
     }

@@ -36,10 +36,8 @@ impl Worker {
             return Err(not_connected());
         };
         let version = self.version.unwrap_or(releases::ASSUMED);
-        let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
         let firewall_changed_at = self.firewall_changed_at;
-        let node =
-            verify::NodeConnection { host, reconnect: &connect, active_pid, firewall_changed_at };
+        let node = verify::NodeConnection { host, active_pid, firewall_changed_at };
 
         let mut measurement = Measurement::default();
         let result = verifier.run_check(

@@ -13,7 +13,11 @@ use std::{
 
 use ssh2::{BlockDirections, Session};
 
-use super::{opening::Opening, would_block};
+use super::{
+    opening::{ChannelKind, Opening},
+    silence::Silence,
+    would_block,
+};
 use crate::runtime::ssh::{
     metered::{Flooded, MeteredSocket},
     proxy::Proxy,
@@ -21,6 +25,8 @@ use crate::runtime::ssh::{
 
 /// Keeps the server from closing an idle session.
 const KEEPALIVE_SECS: u32 = 10;
+/// The shortest interval that libssh2 allows.
+const PING_SECS: u32 = 2;
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Connection {
@@ -32,8 +38,11 @@ pub(super) struct Connection {
 }
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct State {
     pub opening: Option<Opening>,
+    /// The tunnels that were given up, and have not opened since.
+    pub hung: Vec<ChannelKind>,
     /// Dropped channels that the server has not closed yet.
     pub closing: Vec<ssh2::Channel>,
     /// The user of each open channel.
@@ -48,6 +57,12 @@ pub(super) struct State {
     pub is_retired: bool,
     /// Another login would take a code or a touch from the user.
     pub is_costly: bool,
+    /// The connection stays open through an outage, so `silence` has to notice one instead of TCP.
+    pub is_kept: bool,
+    pub silence: Silence,
+    /// Until its first channel, sshd may be busy with PAM, and answer no ping.
+    pub has_had_channel: bool,
+    pub heard_at: Option<Instant>,
 }
 
 impl State {
@@ -63,7 +78,6 @@ impl State {
 impl Connection {
     pub(super) fn new(libssh2: Session, socket: MeteredSocket, proxy: Option<Arc<Proxy>>) -> Self {
         libssh2.set_blocking(false);
-        libssh2.set_keepalive(true, KEEPALIVE_SECS);
         Self { state: Mutex::default(), libssh2, socket, _proxy: proxy }
     }
 
@@ -94,9 +108,23 @@ impl Connection {
     pub(super) fn exchange(&self, state: &mut State) -> Result<(), Flooded> {
         let exchanged = self.socket.exchange(self.libssh2.authenticated());
         if exchanged.inspect_err(|_| state.is_retired = true)? {
+            state.silence.end();
+            state.heard_at = Some(Instant::now());
             state.announce_progress();
         }
         Ok(())
+    }
+
+    /// The connection's next user notices a failure.
+    fn ping_if_due(&self, state: &State) {
+        let is_awaited = state.silence.overdue_secs().is_some() || state.opening.is_some();
+        let is_urgent = is_awaited && !state.silence.is_outage();
+        self.libssh2.set_keepalive(true, if is_urgent { PING_SECS } else { KEEPALIVE_SECS });
+        drop(self.libssh2.keepalive_send());
+        if is_urgent {
+            // No channel reads the reply, which would count as a flood after a few days.
+            self.socket.mark_consumed(0);
+        }
     }
 
     /// Advances the channels that nobody waits for.
@@ -119,8 +147,12 @@ impl Connection {
                 thread::sleep(UPKEEP_INTERVAL);
                 let Some(connection) = connection.upgrade() else { return };
                 let mut state = connection.lock();
-                // The connection's next user notices a failure.
-                drop(connection.libssh2.keepalive_send());
+                // Behind data that nobody reads, no answer can arrive.
+                if connection.socket.has_backlog() {
+                    state.silence.end();
+                }
+                state.silence.count_second();
+                connection.ping_if_due(&state);
                 if connection.exchange(&mut state).is_err() {
                     return;
                 }

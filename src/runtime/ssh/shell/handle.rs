@@ -28,6 +28,8 @@ pub enum ShellEvent {
     Opened,
     /// Raw, untrusted output, meant for a terminal emulator.
     Output(Vec<u8>),
+    /// An outage has begun (`true`), or ended. Keys that are typed meanwhile arrive after it.
+    Silent(bool),
     /// The last event.
     Ended(ShellEnd),
 }
@@ -140,7 +142,14 @@ fn relay(
     emit: &mut impl FnMut(ShellEvent) -> bool,
 ) -> Result<ShellEnd, HostError> {
     let mut buffer = vec![0; MAX_EVENT_BYTES];
+    let mut was_silent = false;
     loop {
+        let is_silent = shell.is_silent();
+        if is_silent != was_silent && !emit(ShellEvent::Silent(is_silent)) {
+            return Ok(ShellEnd::Closed);
+        }
+        was_silent = is_silent;
+
         // Drain wake-ups before reading the inputs, so that a later input wakes the thread again.
         while wake_rx.read(&mut buffer).is_ok_and(|n| n > 0) {}
         if forward_inputs(shell, inputs)?.is_break() {

@@ -32,7 +32,7 @@ use crate::{
     event::{
         By, Finding, Hint, Intent, RunEvent, Step, StepOutcome, TaskOutcome,
         state::{Link, NodeState, TaskState, WatchState},
-        words::number,
+        words::{list, number},
     },
     logic::{
         findings::{FindingId, placeholder},
@@ -692,6 +692,9 @@ impl Page for ByHand {
             let keys = if self.follows_setup { "" } else { " Press Enter to go back." };
             return format!("The shell on {name} {reason}.{keys}");
         }
+        if self.shell.is_silent {
+            return format!("No connection to {name}. The shell and your typing are kept.");
+        }
         if self.has_menu() {
             return self.menu_status(cx).to_owned();
         }
@@ -708,7 +711,15 @@ impl Page for ByHand {
         match (self.follows_setup, cx.running()) {
             (false, _) => self.step_status(cx, &name),
             (true, false) => "The run has ended. Press F2, then Enter, for its result.".to_owned(),
-            (true, true) => String::new(),
+            (true, true) => {
+                let nodes = cx.run.nodes.iter().map(|node| &node.plan.name);
+                let lost: Vec<_> = nodes.filter(|node| self.lacks_connection(cx, node)).collect();
+                if lost.is_empty() {
+                    String::new()
+                } else {
+                    format!("No connection to {}.", list(&lost))
+                }
+            }
         }
     }
 

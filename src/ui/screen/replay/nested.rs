@@ -81,6 +81,7 @@ fn is_for_parent(msg: &Msg) -> bool {
                     | JobResult::Exercise(_),
             )
             | Msg::Shell(..)
+            | Msg::ShellSilent(..)
             | Msg::ShellEnded(..)
             | Msg::SudoPassword(..)
     )

@@ -7,6 +7,7 @@ use ratatui::{
     widgets::{Clear, Widget},
 };
 
+use super::ByHand;
 use crate::{
     cluster::MemberName,
     event::Step,
@@ -34,6 +35,7 @@ const NAME_MARGINS: u16 = 5;
 /// The width of a tab with a number, without the gap after it.
 const TAB_WIDTH: usize = 8;
 const TAB_GAP: usize = 2;
+const NO_CONNECTION: &str = "no connection";
 
 fn symbol(state: StepState, theme: &Theme) -> Span<'static> {
     match state {
@@ -45,6 +47,7 @@ fn symbol(state: StepState, theme: &Theme) -> Span<'static> {
 }
 
 pub(super) fn draw_tabs(
+    page: &ByHand,
     cx: &Context,
     selected: &MemberName,
     theme: &Theme,
@@ -55,6 +58,12 @@ pub(super) fn draw_tabs(
     let mut writer = RowWriter::new(row, buf);
     let total = cx.run.nodes.len();
     let spare = writer.width().saturating_sub(total * TAB_WIDTH + 1);
+    let lost =
+        cx.run.nodes.iter().filter(|node| page.lacks_connection(cx, &node.plan.name)).count();
+    let (lost_label, spare) = match spare.checked_sub(lost * (NO_CONNECTION.len() - STEPS.len())) {
+        Some(rest) if rest >= MAX_NAME_WIDTH / 2 => (NO_CONNECTION, rest),
+        _ => ("lost", spare),
+    };
     let gap = if spare >= total * TAB_GAP + MAX_NAME_WIDTH / 2 { TAB_GAP } else { 0 };
 
     let mut column = 1;
@@ -66,7 +75,11 @@ pub(super) fn draw_tabs(
             (index + 1).to_string()
         };
         let mut tab = Line::from(format!(" {label} "));
-        tab.extend(STEPS.map(|step| symbol(cx.run.step_state(name, step), theme)));
+        if page.lacks_connection(cx, name) {
+            tab.push_span(Span::styled(lost_label, theme.warn));
+        } else {
+            tab.extend(STEPS.map(|step| symbol(cx.run.step_state(name, step), theme)));
+        }
         tab.push_span(" ");
         if name == selected {
             tab = Span::styled(tab.to_string(), theme.selected).into();
@@ -80,6 +93,7 @@ pub(super) fn draw_tabs(
 }
 
 pub(super) fn draw_panels(
+    page: &ByHand,
     cx: &Context,
     (selected, current): (&MemberName, Step),
     theme: &Theme,
@@ -100,6 +114,10 @@ pub(super) fn draw_panels(
 
     let work = cx.lab_work();
     let cell = |node: &MemberName, step| {
+        let open = STEPS.into_iter().find(|step| cx.run.step_state(node, *step) != StepState::Done);
+        if page.lacks_connection(cx, node) && step == open.unwrap_or(Step::Start) {
+            return Span::styled(format!("! {NO_CONNECTION}"), theme.warn).into();
+        }
         let state = cx.run.step_state(node, step);
         let (text, style) = match state {
             StepState::Open if (node, step) == (selected, current) => {

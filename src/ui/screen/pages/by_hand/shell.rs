@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     cluster::{MemberName, Secret},
+    event::state::Link,
     logic::findings::shell::ShellMistake,
     runtime::ssh::shell::ShellAccount,
     ui::screen::{Context, Effect, RunCommand, input::keymap::Command},
@@ -20,6 +21,8 @@ use crate::{
 pub struct Shell {
     pub terminal: Emulator,
     pub(super) has_output: bool,
+    /// The connection has an outage, which the shell can survive.
+    pub(super) is_silent: bool,
     /// Completes "The shell on NODE …", once it has ended.
     pub(super) ended: Option<String>,
     /// Whether the last prompt was root's; `None` before the first.
@@ -92,6 +95,26 @@ impl ByHand {
         self.on_prompt(cx)
     }
 
+    pub(crate) fn on_silent(&mut self, cx: &mut Context, node: &MemberName, is_silent: bool) {
+        if let Some(shell) = self.shell_on(node) {
+            shell.is_silent = is_silent;
+            cx.notice = (!is_silent).then(|| format!("{node} is back."));
+        }
+    }
+
+    /// A shell learns sooner than the run that its node is back.
+    pub(super) fn lacks_connection(&self, cx: &Context, node: &MemberName) -> bool {
+        let is_selected = self.node.as_ref() == Some(node);
+        let shell = if is_selected { Some(&self.shell) } else { self.other_shells.get(node) };
+        match shell.filter(|shell| shell.has_output && shell.ended.is_none() && !self.is_replay) {
+            Some(shell) => shell.is_silent,
+            None => cx
+                .run
+                .node(node)
+                .is_some_and(|node| matches!(node.link, Link::Lost(_) | Link::Connecting)),
+        }
+    }
+
     pub(crate) fn on_sudo_password(&mut self, node: &MemberName, password: Secret) {
         if let Some(shell) = self.shell_on(node) {
             shell.sudo_password = password.into();
@@ -108,7 +131,7 @@ impl ByHand {
         let Some(shell) = self.shell_on(node) else { return Vec::new() };
         shell.ended = Some(match failure {
             None => "has ended".to_owned(),
-            Some(reason) if shell.has_output => format!("was lost: {reason}"),
+            Some(reason) if shell.has_output => format!("has ended: {reason}"),
             Some(reason) => format!("could not be opened: {reason}"),
         });
         if self.node.as_ref() != Some(node) {

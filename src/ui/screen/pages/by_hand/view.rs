@@ -43,9 +43,9 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let mut areas = page.areas(cx, body(page, cx, parts));
     if let (true, Some(node), Some(step)) = (page.follows_setup, &page.node, page.step) {
         if areas.panels.is_empty() {
-            progress::draw_tabs(cx, node, theme, parts.breadcrumbs, buf);
+            progress::draw_tabs(page, cx, node, theme, parts.breadcrumbs, buf);
         } else {
-            progress::draw_panels(cx, (node, step), theme, areas.panels, buf);
+            progress::draw_panels(page, cx, (node, step), theme, areas.panels, buf);
         }
     }
 

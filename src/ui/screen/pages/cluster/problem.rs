@@ -6,6 +6,7 @@ use ratatui::{
 };
 
 use crate::{
+    base::units,
     event::Finding,
     logic::findings::{Diagnosis, FindingId, Fix, FixKind, Tag},
     ui::screen::{
@@ -139,6 +140,10 @@ fn advice(cx: &Context) -> Option<String> {
         return Some(line.to_owned());
     }
 
+    if let Some(ms) = live::cut_off_since(cx) {
+        let age = units::ago(cx.clock_ms().saturating_sub(ms) / 1000);
+        return Some(format!("The details below are from {age}. quorate keeps trying."));
+    }
     if let Some(name) = folder::down_outside_file(cx) {
         return Some(format!("To repair {name} with quorate, get the newer folder."));
     }
