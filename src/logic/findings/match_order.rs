@@ -52,6 +52,7 @@ pub(super) const MATCH_ORDER: &[FindingId] = &[
     FindingId::ReleaseMissing,
     FindingId::ReleaseProxyRefused,
     FindingId::ReleaseForbidden,
+    FindingId::ReleaseInterrupted,
     FindingId::ReleaseUnreachable,
     FindingId::ReleaseDamaged,
     FindingId::ReleaseDoesNotFit,

@@ -21,10 +21,10 @@ use crate::{
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values},
         machine_list,
-        script::quote,
         script::layout::{
             self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
         },
+        script::quote,
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
             Facts,
@@ -365,7 +365,8 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let stray = facts.obstacles.stray_data.iter().filter(is_uncovered);
     let stray: Vec<_> = stray.collect();
     if let Some(unit) = facts.obstacles.opaque_unit.as_ref().filter(|_| !stray.is_empty()) {
-        let renames = stray.iter().map(|dir| format!("mv -T {0}/member {0}/member.old", quote(dir)));
+        let renames =
+            stray.iter().map(|dir| format!("mv -T {0}/member {0}/member.old", quote(dir)));
         let command = renames.collect::<Vec<_>>().join(" && ");
         let values = values!(dir = words::list(&stray), unit = unit, command = command);
         return Some(node_finding(node, Key::STOPPED_ETCD, values));

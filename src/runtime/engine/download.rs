@@ -7,20 +7,30 @@ use std::{
     io::{self, Read, Write},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    sync::{Mutex, PoisonError},
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicU64, Ordering},
+        mpsc::{self, RecvTimeoutError},
+    },
+    thread,
     time::{Duration, Instant},
 };
 
 use directories::ProjectDirs;
 
+use super::exec::output_lines;
 use crate::{
     base::{atomic_file, sanitize},
     cluster::{
-        Digest, Secret,
+        Digest, MemberName, Secret,
         url_login::{self, SplitUrl},
     },
-    logic::{script::LocalFile, steps::install::tarball},
-    runtime::ssh::Cancel,
+    logic::{
+        findings::{self, FindingId},
+        script::LocalFile,
+        steps::install::tarball,
+    },
+    runtime::ssh::{Cancel, ScriptOutput},
 };
 
 /// A program that reads the URL from its standard input, where no other user sees the login. It
@@ -30,6 +40,10 @@ struct Downloader {
     program: &'static str,
     options: &'static str,
     before_url: &'static str,
+    /// What precedes the HTTP status in its error message.
+    before_status: &'static str,
+    /// Its exit codes for a failed or broken connection, from its manual.
+    network_failures: &'static [i32],
 }
 
 const DOWNLOADERS: [Downloader; 2] = [
@@ -37,29 +51,83 @@ const DOWNLOADERS: [Downloader; 2] = [
         program: "curl",
         options: "-fsSLg --connect-timeout 10 -y 30 --max-filesize 1000000000 -K -",
         before_url: "url = ",
+        before_status: "returned error: ",
+        network_failures: &[6, 7, 16, 18, 28, 35, 52, 55, 56, 92],
     },
-    Downloader { program: "wget", options: "-nv -t 1 -T 30 -O - -i -", before_url: "" },
+    Downloader {
+        program: "wget",
+        options: "-nv -t 1 -T 30 -O - -i -",
+        before_url: "",
+        before_status: "ERROR ",
+        network_failures: &[4],
+    },
 ];
 /// The downloaders give up only on silence, so a trickle would never end.
 const TIMEOUT: Duration = Duration::from_mins(30);
+/// A source that is silent from the start is not worth a second timeout.
+const FIRST_CONTACT_PATIENCE: Duration = Duration::from_secs(9);
+/// The pauses before further attempts, here and on the nodes.
+pub(super) const RETRY_PAUSES: [Duration; 3] =
+    [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
+pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The nodes' threads take turns, so all but the first find the archive in the cache.
 static TURN: Mutex<()> = Mutex::new(());
 
-/// Returns the verified archive at `url`, from the user's cache folder if possible.
+/// The size of the download that has its turn.
+static RECEIVED_BYTES: AtomicU64 = AtomicU64::new(0);
+
+struct Failure {
+    reason: String,
+    is_transient: bool,
+}
+
+impl<T: std::fmt::Display> From<T> for Failure {
+    fn from(error: T) -> Self {
+        Self { reason: error.to_string(), is_transient: false }
+    }
+}
+
+/// Whether a script on a node could not download a release, for one of these reasons.
+pub(super) fn fails_with(reasons: &[FindingId], node: &MemberName, output: &ScriptOutput) -> bool {
+    let lines = if output.status == 0 { Vec::new() } else { output_lines(output) };
+    let lines: Vec<_> = lines.iter().map(String::as_str).collect();
+    findings::journal(node, &lines).iter().any(|found| reasons.iter().any(|id| found.id() == *id))
+}
+
+/// Returns the verified archive at `url`, from the user's cache folder if possible. `on_progress`
+/// gets the number of bytes every few seconds.
 ///
 /// # Errors
 /// The reason, as a clause.
-pub(super) fn archive(url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile, String> {
+pub(super) fn archive(
+    url: &SplitUrl,
+    cancel: &Cancel,
+    on_progress: &mut dyn FnMut(u64),
+) -> Result<LocalFile, String> {
     let dirs = ProjectDirs::from("", "", "quorate").ok_or("no home directory found")?;
-    archive_in(&dirs.cache_dir().join("releases"), url, cancel)
+    let (sender, result) = mpsc::channel();
+    thread::scope(|scope| {
+        scope.spawn(move || {
+            sender.send(archive_in(&dirs.cache_dir().join("releases"), url, cancel))
+        });
+        loop {
+            match result.recv_timeout(PROGRESS_INTERVAL) {
+                Err(RecvTimeoutError::Timeout) => {
+                    on_progress(RECEIVED_BYTES.load(Ordering::Relaxed))
+                }
+                ended => return ended.map_err(|error| error.to_string())?,
+            }
+        }
+    })
 }
 
 fn archive_in(cache: &Path, url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile, String> {
     let (folder, name) = url.public.rsplit_once('/').ok_or("the address names no file")?;
     // A source that is down costs all nodes one timeout, side by side.
-    let sums = sanitize::decode(&fetch(&url.with_public(format!("{folder}/SHA256SUMS")), cancel)?);
+    let sums_url = url.with_public(format!("{folder}/SHA256SUMS"));
+    let sums = sanitize::decode(&fetch(&sums_url, FIRST_CONTACT_PATIENCE, cancel)?);
     let expected = tarball::checksum(&sums, name).and_then(Digest::read);
     let expected = expected.ok_or_else(|| format!("SHA256SUMS does not have {name}"))?;
 
@@ -70,7 +138,7 @@ fn archive_in(cache: &Path, url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile
     let bytes = if let Some(content) = cached {
         content.len()
     } else {
-        let content = fetch(url, cancel)?;
+        let content = fetch(url, TIMEOUT, cancel)?;
         if Digest::of(&content) != expected {
             return Err(format!("{name} does not match its checksum in SHA256SUMS"));
         }
@@ -81,36 +149,53 @@ fn archive_in(cache: &Path, url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile
     Ok(LocalFile { path, name: name.to_owned(), bytes, digest: expected })
 }
 
-fn fetch(url: &SplitUrl, cancel: &Cancel) -> Result<Vec<u8>, String> {
-    fetch_within(TIMEOUT, url, cancel)
+/// Begins no further attempt after `patience`.
+fn fetch(url: &SplitUrl, patience: Duration, cancel: &Cancel) -> Result<Vec<u8>, String> {
+    let started_at = Instant::now();
+    let mut result = fetch_within(TIMEOUT, url, cancel);
+    for pause in RETRY_PAUSES {
+        let is_transient = result.as_ref().is_err_and(|failure| failure.is_transient);
+        if !is_transient || started_at.elapsed() >= patience || cancel.sleep(pause) {
+            break;
+        }
+        result = fetch_within(TIMEOUT, url, cancel);
+    }
+    result.map_err(|failure| failure.reason)
 }
 
-fn fetch_within(timeout: Duration, url: &SplitUrl, cancel: &Cancel) -> Result<Vec<u8>, String> {
+fn fetch_within(timeout: Duration, url: &SplitUrl, cancel: &Cancel) -> Result<Vec<u8>, Failure> {
     let started_at = Instant::now();
-    let describe = |error: io::Error| error.to_string();
-    let folder = tempfile::tempdir().map_err(describe)?;
+    let folder = tempfile::tempdir()?;
     let file: PathBuf = folder.path().join("download");
-    let output = File::create(&file).map_err(describe)?;
-    let mut child = start_downloader(url, &output).ok_or("neither curl nor wget is installed")?;
+    let output = File::create(&file)?;
+    let (downloader, mut child) =
+        start_downloader(url, &output).ok_or("neither curl nor wget is installed")?;
 
     let status = loop {
-        if let Some(status) = child.try_wait().map_err(describe)? {
+        if let Some(status) = child.try_wait()? {
             break status;
         }
         if started_at.elapsed() >= timeout {
-            child.kill().and_then(|()| child.wait()).map_err(describe)?;
-            return Err(format!("the download was not finished after {} s", timeout.as_secs()));
+            child.kill().and_then(|()| child.wait())?;
+            return Err(
+                format!("the download was not finished after {} s", timeout.as_secs()).into()
+            );
         }
         if cancel.sleep(POLL_INTERVAL) {
-            child.kill().map_err(describe)?;
+            child.kill()?;
         }
+        RECEIVED_BYTES.store(output.metadata()?.len(), Ordering::Relaxed);
     };
 
     if status.success() {
-        return fs::read(file).map_err(describe);
+        return Ok(fs::read(file)?);
     }
-    let reason = read_error(&mut child).map_err(describe)?;
-    Err(reason.unwrap_or_else(|| format!("the download ended with {status}")))
+    let reason =
+        read_error(&mut child)?.unwrap_or_else(|| format!("the download ended with {status}"));
+    let http_status = reason.split_once(downloader.before_status).map_or("", |(_, status)| status);
+    let is_transient = ["5", "408", "429"].iter().any(|start| http_status.starts_with(start))
+        || status.code().is_some_and(|code| downloader.network_failures.contains(&code));
+    Err(Failure { reason, is_transient })
 }
 
 /// The first error message of a downloader that has ended.
@@ -126,8 +211,9 @@ fn read_error(child: &mut Child) -> io::Result<Option<String>> {
     Ok(error.map(|line| url_login::hide(&line).into_owned()))
 }
 
-fn start_downloader(url: &SplitUrl, output: &File) -> Option<Child> {
-    DOWNLOADERS.iter().find_map(|Downloader { program, options, before_url }| {
+fn start_downloader(url: &SplitUrl, output: &File) -> Option<(&'static Downloader, Child)> {
+    DOWNLOADERS.iter().find_map(|downloader| {
+        let Downloader { program, options, before_url, .. } = downloader;
         let mut command = Command::new(program);
         command.args(options.split(' ')).stdout(output.try_clone().ok()?);
         let mut child = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
@@ -137,7 +223,7 @@ fn start_downloader(url: &SplitUrl, output: &File) -> Option<Child> {
             // A downloader that has ended already reports its own error.
             let _ = input.write_all(line.reveal());
         }
-        Some(child)
+        Some((downloader, child))
     })
 }
 
@@ -176,6 +262,6 @@ mod tests {
         let url = format!("http://{}/etcd.tar.gz", silent.local_addr().unwrap());
         let error =
             fetch_within(Duration::ZERO, &SplitUrl::new(&url), &Cancel::default()).unwrap_err();
-        assert_eq!(error, "the download was not finished after 0 s");
+        assert_eq!(error.reason, "the download was not finished after 0 s");
     }
 }

@@ -25,7 +25,7 @@ use crate::{
     event::{Intent, Step},
     logic::{
         diagnose::common_mistakes,
-        findings::Diagnosis,
+        findings::{Diagnosis, FindingId},
         reconcile::KnownCluster,
         script::{Script, Task, task::probe_passed},
         steps::{
@@ -130,18 +130,35 @@ pub(super) fn check_release_download(
     member: &Member,
     SurveyedNode { facts, inputs }: &mut SurveyedNode,
     cancel: &Cancel,
+    on_progress: &mut dyn FnMut(u64),
 ) -> Result<(), HostError> {
     let Some(script) = tarball::trial_download(cluster, member, facts, inputs) else {
         return Ok(());
     };
     let text = script.text_with_login();
     let call = Call { script: text.reveal(), ..root_call(&script) };
-    let answers = host.run(&[call], &mut |_, _, _| {})?;
+    let mut answers = host.run(&[call], &mut |_, _, _| {})?;
+    for pause in download::RETRY_PAUSES {
+        let is_interrupted =
+            |trial| download::fails_with(&[FindingId::ReleaseInterrupted], &member.name, trial);
+        if !answers.iter().any(is_interrupted) || cancel.sleep(pause) {
+            break;
+        }
+        answers = host.run(&[call], &mut |_, _, _| {})?;
+    }
     let Some(answer) = answers.first() else { return Ok(()) };
 
     let needs_upload = matches!(answer.status, CANNOT_DOWNLOAD | CAN_INSTALL_CA_BUNDLE);
     if needs_upload && let Some((version, url)) = tarball::missing_archive(cluster, facts, inputs) {
-        let file = download::archive(&url, cancel);
+        // Any script keeps the node's lock.
+        let mut heartbeat = Ok(String::new());
+        let file = download::archive(&url, cancel, &mut |bytes| {
+            on_progress(bytes);
+            if heartbeat.is_ok() {
+                heartbeat = run_one(host, &Script::new(":\n"));
+            }
+        });
+        heartbeat?;
         if file.is_err() && answer.status == CAN_INSTALL_CA_BUNDLE {
             // The node may reach a source that this computer cannot, once it has installed the bundle.
             return Ok(());
@@ -239,7 +256,7 @@ fn complete_survey(
     examination.run(host, surveyed, &mut None)?;
     surveyed.facts.queries.readiness =
         probe_readiness(host, cluster, member, &surveyed.facts, known)?;
-    check_release_download(host, cluster, member, surveyed, &Cancel::default())
+    check_release_download(host, cluster, member, surveyed, &Cancel::default(), &mut drop)
 }
 
 /// The probe results of one step on a node.

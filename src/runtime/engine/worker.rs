@@ -2,6 +2,7 @@
 //! fails only that node.
 
 mod by_hand;
+mod download;
 mod former_member;
 mod interruptions;
 mod node_lock;
@@ -141,8 +142,7 @@ impl Worker {
         }
     }
 
-    /// Waits for the next job, sending keepalives meanwhile: hardened servers close idle
-    /// connections (`ClientAliveInterval`, `sshd_config(5)`).
+    /// Waits for the next job, and keeps the node's lock meanwhile.
     fn next_job(&mut self, jobs: &Receiver<Job>) -> Option<Job> {
         loop {
             match jobs.recv_timeout(KEEP_ALIVE_INTERVAL) {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{Worker, connection_lost, not_connected};
 use crate::{
+    base::units,
     cluster::MemberName,
     event::{Intent, Observation, RunEvent},
     logic::{
@@ -15,6 +16,7 @@ use crate::{
     runtime::{
         engine::{
             job::JobResult,
+            message::Message,
             observe::{self, examine::Examination},
             scheduler::manual_step,
         },
@@ -112,6 +114,13 @@ impl Worker {
                 &self.member,
                 surveyed,
                 &self.stopping,
+                &mut |bytes| {
+                    let doing =
+                        format!("this computer is downloading etcd: {}", units::bytes(bytes));
+                    let event = RunEvent::Waiting { node: self.member.name.clone(), doing };
+                    // The channel closes only during shutdown.
+                    let _ = self.reports.send(Message::Event(event.into()));
+                },
             )?;
             self.tried_release = true;
             self.relayed_archive = surveyed.inputs.relayed_archive.take();

@@ -80,7 +80,11 @@ impl Worker {
         let id = task.id.clone();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let started_at = Instant::now();
-        let answers = self.run_task(task).and_then(|answers| self.reprobe_start(task, answers));
+        let answers = if id.name == task_name::UNPACK && task.change.upload.is_none() {
+            self.run_download(task)
+        } else {
+            self.run_task(task).and_then(|answers| self.reprobe_start(task, answers))
+        };
 
         let outcome = match answers.as_deref() {
             Ok([change, probe]) if change.status == 0 && probe.status == 0 => {
@@ -114,7 +118,7 @@ impl Worker {
     }
 
     /// Runs a task's change and its probe in one round trip, and reports the change's output.
-    fn run_task(&mut self, task: &Task) -> Result<Vec<ScriptOutput>, HostError> {
+    pub(super) fn run_task(&mut self, task: &Task) -> Result<Vec<ScriptOutput>, HostError> {
         self.upload(task)?;
 
         let node = self.member.name.clone();
