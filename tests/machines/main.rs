@@ -93,6 +93,12 @@ mod members {
     pub(crate) mod exchange;
 }
 
+mod network {
+    pub(crate) mod downloads;
+    pub(crate) mod outages;
+    mod route;
+}
+
 mod practice {
     pub(crate) mod computers;
     pub(crate) mod rootless;

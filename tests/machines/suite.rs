@@ -50,6 +50,8 @@ pub(crate) fn tests() -> Vec<Test> {
         campaign::rounds(),
         every_operation::tests(),
         super::tui::any_order::random_orders(),
+        super::network::outages::random_outages(),
+        network(),
         safety(),
         addresses(),
         authentication(),
@@ -192,6 +194,15 @@ fn members() -> Vec<Test> {
         exchange::a_machine_is_replaced_without_losing_a_write => cluster(3).on(debian()).gate(),
         exchange::a_member_that_leaves_is_disabled_if_its_machine_answers => cluster(5),
     }
+}
+
+fn network() -> Vec<Test> {
+    tests![network:
+        outages::nano_keeps_its_text_for_five_minutes => bare(3),
+        outages::nano_keeps_its_text_for_15_seconds => bare(3).gate(),
+        downloads::each_downloader_tries_again => bare(3),
+        downloads::a_slow_download_on_this_computer_keeps_the_lock => bare(3),
+    ]
 }
 
 fn raft_log() -> Vec<Test> {

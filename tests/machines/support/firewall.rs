@@ -19,6 +19,14 @@ impl<'a> Firewall<'a> {
         firewall
     }
 
+    /// Drops all IPv4 packets between the machine and `others`, an address or a subnet.
+    pub(crate) fn cut(lab: &'a Lab, node: &'a str, others: &str) -> Self {
+        let firewall = Self::new(lab, node, &[&format!("ip saddr {others} drop")]);
+        firewall.nft("add chain inet truth out { type filter hook output priority 0; }");
+        firewall.nft(&format!("add rule inet truth out oifname host0 ip daddr {others} drop"));
+        firewall
+    }
+
     fn nft(&self, command: &str) {
         self.lab.in_network_of(self.node, &["nft", command]);
     }
