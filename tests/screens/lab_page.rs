@@ -380,7 +380,7 @@ fn exit_returns_to_the_cluster_page_at_once_and_a_lost_shell_says_why() {
         assert!(model.shell_has_focus());
         send(&mut model, Msg::ShellEnded(member(number), failure));
         assert_eq!(model.page, page);
-        assert_shows(&model, "was lost: timeout", page == PageId::ByHand);
+        assert_shows(&model, "has ended: timeout", page == PageId::ByHand);
     }
 }
 

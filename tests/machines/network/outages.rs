@@ -29,7 +29,7 @@ pub(crate) fn random_outages() -> Vec<Test> {
     let mut seed =
         env::var("QUORATE_SEED").map_or(0, |seed| seed.parse::<u64>().expect("a number"));
     let mut tests = Vec::new();
-    for (way, machines) in [("direct", 3), ("jump_host", 4)] {
+    for (way, machines) in [("direct", 3), ("jump_host", 5)] {
         for work in ["up", "restart", "backup", "page", "shell"] {
             seed += 1;
             tests.push(Test {
